@@ -1,12 +1,12 @@
-/** Drops the pages of writes through the page cache that have failed. */
+/** Drops the pages that failed writes have left in the page cache. */
 import { type NodeReference, nodeKey } from '@holdfast/protocol';
 import type { ByteSpan } from './write-order.ts';
 
 type Drop = (node: NodeReference, range: ByteSpan) => Promise<void>;
 
 /**
- * One drop at a time. It holds a thread while a page is locked, and a program that tries again locks that page again at once.
- * So a few such programs would take all threads, which the drops of other volumes need too.
+ * Runs one drop at a time. A drop occupies a thread while a page is locked, and a program that retries its write locks the page
+ * again at once. A few such programs would otherwise take all threads, which the drops of other volumes need too.
  */
 export class FailedWrites {
   readonly #drop: Drop;

@@ -50,7 +50,7 @@ describe('pages of mapped files', () => {
     expect(dropped).toEqual([NODE.ino]);
   });
 
-  it('are dropped by the first lock in a hold, and by each lock without one', async () => {
+  it('are dropped by the first lock under a write delegation, and by each lock without one', async () => {
     const { pages, dropped } = bench();
     const drops: number[] = [];
     for (const hold of [1, 1, 2, 2, undefined, undefined, 2]) {
@@ -141,7 +141,7 @@ describe('pages of mapped files', () => {
     [true, [OTHER.ino]],
     [false, []],
   ])(
-    'go early when all copies take too much room; open for writing: %s',
+    'go early when all copies take too much memory; open for writing: %s',
     async (isWritten, early) => {
       const { pages, dropped } = bench(isWritten);
       const half = async () => [Buffer.alloc(ORIGINALS_BYTES_MAX / 2 + 1)];

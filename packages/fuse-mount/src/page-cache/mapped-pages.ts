@@ -17,31 +17,31 @@ import { PageJournal, type PageRecord } from './page-journal.ts';
 import { PageTwins } from './twins.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
-/** Milliseconds for which the kernel may keep pages of which no change would be told. */
+/** Milliseconds for which the kernel may keep pages that no delegation protects. */
 export const UNPROTECTED_MS_MAX = 1_000;
 
-/** Bytes of pages whose originals are kept, in equal shares for all files. A file's pages are dropped early when it is above its share. */
+/** Bytes of twins, divided equally among the files that have any. A file's pages are dropped early when it exceeds its part. */
 export const ORIGINALS_BYTES_MAX = 32 * 2 ** 20;
-/** The smallest share, so that a program can use the pages that it has just read. */
+/** Bytes of twins that each file may have at least, so that a program can use the pages that it has just read. */
 const SHARE_BYTES_MIN = 2 ** 20;
 
-/** Milliseconds that the answer to a failed write waits for its pages to be dropped. */
+/** Milliseconds that the reply to a failed write waits for its pages to be dropped. */
 const FAILED_DROP_MS_MAX = 100;
 
-/** Files whose pages the kernel keeps when they are closed; of others it reads them anew. */
+/** Closed files whose pages the kernel may keep. It reads all others again. */
 const KEPT_MAX = 65_536;
 
 /** What {@link MappedPages} works with. */
 export interface MappedPagesOptions {
   readonly inodes: OpenInodes;
-  /** Whether what is read of a volume now stays right until its pages are dropped by an invalidation. */
+  /** Whether data that is read from the file now stays valid until an invalidation drops its pages. */
   readonly isCached: (node: NodeReference) => boolean;
-  /** Has the kernel write back and drop its pages of a part of a file; rejects when it cannot be told. */
+  /** Makes the kernel write back and drop its pages in a range of a file. Rejects when it cannot be notified. */
   readonly drop: (node: NodeReference, range: ByteSpan) => Promise<void>;
   readonly readFrozen: ReadFrozen;
-  /** Of the {@link PageJournal}. */
+  /** The directory of the {@link PageJournal}. */
   readonly directory?: string | undefined;
-  /** Told what has failed in the background. */
+  /** Called with failures of background work. */
   readonly onFailure: (event: 'pages.kept' | 'pages.not-noted', error: unknown) => void;
 }
 
@@ -53,13 +53,12 @@ interface Unprotected {
 }
 
 /**
- * Pages that the kernel took into its cache for mapped files (mmap(2)). Those that came while nobody
- * would have told us of another host's change go after UNPROTECTED_MS_MAX, and before that whenever a program
- * could expect to see the others' changes: at open, at a lock, at msync and fsync. Reads past the page
- * cache need none of this, nor pages under a delegation, which are dropped when it is recalled.
+ * Manages the pages that the kernel has cached for mapped files (mmap(2)). Pages that were read without a delegation are
+ * unprotected: nothing would notify us of another host's change. They are dropped after UNPROTECTED_MS_MAX, and earlier
+ * whenever a program could expect to see such changes: at open, at a lock, at msync and fsync. Reads that bypass the page cache
+ * need none of this, nor do pages under a delegation, which are dropped when it is recalled.
  *
- * Of all pages it is known what they held, so that storing to one does not undo what another host
- * wrote beside it.
+ * The original content of every page is known, so that a store to a page does not undo what another host wrote next to it.
  *
  * The state of an open file is in its {@link OpenInode}. The maps here hold only what outlives the last close.
  */
@@ -77,7 +76,7 @@ export class MappedPages {
   );
   /** Files whose pages are being dropped. */
   readonly #dropping = new Map<string, Promise<void>>();
-  /** Who waits for a drop: the function that ends the wait with an error. */
+  /** The callers that wait for a drop, each by the function that fails its wait. */
   readonly #waiting = new Map<(error: Error) => void, VolumeNumber>();
   /** Files of which the kernel may keep pages from one open to the next, by volume and inode. */
   readonly #kept = new LRUCache<string, VolumeNumber>({
@@ -95,7 +94,7 @@ export class MappedPages {
     });
   }
 
-  /** Reads for the kernel's page cache, from an offset; what it brings is dropped in time, unless it is protected. */
+  /** Runs a read that fills the kernel's page cache from `offset`. Schedules a drop of the pages unless they are protected. */
   async pageIn(
     node: NodeReference,
     offset: number,
@@ -118,7 +117,7 @@ export class MappedPages {
     return data;
   }
 
-  /** Runs a write that the kernel has put into its own pages. They are then like those of {@link pageIn}. */
+  /** Runs a write that the kernel has already copied into its pages, which are then tracked like those of {@link pageIn}. */
   async writeThrough<T>(
     node: NodeReference,
     written: PlacedBytes,
@@ -140,7 +139,7 @@ export class MappedPages {
 
   /**
    * Drops the pages of a {@link writeThrough} that has failed: Linux 7.3 keeps them, with bytes that the file does not have.
-   * The wait is bounded, since the kernel may keep the last page locked until the answer. Nobody can read that one. Never rejects.
+   * The wait is bounded, since the kernel may keep the last page locked until the reply. Nobody can read that page. Never rejects.
    */
   async writeFailed(node: NodeReference, range: ByteSpan): Promise<void> {
     const dropped = new AbortController();
@@ -166,16 +165,16 @@ export class MappedPages {
   #keepWithinShare(node: NodeReference): void {
     const share = Math.max(SHARE_BYTES_MIN, ORIGINALS_BYTES_MAX / this.#inodesWithTwins);
     const bytes = this.#inodes.get(node)?.twins?.bytes ?? 0;
-    // One drop at a time: each holds a thread.
+    // Run one drop at a time, because each occupies a thread.
     if (bytes > share && !this.#dropping.has(nodeKey(node))) this.#refreshSoon(node);
   }
 
-  /** On return a killed daemon's successor will know it too. */
+  /** Applies a record and journals it, so that the next daemon knows it even if this one is killed. */
   #note(node: NodeReference, record: PageRecord): void {
     if (this.#apply(node, record)) this.#journal.append(node, record);
   }
 
-  /** Returns whether it was news. */
+  /** Returns whether the record changed anything. */
   #apply(node: NodeReference, record: PageRecord): boolean {
     const inode = this.#inodes.ensure(node);
     const twins = inode.twins ?? new PageTwins();
@@ -218,7 +217,7 @@ export class MappedPages {
     return covered === 'none' && !this.#isFrozen(node);
   }
 
-  /** Of pages that the kernel writes back: what was stored through the mapping, as far as that can be told. */
+  /** Finds the bytes that were stored through the mapping in pages that the kernel writes back, as far as that can be known. */
   async stored(
     node: NodeReference,
     written: PlacedBytes,
@@ -236,13 +235,13 @@ export class MappedPages {
     return twins.stored(written, others);
   }
 
-  /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
+  /** Records a write-back. The kernel may keep the pages, so the written bytes are their original content from now on. */
   writtenBack(node: NodeReference, { offset, bytes }: PlacedBytes): void {
     const what = this.#isFrozen(node) ? 'copy' : 'written-back';
     this.#note(node, { what, offset, bytes });
   }
 
-  /** Resolves when others may change a volume, though the kernel has not dropped all of its pages yet. */
+  /** Freezes the delegated pages of a volume. Afterwards other hosts may change it, although the kernel still has some pages. */
   async overdue({ volume, freeze }: Extract<Invalidation, { what: 'overdue' }>): Promise<void> {
     const freezeFile = async (node: NodeReference): Promise<void> => {
       this.suspect(node);
@@ -251,7 +250,7 @@ export class MappedPages {
       await delegated.freeze((offset, length) =>
         this.#freezing.run(() => freeze(node, offset, length)),
       );
-      // A daemon that hands over still gives delegations back.
+      // A daemon that is handing over still returns delegations.
       this.#journal.rewriteEvenIfClosed(node);
     };
     const inodes = this.#inodes.inVolume(volume).filter(({ delegated }) => delegated.mayExist);
@@ -260,8 +259,8 @@ export class MappedPages {
   }
 
   /**
-   * A file that nobody else changes is opened to be read from pages, which are right until {@link forget}. Returns whether
-   * those of earlier opens are: otherwise the kernel is to drop them.
+   * Records that a file which no other host changes is opened for reading from the page cache. Its pages stay valid until
+   * {@link forget}. Returns whether the pages of earlier opens are still valid; otherwise the kernel must drop them.
    */
   openedForPages(node: NodeReference): boolean {
     const key = nodeKey(node);
@@ -271,22 +270,22 @@ export class MappedPages {
     return isKept;
   }
 
-  /** Others may change the files of a volume: what is open there is void. */
+  /** Records that other hosts may change a volume's files, because its handles have become stale. */
   shared(volume: VolumeNumber): void {
     for (const inode of this.#inodes.inVolume(volume)) inode.isAlone = false;
   }
 
-  /** To be called before the kernel is told to drop what it has of a volume: it is not told of files that are closed. */
+  /** Must be called before a volume is invalidated, because the kernel gets no notification for closed files. */
   forget(volume: VolumeNumber): void {
     const files = [...this.#kept].filter(([, other]) => other === volume);
     for (const [key] of files) this.#kept.delete(key);
   }
 
-  /** The kernel may have pages of this file that nobody protects. */
+  /** Records that the kernel may have unprotected pages of a file, and schedules their drop. */
   suspect(node: NodeReference): void {
     const key = nodeKey(node);
     this.#withPages(node);
-    // Those that are still on their way when the time is over are waited for by the kernel.
+    // One timer is enough: during the drop, the kernel waits for pages that are still being read.
     if (this.#unprotected.has(key)) return;
     const timer = setTimeout(() => this.#refreshSoon(node), UNPROTECTED_MS_MAX);
     timer.unref();
@@ -299,8 +298,8 @@ export class MappedPages {
   }
 
   /**
-   * The kernel is checking its pages before a read. A drop now would make it ignore the answer, so the timer is restarted.
-   * During a write it may ignore the answer anyway: then the timer runs on.
+   * Called while the kernel checks its pages before a read. A drop now would make it ignore the reply, so the timer is
+   * restarted. During a write it may ignore the reply anyway, so then the timer keeps running.
    */
   checking(node: NodeReference, { isWriting }: { readonly isWriting: boolean }): void {
     const known = this.#unprotected.get(nodeKey(node));
@@ -309,7 +308,7 @@ export class MappedPages {
     if (!known.isUnchecked && !this.#options.isCached(node)) known.timer.refresh();
   }
 
-  /** Whether the kernel may have pages from before this change time. True for a while, since it may ignore an answer. */
+  /** Whether the kernel may have pages from before this change time. Stays true for a while, since the kernel may ignore a reply. */
   mayBeOlder(node: NodeReference, ctimeNs: bigint): boolean {
     const nowMs = performance.now();
     const inode = this.#inodes.ensure(node);
@@ -322,7 +321,7 @@ export class MappedPages {
     return newUntilMs > 0;
   }
 
-  /** Resolves when the kernel has no unprotected pages of this file any more; it reads them anew. */
+  /** Resolves when the kernel has dropped the unprotected pages of a file, so that it reads them again. */
   async refresh(node: NodeReference): Promise<void> {
     const key = nodeKey(node);
     const known = this.#unprotected.get(key);
@@ -341,7 +340,10 @@ export class MappedPages {
     }
   }
 
-  /** {@link refresh} for a lock that was taken. Once is enough in each `hold` (FileSystem.holdOf): no other host writes meanwhile. */
+  /**
+   * Runs {@link refresh} after a lock was taken. `hold` is the epoch of the write delegation (FileSystem.holdOf). Once per
+   * epoch is enough, because no other host writes during it.
+   */
   async locked(node: NodeReference, hold: number | undefined): Promise<void> {
     const inode = this.#inodes.ensure(node);
     if (hold !== undefined && inode.refreshedInEpoch === hold) return;
@@ -350,7 +352,7 @@ export class MappedPages {
     if (hold !== undefined && inode.mayHavePages) inode.refreshedInEpoch = hold;
   }
 
-  /** Resolves when the kernel has written back all that was stored to this file. It can only be told to drop the pages too. */
+  /** Resolves when the kernel has written back all stores to a file. The only notification for that also drops the pages. */
   writeBack(node: NodeReference): Promise<void> {
     this.suspect(node);
     return this.refresh(node);
@@ -391,7 +393,7 @@ export class MappedPages {
     }
   }
 
-  /** A write-back met an outage. So will each further page, one after the other: whoever waits for them gets the error now. */
+  /** Fails all waits for drops in a volume after a write-back met an outage: every further page would meet it too, one by one. */
   outage({ volume }: NodeReference, error: Error): void {
     for (const [fail, other] of this.#waiting) if (other === volume) fail(error);
   }
@@ -425,7 +427,7 @@ export class MappedPages {
     this.#journal.keepOnly([...known.values()]);
   }
 
-  /** Stops the timers; the pages are the business of the next daemon. */
+  /** Stops the timers. The next daemon takes over the pages. */
   close(): void {
     for (const { timer } of this.#unprotected.values()) clearTimeout(timer);
     this.#unprotected.clear();

@@ -60,7 +60,7 @@ it('notices a flipped bit anywhere', () => {
   }
 });
 
-it('says that something is missing until there is room again', () => {
+it('says that something is missing until there is free space again', () => {
   const { journal, open, onFailure } = begin();
   journal.append(NODE, copy(100_000));
   journal.append(NODE, copy(2));

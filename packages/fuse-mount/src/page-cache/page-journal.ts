@@ -1,4 +1,4 @@
-/** Writes down what mapped pages held, for the next daemon: the kernel keeps the pages when this one is killed. */
+/** Journals the original content of mapped pages for the next daemon: the kernel keeps the pages when this one is killed. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
@@ -10,13 +10,13 @@ import {
   type PlacedBytes,
 } from '@holdfast/protocol';
 
-/** One thing that became known of a file's pages. */
+/** One fact about a file's pages. */
 export type PageRecord =
   /** The kernel got these bytes, or wrote them back. */
   | ({ readonly what: 'copy' | 'written-back' } & PlacedBytes)
-  /** It got these under a delegation. */
+  /** The kernel got this range under a delegation. */
   | { readonly what: 'delegated'; readonly offset: number; readonly length: number }
-  /** See DelegatedPages; by the number of the part. */
+  /** The frozen parts by their numbers: see DelegatedPages. */
   | { readonly what: 'frozen'; readonly parts: ReadonlyMap<number, FrozenBytes> };
 
 /** Before the records of each write: their length, their CRC-32, and the CRC-32 of these two. */
@@ -28,17 +28,17 @@ const GROWTH_BYTES = 4 * 2 ** 20;
 
 /** What {@link PageJournal} works with. */
 export interface PageJournalOptions {
-  /** Best on tmpfs. Without one nothing is written. */
+  /** Should be on tmpfs. Without a directory nothing is written. */
   readonly directory: string | undefined;
-  /** All that is known of a file now, with the record that is being added. */
+  /** Returns the current records of a file, including the one that is being added. */
   readonly living: (node: NodeReference) => readonly PageRecord[];
-  /** Told once when a file's journal falls behind. */
+  /** Called once when a file's journal falls behind. */
   readonly onFailure: (error: unknown) => void;
 }
 
 /**
- * One journal for each mapped file. Writing never throws: a journal without room is emptied, which tells the next daemon that
- * something is missing.
+ * Keeps one journal for each mapped file. Writing never throws: a journal that runs out of space is emptied, which shows the
+ * next daemon that records are missing.
  */
 export class PageJournal {
   readonly #options: PageJournalOptions;
@@ -46,8 +46,8 @@ export class PageJournal {
   #isClosed = false;
   /** Names of the journals that exist. */
   readonly #names = new Set<string>();
-  /** Bytes that each may still grow by. */
-  readonly #room = new Map<string, number>();
+  /** Bytes by which each journal may still grow before it is rewritten. */
+  readonly #bytesLeft = new Map<string, number>();
   readonly #behind = new Map<string, NodeJS.Timeout>();
 
   constructor(options: PageJournalOptions) {
@@ -76,28 +76,28 @@ export class PageJournal {
   append(node: NodeReference, record: PageRecord): void {
     const name = nameOf(node);
     if (this.#isClosed || this.#behind.has(name)) return;
-    const room = this.#room.get(name) ?? GROWTH_BYTES;
-    if (!this.#names.has(name) || room <= 0) this.rewrite(node);
+    const bytesLeft = this.#bytesLeft.get(name) ?? GROWTH_BYTES;
+    if (!this.#names.has(name) || bytesLeft <= 0) this.rewrite(node);
     else {
       const bytes = encode([record]);
-      this.#room.set(name, room - bytes.length);
+      this.#bytesLeft.set(name, bytesLeft - bytes.length);
       this.#write(node, (path) => fs.appendFileSync(path, bytes));
     }
   }
 
-  /** Leaves only what still counts. Written aside and renamed, so that a kill leaves the old journal or the new one. */
+  /** Compacts a file's journal. It is written to a new file and renamed, so that a kill leaves the old journal or the new one. */
   rewrite(node: NodeReference): void {
     if (!this.#isClosed) this.rewriteEvenIfClosed(node);
   }
 
-  /** As {@link rewrite}, but also after {@link close}: for what no request would tell the successor again. */
+  /** Like {@link rewrite}, but works after {@link close} too, for facts that no resent request would bring to the next daemon. */
   rewriteEvenIfClosed(node: NodeReference): void {
     this.#write(node, (path) => {
       const records = this.#options.living(node);
       if (records.length === 0) return this.#remove(nameOf(node));
       this.#names.add(nameOf(node));
       const bytes = encode(records);
-      this.#room.set(nameOf(node), Math.max(GROWTH_BYTES, bytes.length));
+      this.#bytesLeft.set(nameOf(node), Math.max(GROWTH_BYTES, bytes.length));
       fs.writeFileSync(`${path}.new`, bytes, { mode: 0o600 });
       fs.renameSync(`${path}.new`, path);
     });
@@ -125,7 +125,7 @@ export class PageJournal {
   }
 
   #remove(name: string): void {
-    this.#room.delete(name);
+    this.#bytesLeft.delete(name);
     if (this.#directory !== undefined && this.#names.delete(name))
       fs.rmSync(join(this.#directory, name), { force: true });
   }
@@ -137,7 +137,7 @@ function empty(path: string): void {
     fs.rmSync(`${path}.new`, { force: true });
     fs.writeFileSync(path, '', { mode: 0o600 });
   } catch {
-    // The failure has been told, and the next try is due.
+    // The failure has been reported, and a retry is scheduled.
   }
 }
 

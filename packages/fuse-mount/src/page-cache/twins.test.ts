@@ -9,7 +9,7 @@ function changed(bytes: Buffer, at: readonly number[]): Buffer {
   return copy;
 }
 
-describe('originals of mapped pages', () => {
+describe('twins of mapped pages', () => {
   const bytes = Buffer.alloc(3 * PAGE, 'a');
   const shown = (originals: PageTwins, written: Buffer, offset = 0) =>
     originals.stored({ offset, bytes: written }).map((one) => `${one.offset}+${one.bytes.length}`);

@@ -1,4 +1,4 @@
-/** Remembers pages as the kernel got them, so that only changed bytes are written back. */
+/** Keeps twins: copies of pages as the kernel got them, so that only changed bytes are written back. */
 import type { PlacedBytes } from '@holdfast/protocol';
 
 /** The smallest page of any processor; others are multiples of it. */
@@ -17,9 +17,8 @@ interface Change {
 }
 
 /**
- * What the pages of one mapped file held when the kernel got them. The kernel writes back whole pages, and
- * another host may have written to the same ones since: only what differs from the original was stored
- * here, and is all that may be written.
+ * The twins of one mapped file. The kernel writes back whole pages, and another host may have written to the same pages since
+ * they were read. Only bytes that differ from the twin were stored on this host, and only those may be written.
  */
 export class PageTwins {
   readonly #pages = new Map<number, Original>();
@@ -43,7 +42,7 @@ export class PageTwins {
     }
   }
 
-  /** The kernel gets pages that nobody else can change unnoticed. Returns whether any of them had an original. */
+  /** Forgets the twins of pages that the kernel gets again under a delegation. Returns whether there were any. */
   forget(offset: number, length: number): boolean {
     const before = this.#pages.size;
     for (let at = offset; at === offset || at < offset + length; at += PAGE_BYTES)
@@ -51,7 +50,7 @@ export class PageTwins {
     return this.#pages.size < before;
   }
 
-  /** Has all pages dropped; the originals of those that come meanwhile stay. */
+  /** Runs `drop`, which drops all pages, and forgets their twins. Twins of pages that are read meanwhile stay. */
   async dropAll(drop: () => Promise<void>): Promise<void> {
     this.#round += 1;
     const round = this.#round;
@@ -59,7 +58,7 @@ export class PageTwins {
     for (const [at, page] of this.#pages) if (page.round < round) this.#pages.delete(at);
   }
 
-  /** How many of these pages have an original here. */
+  /** How many of these pages have a twin. */
   covers({ offset, bytes }: PlacedBytes): 'all' | 'some' | 'none' {
     let kept = 0;
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) if (this.#pages.has(offset + at)) kept++;
@@ -67,14 +66,14 @@ export class PageTwins {
     return kept * PAGE_BYTES >= bytes.length ? 'all' : 'some';
   }
 
-  /** What was stored, of pages that are written back. `others` lies at the same offset, and stands in for originals that are not kept. */
+  /** Finds the stored bytes in pages that are written back. `others` starts at the same offset, and stands in for missing twins. */
   stored({ offset, bytes }: PlacedBytes, others?: Uint8Array): readonly PlacedBytes[] {
     return this.#changes({ offset, bytes }, others).map(({ start, end }) => {
       return { offset: offset + start, bytes: bytes.subarray(start, end) };
     });
   }
 
-  /** Pages were written back. The kernel may keep them, so they are the originals from now on. */
+  /** Updates the twins after a write-back, because the kernel may keep the pages. */
   writtenBack({ offset, bytes }: PlacedBytes): void {
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
       const page = this.#pages.get(offset + at);
@@ -82,7 +81,7 @@ export class PageTwins {
     }
   }
 
-  /** What the pages hold that a write has gone through, as far as that is known: those that it fills, and those that are kept. */
+  /** The content of pages after a write through them, where it is known: pages that the write fills, and pages that have a twin. */
   after({ offset, bytes }: PlacedBytes): PlacedBytes[] {
     const pages: PlacedBytes[] = [];
     for (let at = offset - (offset % PAGE_BYTES); at < offset + bytes.length; at += PAGE_BYTES) {
@@ -107,7 +106,7 @@ export class PageTwins {
   }
 }
 
-/** Adds where a page differs from its original, all of it when there is none. */
+/** Adds the ranges in which a page differs from its original, or the whole page when there is no original. */
 function addChanges(
   changes: Change[],
   at: number,
@@ -124,7 +123,7 @@ function addChanges(
     return;
   }
   if (Buffer.compare(page, original.subarray(0, page.length)) === 0) return;
-  // Beyond the end of file of then the kernel had zeros.
+  // The kernel had zeros past what was then the end of the file.
   for (let index = 0; index < page.length; index += 1) {
     if (page[index] !== (original[index] ?? 0)) add(at + index, at + index + 1);
   }

@@ -24,7 +24,7 @@ it('writes back before the unlock where others can lock', async () => {
   expect(writeBack.mock.calls).toEqual([[FILE]]);
 });
 
-it('writes a held file back once, when the hold of its volume ends', async () => {
+it('writes a file back once, when its write delegation ends', async () => {
   const { stores, writeBack } = begin();
   for (const node of [FILE, FILE, ELSEWHERE]) await stores.unlocking(node);
   expect(writeBack).not.toHaveBeenCalled();

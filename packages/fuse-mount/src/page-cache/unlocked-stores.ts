@@ -6,8 +6,8 @@ import type { OpenInodes } from '../inodes/open-inode.ts';
 export interface UnlockedStoresOptions {
   readonly inodes: OpenInodes;
   /**
-   * Whether the file is held exclusively and can leave the hold only when that ends, or by a link.
-   * {@link UnlockedStores.writeBack} is called before a hold ends.
+   * Whether the file is under a write delegation, and can leave it only when the delegation ends, or by a link. {@link
+   * UnlockedStores.writeBack} is called before a write delegation ends.
    */
   readonly isHeld: (node: NodeReference) => boolean;
   /** Resolves when the kernel has written back the stored pages of a file. */
@@ -17,7 +17,7 @@ export interface UnlockedStoresOptions {
 }
 
 /**
- * The kernel writes pages back at close(2), but not at an unlock. While no other host can lock the file, that is put off:
+ * The kernel writes pages back at close(2), but not at an unlock. While no other host can lock the file, the write-back is deferred:
  * SQLite unlocks its mapped index several times in each transaction.
  */
 export class UnlockedStores {
@@ -30,7 +30,7 @@ export class UnlockedStores {
     this.#options = options;
   }
 
-  /** To be awaited before a mapped file loses a lock for writing. Throws outages. */
+  /** Must be awaited before a write lock on a mapped file ends. Throws outages. */
   async unlocking(node: NodeReference): Promise<void> {
     if (this.#mayPutOff(node)) this.putOff(node);
     else await this.#options.writeBack(node);
@@ -40,7 +40,7 @@ export class UnlockedStores {
     return !this.#isStopping && !this.#linking.has(nodeKey(node)) && this.#options.isHeld(node);
   }
 
-  /** Runs a link(2), which may take the file out of a hold that goes on. */
+  /** Runs a link(2), which may take the file out of a write delegation that continues. */
   async linking<T>(node: NodeReference, link: () => Promise<T>): Promise<T> {
     this.#linking.add(nodeKey(node));
     try {
@@ -51,7 +51,10 @@ export class UnlockedStores {
     }
   }
 
-  /** To be awaited before rmdir(2) and rename(2): a removed file leaves the hold when its last directory is removed or replaced. */
+  /**
+   * Must be awaited before rmdir(2) and rename(2): an unlinked file leaves the write delegation when its last directory is
+   * removed or replaced.
+   */
   async beforeNamesChange(volume: VolumeNumber): Promise<void> {
     const isDue = (node: NodeReference): boolean =>
       node.volume === volume && !this.#mayPutOff(node);
@@ -59,14 +62,14 @@ export class UnlockedStores {
       await this.#options.inTime(this.#writeBack(isDue));
   }
 
-  /** The file may have stores from before an unlock. */
+  /** Records that a file may have stores from before an unlock, and defers their write-back. */
   putOff(node: NodeReference): void {
     const inode = this.#options.inodes.ensure(node);
     inode.deferredUnlocks += 1;
     this.#options.inodes.withUnlockedStores.add(inode);
   }
 
-  /** Does what was put off in a volume, or in all. Throws outages; then it is still to be done. */
+  /** Runs the deferred write-backs of one volume, or of all. Throws outages; then they stay due. */
   writeBack(volume?: VolumeNumber): Promise<void> {
     return this.#writeBack((node) => node.volume === (volume ?? node.volume));
   }
@@ -84,7 +87,10 @@ export class UnlockedStores {
     );
   }
 
-  /** The daemon is about to give up its holds, and will answer no write-back by then. Throws outages. */
+  /**
+   * Runs all deferred write-backs and defers no more: the daemon will serve none when it returns its delegations. Throws
+   * outages.
+   */
   stop(): Promise<void> {
     this.#isStopping = true;
     const writingBack = this.writeBack();

@@ -179,7 +179,7 @@ describe("pages from under a delegation leave another host's write alone", () =>
     expect(mapping.letters).toBe('aB');
   });
 
-  it('after two recalls, and though the volume is held again', async () => {
+  it('after two recalls, and though the volume is delegated again', async () => {
     await mapping.writeElsewhere('B');
     await mapping.writeElsewhere('BC');
     mapping.isHeld = true;
@@ -187,7 +187,7 @@ describe("pages from under a delegation leave another host's write alone", () =>
     expect(mapping.letters).toBe('aBC');
   });
 
-  it('that ends the hold under which they were to be written whole', async () => {
+  it('that ends the write delegation under which they were to be written whole', async () => {
     mapping.isHeld = true;
     mapping.beforeWrite = () => mapping.writeElsewhere('B');
     await mapping.writeBack();
@@ -195,7 +195,7 @@ describe("pages from under a delegation leave another host's write alone", () =>
   });
 });
 
-it('reads nothing for pages of a file that is held', async () => {
+it('reads nothing for pages of a file under a write delegation', async () => {
   mapping.isHeld = true;
   mapping.beforeRead = () => expect.unreachable();
   await mapping.writeBack();
@@ -210,7 +210,7 @@ it('tells of an outage whoever waits for pages to be dropped', async () => {
   expect(await Promise.allSettled(calls)).toMatchObject([{ reason: outage }, { reason: outage }]);
 });
 
-it('leaves out what this host has written meanwhile, also under a hold', async () => {
+it('leaves out what this host has written meanwhile, also under a write delegation', async () => {
   mapping.isHeld = true;
   mapping.file.write('w', 100);
   await mapping.writeBack(undefined, [{ start: OFFSET + 100, end: OFFSET + 101 }]);
@@ -240,7 +240,7 @@ it('keeps a file frozen beyond a drop that began before, but not beyond its last
 });
 
 it.each([false, true])(
-  'writes nothing to a file that has become void; held: %s',
+  'writes nothing to a file that has become stale; write delegation: %s',
   async (isHeld) => {
     mapping.isHeld = isHeld;
     const refuse = (): never => {
@@ -294,7 +294,7 @@ describe('stores at many places', () => {
     expect(mapping.ids).toHaveLength(8);
   });
 
-  it('are joined with what the file has between them, once it is held', async () => {
+  it('are joined with what the file has between them, once it is delegated', async () => {
     mapping.isCached = false;
     await mapping.pageIn();
     storeEvery(256, 1);

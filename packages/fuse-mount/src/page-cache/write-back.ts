@@ -10,9 +10,9 @@ import {
 import type { MappedPages } from './mapped-pages.ts';
 import { type ByteSpan, without } from './write-order.ts';
 
-/** Places from which on it is cheaper to read what lies between them and write all in one piece. */
+/** Number of stored ranges from which it is cheaper to read the gaps and write everything in one piece. */
 const MANY_PLACES = 64;
-/** Places of one change, and the bytes of those that travel inside it: well within LIMITS.entryBytesMax. */
+/** Ranges in one change, and the bytes of those that are sent inline. Both stay well within LIMITS.entryBytesMax. */
 const PLACES_MAX = 1_024;
 const INLINE_BYTES_MAX = 128 * 1024;
 
@@ -24,13 +24,13 @@ export interface WriteBackTarget {
   readonly mappedPages: MappedPages;
   readonly node: NodeReference;
   readonly request: RequestContext;
-  /** Called before each change; throws when the file has become void. */
+  /** Called before each change; throws when the file has become stale. */
   readonly refuseVoid: () => void;
 }
 
 /**
- * Writes the pages of one request, without what this host has `written` meanwhile. Its later writes must wait. Bytes that were
- * not stored are only written while the file is held: otherwise another host's change may come first, and would be undone.
+ * Writes the pages of one request, except for the ranges that this host has `written` meanwhile. Its later writes must wait.
+ * Bytes that were not stored are written only under a write delegation: otherwise they could undo another host's change.
  */
 export async function writePagesBack(
   pages: PlacedBytes,
@@ -40,7 +40,7 @@ export async function writePagesBack(
   const { fileSystem, mappedPages, node, request } = target;
   try {
     const mayBeWhole = written.length === 0 && mappedPages.areUpToDate(node, pages);
-    if (!mayBeWhole || !(await isWrittenUnderHold(async () => pages, target))) {
+    if (!mayBeWhole || !(await isWrittenUnderDelegation(async () => pages, target))) {
       const stored = await mappedPages.stored(node, pages, (offset, length) =>
         fileSystem.read(node, offset, length, request),
       );
@@ -58,8 +58,9 @@ async function writeStored(stored: readonly PlacedBytes[], target: WriteBackTarg
   let done = 0;
   const rest = (): Promise<PlacedBytes> => joined(stored.slice(done), target);
   for (const pieces of inChanges(stored)) {
-    // Tried each time: a host comes to hold a file by its first changes.
-    if (stored.length - done >= MANY_PLACES && (await isWrittenUnderHold(rest, target))) return;
+    // Try before every change, because a host acquires the write delegation through its first changes.
+    if (stored.length - done >= MANY_PLACES && (await isWrittenUnderDelegation(rest, target)))
+      return;
     done += pieces.length;
     refuseVoid();
     // A request counts as done once a change has its id, so only the last one may have it.
@@ -67,7 +68,7 @@ async function writeStored(stored: readonly PlacedBytes[], target: WriteBackTarg
   }
 }
 
-/** One piece, with what the file has now between them. */
+/** Joins the stored ranges into one piece, and fills the gaps with the file's current content. */
 async function joined(
   stored: readonly PlacedBytes[],
   { fileSystem, node, request }: WriteBackTarget,
@@ -79,8 +80,8 @@ async function joined(
   return { offset, bytes };
 }
 
-/** False, and nothing is written, unless one exclusive hold lasts from before `make` until the write. */
-async function isWrittenUnderHold(
+/** Writes the piece only if one write delegation lasts from before `make` until the write. Returns whether it did. */
+async function isWrittenUnderDelegation(
   make: () => Promise<PlacedBytes>,
   { fileSystem, node, request, refuseVoid }: WriteBackTarget,
 ): Promise<boolean> {
@@ -98,8 +99,8 @@ async function isWrittenUnderHold(
 }
 
 /**
- * Of very many places, the first ones go one at a time, for about as long as all others would take. A hold mostly comes meanwhile,
- * which large changes would keep away.
+ * Groups ranges into changes. Of very many ranges, the first ones are sent singly, for about as long as all others would take.
+ * A write delegation usually arrives meanwhile, which large changes would prevent.
  */
 function inChanges(pieces: readonly PlacedBytes[]): PlacedBytes[][] {
   const single = pieces.length > PLACES_MAX ? Math.floor(pieces.length / MANY_PLACES) : 0;

@@ -14,12 +14,12 @@ export const NO_BYTES: ByteSpan = { start: 0, end: 0 };
 
 /** What {@link WriteOrder} works with. */
 export interface WriteOrderOptions {
-  /** Has the kernel write back and drop the pages that it may have of a part of a file. */
+  /** Makes the kernel write back and drop any pages that it has in a range of a file. */
   readonly dropPages: (node: NodeReference, range: ByteSpan) => Promise<void>;
 }
 
 interface BusyFile {
-  /** Direct writes under way. Each resolves when it is committed, with what it changed; undefined: it failed. */
+  /** Direct writes in flight. Each resolves to the range that it changed once it is committed, or to undefined if it failed. */
   readonly writes: Set<Promise<ByteSpan | undefined>>;
   /** Write-backs under way. */
   readonly writeBacks: Set<Promise<void>>;
@@ -30,25 +30,25 @@ interface PageCall extends ByteSpan {
 }
 
 /**
- * Keeps what programs write and what the kernel writes back of mapped pages (mmap(2)) from undoing each
- * other. Writes go past the page cache, and the kernel writes back whole pages: one that it read just
- * before a write would put the old bytes over the new ones. So each waits for those of the other kind
- * that came before it; what is written back leaves out the bytes written meanwhile; and a write is
- * answered when the kernel has no page from before it any more, so that a mapping shows it too.
+ * Keeps the writes of programs and the kernel's write-backs of mapped pages (mmap(2)) from undoing each other. Writes bypass
+ * the page cache, and the kernel writes back whole pages, so a page that it read just before a write would put old bytes over
+ * the new ones. Three rules prevent that. Each kind waits for earlier calls of the other kind. A write-back leaves out the
+ * bytes that were written meanwhile. And a write gets its reply only when the kernel has dropped the older pages, so that
+ * mappings show it too.
  */
 export class WriteOrder {
   readonly #options: WriteOrderOptions;
   readonly #busy = new Map<string, BusyFile>();
   /** Writes through the kernel's pages that are under way. */
   readonly #pageWrites = new Map<PageCall, Promise<unknown>>();
-  /** Reads of pages that are under way, and that no such write has met. */
+  /** Page reads in flight that no such write has overlapped. */
   readonly #pageReads = new Set<PageCall>();
 
   constructor(options: WriteOrderOptions) {
     this.#options = options;
   }
 
-  /** Runs a change of a file's bytes, which says what it changed: write(2), O_TRUNC, a hole. */
+  /** Runs a change of a file's bytes: write(2), O_TRUNC or a punched hole. `rangeOf` returns the range that it changed. */
   async write<T>(
     node: NodeReference,
     change: () => Promise<T>,
@@ -75,7 +75,10 @@ export class WriteOrder {
     }
   }
 
-  /** Runs a write that the kernel has put into its pages. None is dropped: it may keep one locked until the answer. */
+  /**
+   * Runs a write that the kernel has copied into its pages. Drops no page, because the kernel may keep one locked until the
+   * reply.
+   */
   async writePages<T>(node: NodeReference, range: ByteSpan, change: () => Promise<T>): Promise<T> {
     const call = { key: nodeKey(node), ...range };
     for (const read of this.#pageReads) if (overlap(read, call)) this.#pageReads.delete(read);
