@@ -1,9 +1,14 @@
-/** Takes a directory's old name out of the kernel when another host has moved it to another parent. */
+/**
+ * Removes a directory's old name from the kernel when another host has moved it to another parent:
+ * docs/decisions/0013-names-expire.md.
+ *
+ * Kernels: all.
+ */
 import { type NodeAnswer, type NodeReference, nodeKey } from '@holdfast/protocol';
 
-/** Names of directories that are remembered; the one that was told longest ago is forgotten first. */
+/** Names of directories that are remembered; the one that was reported longest ago is forgotten first. */
 export const DIRECTORIES_MAX = 65_536;
-/** The same for one directory. */
+/** Names that are remembered for one directory. */
 const NAMES_MAX = 4;
 /** Milliseconds that a lookup waits for the old name to go. */
 export const DROP_MS_MAX = 100;
@@ -17,7 +22,7 @@ export interface KernelName {
 /**
  * The kernel has one name for each directory. When a lookup finds it elsewhere, the kernel moves that name, but only if
  * nobody is renaming between directories or changing the old parent just then. Otherwise the call fails with ESTALE, and
- * a rename is always in its own way. Without the old name there is nothing to move. But dropping it unmounts what is mounted
+ * a lookup within a rename always fails so. Without the old name there is nothing to move. But dropping it unmounts what is mounted
  * below it, so outside a rename the kernel gets one try first.
  */
 export class MovedDirectories {
@@ -25,7 +30,7 @@ export class MovedDirectories {
   /** The names that the kernel may have for each directory, by {@link nodeKey}; and the other way round. */
   readonly #names = new Map<string, Map<string, KernelName>>();
   readonly #directories = new Map<string, string>();
-  /** How many of them have each last part. Most files are passed over by this, without making a key. */
+  /** How many of these names have each final component. This lets most files be skipped without building a key. */
   readonly #counts = new Map<string, number>();
 
   /** `drop` resolves when the kernel has dropped a name and all below it, and never rejects. */
@@ -33,13 +38,13 @@ export class MovedDirectories {
     this.#drop = drop;
   }
 
-  /** To be called with each name that the kernel gets; without an answer when it is absent. */
+  /** Must be called with each name that the kernel gets, and without `answer` for a negative entry. */
   told(name: KernelName, answer?: NodeAnswer): void {
     if (this.#counts.has(name.name)) this.#take(keyOf(name));
     if (answer?.attributes.kind === 'directory') this.#put(name, nodeKey(answer.node));
   }
 
-  /** To be called before a lookup is {@link told}. If there is a promise, the answer has to wait for it. */
+  /** Must be called before a lookup is passed to {@link told}. If it returns a promise, the reply must wait for it. */
   makeWay(
     name: KernelName,
     { node, attributes }: NodeAnswer,
@@ -51,13 +56,13 @@ export class MovedDirectories {
     if (old.length === 0 || !(names.has(keyOf(name)) || isRenaming())) return undefined;
     for (const one of old) this.#take(keyOf(one));
     return new Promise((resolve) => {
-      // Who moves the directory back has the lock that the drop needs. The drop gets it before the kernel's second try.
+      // A caller that moves the directory back holds the lock that the drop needs. The drop gets it before the kernel retries.
       setTimeout(resolve, DROP_MS_MAX).unref();
       void Promise.all(old.map((one) => this.#drop(one))).then(() => resolve());
     });
   }
 
-  /** A program of this host has renamed something, and the kernel moves the names by itself. */
+  /** Records a rename by a program on this host, for which the kernel moves the names itself. */
   renamed(
     from: KernelName,
     to: KernelName,
@@ -93,7 +98,7 @@ export class MovedDirectories {
     this.#count(name, 1);
     if (names.size > NAMES_MAX) this.#take(names.keys().next().value as string);
     if (this.#directories.size <= DIRECTORIES_MAX) return;
-    // Many at a time: a Map passes all deleted entries on the way to its first one.
+    // Evict many at a time, because a Map scans all deleted entries on the way to its first one.
     for (const oldest of this.#directories.keys().take(DIRECTORIES_MAX / 64)) this.#take(oldest);
   }
 }

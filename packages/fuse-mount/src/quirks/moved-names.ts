@@ -1,10 +1,15 @@
-/** Catches renames that the kernel would skip, because another host moved the file a moment ago. */
+/**
+ * Catches renames that the kernel would skip, because another host moved the file a moment ago:
+ * docs/decisions/0013-names-expire.md.
+ *
+ * Kernels: all.
+ */
 import { basename } from 'node:path';
 import { type FileSystem, HoldfastError, type NodeAnswer } from '@holdfast/protocol';
 import type { PendingRequest } from '../server/pending-request.ts';
 import { type RenameCall, renameCallOf } from './rename-call.ts';
 
-/** Callers of which the last lookup is remembered; the longest silent is dropped first. */
+/** Callers whose last lookup is remembered. The oldest entry is dropped first. */
 const CALLERS_MAX = 1024;
 
 interface Found extends Pick<NodeAnswer, 'node'> {
@@ -16,12 +21,12 @@ interface Found extends Pick<NodeAnswer, 'node'> {
 }
 
 /**
- * For a rename the kernel looks for the old name, then for the new one. When it finds the same file under
- * both, it says that all is done, and asks nobody. But another host may have moved the file in between: then
- * both hosts would be told that they have moved it.
+ * For a rename, the kernel looks up the old name and then the new one. When it finds the same file under both, it reports
+ * success without sending a request. But another host may have moved the file in between, and then the rename would succeed on
+ * both hosts.
  *
- * A lookup does not say what it is for. The arguments of the caller's system call tell the old name from the new one, and both
- * from directories on the way and from the lookups of an earlier call.
+ * A lookup does not say what it is for. The arguments of the caller's system call distinguish the old name from the new one,
+ * and both from parent directories and from the lookups of an earlier call.
  */
 export class MovedNames {
   readonly #fileSystem: Pick<FileSystem, 'lookup' | 'forgotten'>;
@@ -38,9 +43,9 @@ export class MovedNames {
   }
 
   /**
-   * To be told of each name that was found, before it is answered. Throws what the kernel has to hear
-   * instead when this is the new name of a file that has lost its old one: ENOENT, so that it asks for the
-   * rename and gets its true outcome, or ESTALE, so that it looks for both names again.
+   * Must be called with each name that was found, before the reply. If it is the new name of a file that has lost its old one,
+   * this throws the error to reply with instead: ENOENT, so that the kernel sends the rename and gets its true outcome, or
+   * ESTALE, so that it looks both names up again.
    */
   async found(name: string, answer: NodeAnswer, request: PendingRequest): Promise<void> {
     const { node, validMs } = answer;
@@ -62,7 +67,7 @@ export class MovedNames {
     this.#last.delete(request.pid);
     if (!isSameNode(old.node, node) || (await this.#isThere(old, request))) return;
     this.#fileSystem.forgotten(node, 1);
-    // One call asks twice at most: to check a name that it has cached, and anew.
+    // One system call looks a name up at most twice: to revalidate its cached entry, and then from scratch.
     if (!old.hasRefused) this.#remember(request.pid, { ...old, hasRefused: true });
     throw new HoldfastError(old.call.isExchange ? 'ESTALE' : 'ENOENT');
   }
@@ -73,14 +78,14 @@ export class MovedNames {
     if (this.#last.size > CALLERS_MAX && oldest !== undefined) this.#last.delete(oldest);
   }
 
-  /** The kernel has found both names, and asks for the rename. */
+  /** Called when the kernel has found both names and sends the rename. */
   renaming({ pid }: Pick<PendingRequest, 'pid'>): void {
     this.#last.delete(pid);
   }
 
   async #isThere({ parent, name, node }: Found, request: PendingRequest): Promise<boolean> {
     try {
-      // Without an id, the answer is none that the kernel will forget.
+      // Request id 0 keeps this lookup from being counted: the kernel will send no FORGET for it.
       const { uid, gid, pid, signal } = request;
       const context = { uid, gid, pid, signal, requestId: 0 };
       return isSameNode((await this.#fileSystem.lookup(parent, name, context)).node, node);

@@ -1,10 +1,14 @@
-/** Finds out which names a program asked to rename, from /proc. */
+/**
+ * Finds out from /proc which names a program asked to rename, for moved-names.ts and moved-directories.ts.
+ *
+ * Kernels: all, because no LOOKUP says what it is for. The system call numbers are those of x64 and arm64.
+ */
 import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RENAME_FLAG } from '../kernel/flags.ts';
 
-/** Places among the arguments of a system call. */
+/** Positions among the arguments of a system call. */
 interface Layout {
   readonly from: number;
   readonly to: number;
@@ -23,8 +27,8 @@ const LAYOUTS: Readonly<Record<string, Readonly<Record<number, Layout>>>> = {
 
 /** PATH_MAX of linux/limits.h. */
 const PATH_BYTES_MAX = 4096;
-/** How often, a millisecond apart, a thread is looked at that has sent its request and is not asleep yet. */
-const LOOKS_MAX = 100;
+/** How often a thread that has sent its request but is not asleep yet is polled, at intervals of a millisecond. */
+const POLLS_MAX = 100;
 
 /** The arguments of a rename. Paths are as the program gave them, in latin1. */
 export interface RenameCall {
@@ -38,10 +42,10 @@ export function isRenaming(pid: number): boolean {
   return typeof renameArgumentsOf(pid) === 'object';
 }
 
-/** The rename in which a thread waits for an answer. Undefined: it makes another call, or is not visible from here. */
+/** The rename in which a thread is waiting for a reply. Undefined if it is in another call, or is not visible from here. */
 export async function renameCallOf(pid: number): Promise<RenameCall | undefined> {
   let call = renameArgumentsOf(pid);
-  for (let look = 1; call === 'running' && look < LOOKS_MAX; look += 1) {
+  for (let poll = 1; call === 'running' && poll < POLLS_MAX; poll += 1) {
     await sleep(1);
     call = renameArgumentsOf(pid);
   }

@@ -1,22 +1,26 @@
-/** Keeps unanswered requests for the next daemon, on kernels that cannot send them again (before Linux 6.9). */
+/**
+ * Keeps unanswered requests for the next daemon: docs/decisions/0023-older-kernels.md.
+ *
+ * Kernels: before Linux 6.9, which cannot resend them.
+ */
 import { closeSync, constants, fstatSync, openSync, readSync, writeSync } from 'node:fs';
 import { mapShared, punchHole } from '../device/native.ts';
 import { REQUEST_BYTES_MAX, REQUEST_HEADER_BYTES, SILENT_OPCODES } from '../kernel/abi.ts';
 import { decodeHeader } from '../kernel/decode.ts';
 
-/** Bytes that slots keep for the next requests. Beyond that, a slot's memory is given back with its answer. */
+/** Bytes that slots keep for the next requests. Beyond that, a slot's memory is freed at its reply. */
 const SPARE_BYTES_MAX = 4 * 2 ** 20;
 
-/** A place in the file, with room for any request. */
+/** A place in the file, large enough for any request. */
 interface Slot {
   readonly offset: number;
-  /** The most that it has held since its memory was given back. */
+  /** The most that it has held since its memory was last freed. */
   bytes: number;
 }
 
 /**
  * A sparse file on tmpfs. Its beginning is the buffer into which the kernel puts each request, so there is no moment at which
- * only this process knows one. Before the next read, the request is copied to a slot behind. Answers are not written down:
+ * only this process knows one. Before the next read, the request is copied to a slot further on. Replies are not recorded:
  * the kernel can be asked which requests still wait.
  */
 export class UnansweredRequests {
@@ -28,7 +32,7 @@ export class UnansweredRequests {
   #spareBytes = 0;
   #end = REQUEST_BYTES_MAX;
 
-  /** Opens or makes the file. Throws when there is no room for its buffer. */
+  /** Opens or makes the file. Throws when there is no space for its buffer. */
   constructor(path: string) {
     this.#descriptor = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);
     try {
@@ -41,7 +45,7 @@ export class UnansweredRequests {
     this.buffer.set(Buffer.from(this.buffer));
   }
 
-  /** What earlier daemons have read and the kernel still waits for, oldest first. Call it once, before the first read. */
+  /** The requests that earlier daemons have read and that still await a reply, oldest first. Call it once, before the first read. */
   inherit(isWaiting: (requestId: number) => boolean): Buffer[] {
     const found = new Map<number, Buffer>();
     const { size } = fstatSync(this.#descriptor);
@@ -64,7 +68,7 @@ export class UnansweredRequests {
     return [...found].sort(([a], [b]) => a - b).map(([, bytes]) => bytes);
   }
 
-  /** Notes a request that was read. Without room it is left out: then a kill ends it with EIO. */
+  /** Records a request that was read. Without free space it is skipped, and then fails with EIO if the daemon is killed. */
   keep(request: Buffer): void {
     if (request.length < REQUEST_HEADER_BYTES) return;
     const { opcode, requestId } = decodeHeader(request);
@@ -78,7 +82,7 @@ export class UnansweredRequests {
     }
   }
 
-  /** The kernel has the answer. */
+  /** Frees a request's slot once the kernel has the reply. */
   answered(requestId: number): void {
     const slot = this.#used.get(requestId);
     if (slot === undefined) return;

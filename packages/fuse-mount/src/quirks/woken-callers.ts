@@ -1,18 +1,20 @@
 /**
- * Waits until programs have taken in the names that they were answered. Each puts its name into the kernel's cache itself, when
- * it wakes up, and would so undo an expiry that came before: docs/decisions/0013-names-expire.md.
+ * Waits until threads have processed the replies to their lookups. Each thread inserts the name into the kernel's cache itself
+ * when it wakes up, and would thereby undo an earlier expiry: docs/decisions/0013-names-expire.md.
+ *
+ * Kernels: all. {@link LastFound} serves only the PRUNE notification of Linux 6.18 and later.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIMITS, type NodeReference, nodeKey } from '@holdfast/protocol';
 
-/** Milliseconds after its answer for which a caller without a processor is waited for: as long as leases allow for such a delay. */
+/** Milliseconds after its reply that a caller who gets no CPU is waited for: the longest delay that leases allow for. */
 export const STARVED_MS_MAX = LIMITS.sessionLeaseMs - LIMITS.sessionTrustMs;
-/** Milliseconds that a caller gets who cannot be watched, because it is in another pid namespace. */
+/** Milliseconds to wait for a caller that cannot be watched, because it is in another pid namespace. */
 export const UNSEEN_MS = 250;
-/** Ticks after which a thread that never sleeps has surely gone on. Two of them may come from rounding. */
+/** Ticks of CPU time after which a thread that never sleeps has surely moved on. Two of them may come from rounding. */
 const GONE_ON_TICKS = 3;
-const LOOK_AGAIN_MS = 2;
+const POLL_MS = 2;
 
 /** How callers are watched. */
 export interface CallerWatch {
@@ -22,7 +24,7 @@ export interface CallerWatch {
   readonly nowMs: () => number;
 }
 
-/** Resolves when a thread that was woken by an answer at `answeredAtMs` has gone on. Its pid is 0 when it cannot be seen. */
+/** Resolves when a thread that was woken by a reply at `answeredAtMs` has moved on. `pid` is 0 when the thread is not visible. */
 export async function takenIn(
   pid: number,
   answeredAtMs: number,
@@ -35,11 +37,11 @@ export async function takenIn(
     if (ticks === undefined) return;
     first ??= ticks;
     if (ticks - first >= GONE_ON_TICKS) return;
-    await sleep(LOOK_AGAIN_MS);
+    await sleep(POLL_MS);
   }
 }
 
-/** The node that each thread was last answered. It has taken in all earlier ones. */
+/** The node that each thread last got in a reply. The thread has processed all earlier replies. */
 export class LastFound {
   readonly #watch: CallerWatch;
   readonly #byPid = new Map<number, { readonly node: NodeReference; readonly atMs: number }>();
@@ -49,7 +51,7 @@ export class LastFound {
     this.#watch = watch;
   }
 
-  /** A thread is about to be answered a name. */
+  /** Records that a thread is about to get a name in a reply. */
   answered(pid: number, node: NodeReference): void {
     const atMs = this.#watch.nowMs();
     this.#byPid.set(pid, { node, atMs });
@@ -59,7 +61,10 @@ export class LastFound {
       if (atMs - found.atMs > STARVED_MS_MAX) this.#byPid.delete(other);
   }
 
-  /** {@link takenIn} for all who have found one of these. Threads that cannot be seen share a pid, and may have found any. */
+  /**
+   * Runs {@link takenIn} for each thread that last found one of the nodes. Invisible threads share pid 0, and may have found
+   * any.
+   */
   async takenIn(nodes: readonly NodeReference[]): Promise<void> {
     const keys = new Set(nodes.map(nodeKey));
     const callers = [...this.#byPid].filter(
