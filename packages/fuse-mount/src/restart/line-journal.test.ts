@@ -29,7 +29,7 @@ describe('a journal on a disk that others fill', () => {
   };
   const free = (): void => rmSync(join(directory, 'full'));
 
-  it('has everything again as soon as there is room, and is whole in between', () => {
+  it('has everything again as soon as there is free space, and is whole in between', () => {
     const handles = new OpenHandles(path);
     handles.opened(2, FILE);
     fill();

@@ -20,16 +20,16 @@ const DEAD_LINES_MAX = 4096;
 /**
  * A file of lines that outlives a killed process (but need not outlive the host): each line is one
  * write, and a last line that was cut off is as if it had never been written. While the disk is full the
- * file stays as it is; the first line for which there is room again brings all that is missing.
+ * file stays as it is; the first line that fits again makes it catch up with all missing lines.
  */
 export class LineJournal {
   readonly #path: string;
   readonly #living: () => readonly string[];
   #descriptor: number | undefined;
   #deadLines = 0;
-  /** In the file, the dead ones too. */
+  /** Lines in the file, including dead ones. */
   #lines = 0;
-  /** There was no room for a line, or only for a part of it. */
+  /** A line, or a part of one, is missing for lack of space. */
   #isBehind = false;
 
   /**
@@ -51,34 +51,34 @@ export class LineJournal {
     }
   }
 
-  /** Begins to write: what lives, and then what is added. */
+  /** Rewrites the file with the live lines, and opens it for appending. */
   begin(): void {
     this.#descriptor = openSync(this.#path, 'a', 0o600);
     this.#rewrite();
   }
 
-  /** Adds a line; on return a successor will find it, if there was room. Does nothing after {@link close}. */
+  /** Appends a line, which the next daemon will find unless the disk was full. Does nothing after {@link close}. */
   append(line: string): void {
     if (this.#descriptor === undefined) return;
     this.#lines += 1;
     if (this.#isBehind) this.#rewrite();
     else
-      this.#isBehind = !hadRoom(
+      this.#isBehind = !tryWrite(
         () => writeSync(Number(this.#descriptor), `${line}\n`) > line.length,
       );
   }
 
-  /** As {@link append}, but also after {@link close}: for what no request would tell the successor again. */
+  /** Like {@link append}, but works after {@link close} too, for facts that no resent request would bring to the next daemon. */
   appendEvenIfClosed(line: string): void {
     if (this.#descriptor !== undefined) this.append(line);
     else if (!this.#isBehind && existsSync(this.#path))
-      this.#isBehind = !hadRoom(() => {
+      this.#isBehind = !tryWrite(() => {
         appendFileSync(this.#path, `${line}\n`);
         return true;
       });
   }
 
-  /** Adds a line that takes an earlier one back. */
+  /** Appends a line that cancels an earlier one. */
   retract(line: string): void {
     this.append(line);
     this.#deadLines += 2;
@@ -91,8 +91,8 @@ export class LineJournal {
     const aside = `${this.#path}.new`;
     let text: readonly string[] = [];
     let descriptor: number | undefined;
-    this.#isBehind = !hadRoom(() => {
-      // Else each open and close would go through all open files, for as long as it is full.
+    this.#isBehind = !tryWrite(() => {
+      // Otherwise every open and close would walk all open files for as long as the disk is full.
       if (this.#isBehind && isFull(dirname(aside))) return false;
       text = this.#living().map((line) => `${line}\n`);
       descriptor = openSync(aside, 'w', 0o600);
@@ -123,8 +123,8 @@ function isFull(directory: string): boolean {
   return blocks > 0 && bfree === 0;
 }
 
-/** What a write answers; false when the disk is full, or the host is short of open files or memory. */
-function hadRoom(write: () => boolean): boolean {
+/** Returns the result of `write`, or false when the disk is full or the host is short of descriptors or memory. */
+function tryWrite(write: () => boolean): boolean {
   try {
     return write();
   } catch (error) {

@@ -8,10 +8,9 @@ import type { Watermark } from './restart.ts';
 const ID_STEP = 2;
 
 /**
- * On kernels without RESEND (before Linux 6.9): frees the callers of requests that an earlier daemon
- * read and never answered. The first id that is read bounds them from above; every lower one that
- * we did not read ourselves is answered EIO, which means nothing to those that do not wait. Not EINTR: it may have been done, and
- * programs would do it again.
+ * On kernels without RESEND (before Linux 6.9), frees the callers of requests that an earlier daemon read and never answered.
+ * The first id that this daemon reads is their upper bound. Every lower id that is not in flight gets EIO, which the kernel
+ * ignores if nobody waits for it. EINTR would be wrong: the request may have been executed, and programs would repeat it.
  */
 export class LostRequests {
   readonly #channel: Pick<Channel, 'replyError'>;
@@ -45,7 +44,7 @@ export class LostRequests {
     this.#watermark.advance(oldest);
   }
 
-  /** Slice by slice, so that living requests are served meanwhile. */
+  /** Works in batches, so that new requests are served meanwhile. */
   #search(from: number, { before }: { before: number }): void {
     const end = Math.min(before, from + ID_STEP * MOUNT_LIMITS.lostAnswersPerTurn);
     for (let id = from; id < end; id += ID_STEP) {

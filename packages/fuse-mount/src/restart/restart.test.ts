@@ -76,7 +76,7 @@ describe('the state of a connection', () => {
     second.close();
   });
 
-  it('lets requests go on when there is no room for the watermark', () => {
+  it('lets requests go on when there is no space for the watermark', () => {
     symlinkSync('/dev/full', join(directory, STATE_FILE.watermark));
     const watermark = new Watermark(directory, 100);
     expect(() => watermark.advance(100)).not.toThrow();

@@ -38,13 +38,13 @@ export const STATE_FILE = {
   /** Unanswered requests, where the kernel cannot send them again. */
   requests: 'requests',
   watermark: 'watermark',
-  /** Where the daemon that runs tells its metrics. */
+  /** Where the running daemon serves its metrics. */
   metrics: 'metrics.sock',
   /** Directory of the client's session. */
   session: 'session',
 } as const;
 
-/** Where state lies that is written much: in the keeper's tmpfs, if the state directory is on a disk. */
+/** The path of frequently written state. It is in the keeper's tmpfs if the state directory is on a disk. */
 export function memoryDirectory(directory: string, what: 'session' | 'pages' | 'requests'): string {
   const memory = join(directory, 'memory');
   // Not existsSync, which takes any failure for absence: the unsent changes would be passed over.
@@ -57,7 +57,7 @@ export function memoryDirectoryOfKeeper(directory: string, keeperPid: number): s
   return link?.isSymbolicLink() === true ? `/proc/${keeperPid}/fd/4` : directory;
 }
 
-/** Writes down what was agreed; on return a killed daemon's successor will find it. */
+/** Saves the outcome of INIT, so that the next daemon finds it even if this one is killed. */
 export function saveInit(directory: string, saved: SavedInit): void {
   const { agreement, requestId } = saved;
   const text = JSON.stringify({
@@ -143,7 +143,7 @@ export class Watermark {
     this.#step = step;
   }
 
-  /** All ids below `requestId` have been answered. */
+  /** Records that all ids below `requestId` have been answered. */
   advance(requestId: number): void {
     if (requestId < this.#written + this.#step) return;
     const bytes = Buffer.alloc(8);
