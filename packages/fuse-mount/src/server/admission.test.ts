@@ -54,7 +54,7 @@ describe('Admission', () => {
     expect(started.slice(-2)).toEqual(others);
   });
 
-  it('bounds the changes of all volumes, not what only looks', () => {
+  it('bounds the changes of all volumes, but not queries', () => {
     admitMany(runningPerVolumeMax, 'write', 1);
     admitMany(runningPerVolumeMax, 'write', 2);
     expect(started.length).toBe(changesMax);
@@ -71,7 +71,7 @@ describe('Admission', () => {
     expect(started.at(-1)).toBe(change);
   });
 
-  it('has room for the page cache when all others may be waiting for it', () => {
+  it('admits the page cache when all others may be waiting for it', () => {
     admitMany(runningPerVolumeMax + 1, 'write', 1);
     admitMany(runningPerVolumeMax, 'write', 2);
     expect(started.length).toBe(changesMax);
@@ -83,7 +83,7 @@ describe('Admission', () => {
     expect(started.slice(changesMax)).toEqual([pageIn, writeBack, writeThrough, truncate]);
   });
 
-  it('is full by number or by bytes, and has room again at half', () => {
+  it('is full by number or by bytes, and accepts again at half', () => {
     admitMany(runningPerVolumeMax + queuedMax - 1, 'read', 1);
     expect([admission.isFull, admission.hasRoom]).toEqual([false, false]);
     admit('read', 1);

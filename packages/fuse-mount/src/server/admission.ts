@@ -1,8 +1,7 @@
 /**
- * Which requests are worked on now and which wait. Each volume has a lane with a limit of its own,
- * so that a volume that cannot be reached does not hold up the others. What the kernel reads and writes
- * back for its page cache has another one: requests of the first may wait until pages have been dropped.
- * Tries of locks have a third, since they may wait a minute for a holder that has died.
+ * Decides which requests run now and which wait. Each volume has a lane with its own limit, so that an unreachable volume does
+ * not block the others. Page cache reads and write-backs have a second lane, because requests in the first may wait until pages
+ * are dropped. Non-blocking lock requests have a third, because they may wait a minute for a holder that has died.
  */
 import { WRITE_FLAG } from '../kernel/flags.ts';
 import type { RequestBody } from '../kernel/requests.ts';
@@ -20,8 +19,8 @@ interface Lane {
   readonly queue: Admitted[];
 }
 
-/** Operations that change nothing: they take no place among a session's commands. */
-const LOOKS: ReadonlySet<string> = new Set([
+/** Operations that change nothing, and so use none of a session's request numbers. */
+const QUERIES: ReadonlySet<string> = new Set([
   'lookup',
   'getattr',
   'readlink',
@@ -36,7 +35,7 @@ const LOOKS: ReadonlySet<string> = new Set([
   'lseek',
 ]);
 
-/** The waiting rooms of one mount. */
+/** The request queues of one mount. */
 export class Admission {
   readonly #lanes = new Map<number, Lane>();
   readonly #start: (admitted: Admitted) => void;
@@ -62,7 +61,7 @@ export class Admission {
     );
   }
 
-  /** Whether reading may go on after {@link isFull}; lower, so that it does not flutter. */
+  /** Whether reading may go on after {@link isFull}; the threshold is lower, to avoid flapping. */
   get hasRoom(): boolean {
     return (
       this.#queued <= MOUNT_LIMITS.queuedMax / 2 &&
@@ -70,7 +69,7 @@ export class Admission {
     );
   }
 
-  /** Starts a request now, or when its turn has come. */
+  /** Starts a request now, or queues it. */
   admit(admitted: Admitted): void {
     const lane = this.#laneOf(admitted);
     if (lane.queue.length === 0 && this.#mayStart(lane, admitted)) {
@@ -82,15 +81,15 @@ export class Admission {
     this.#queuedBytes += payloadBytes(admitted);
   }
 
-  /** A started request has been answered; starts those whose turn this makes it. */
+  /** Records that a running request has been answered, and starts the queued ones that may run now. */
   finished(admitted: Admitted): void {
     const lane = this.#laneOf(admitted);
     lane.running -= 1;
     this.#running -= 1;
-    if (!isLook(admitted)) this.#changes -= 1;
+    if (!isQuery(admitted)) this.#changes -= 1;
     if (lane.running === 0 && lane.queue.length === 0) this.#lanes.delete(laneNumber(admitted));
     this.#advance(lane);
-    // A place among the changes may be what another volume waits for.
+    // Another volume may be waiting for the slot that this change has freed.
     for (const other of this.#queued > 0 ? [...this.#lanes.values()] : []) this.#advance(other);
   }
 
@@ -106,7 +105,7 @@ export class Admission {
     return false;
   }
 
-  /** Forgets everyone who waits. */
+  /** Empties all queues. */
   clear(): void {
     for (const lane of this.#lanes.values()) {
       for (const admitted of lane.queue.splice(0)) this.#unqueued(admitted);
@@ -126,13 +125,13 @@ export class Admission {
   #mayStart(lane: Lane, admitted: Admitted): boolean {
     if (lane.running >= MOUNT_LIMITS.runningPerVolumeMax) return false;
     const spare = isForPageCache(admitted) ? MOUNT_LIMITS.writeBacksMin : 0;
-    return isLook(admitted) || this.#changes < MOUNT_LIMITS.changesMax + spare;
+    return isQuery(admitted) || this.#changes < MOUNT_LIMITS.changesMax + spare;
   }
 
   #begin(lane: Lane, admitted: Admitted): void {
     lane.running += 1;
     this.#running += 1;
-    if (!isLook(admitted)) this.#changes += 1;
+    if (!isQuery(admitted)) this.#changes += 1;
     this.#start(admitted);
   }
 
@@ -170,9 +169,9 @@ function isForPageCache({ body }: Pick<Admitted, 'body'>): boolean {
   return body.op === 'write' && (body.writeFlags & WRITE_FLAG.lockOwner) === 0;
 }
 
-/** Trying a lock counts as a look: it has no command under way while it waits. */
-function isLook(admitted: Admitted): boolean {
-  return LOOKS.has(admitted.request.op) || isLockTry(admitted);
+/** A non-blocking lock request counts as a query: it has no command in flight while it waits. */
+function isQuery(admitted: Admitted): boolean {
+  return QUERIES.has(admitted.request.op) || isLockTry(admitted);
 }
 
 function payloadBytes({ body }: Admitted): number {

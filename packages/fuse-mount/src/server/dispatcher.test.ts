@@ -417,7 +417,7 @@ describe.each([
     const limit = MOUNT_LIMITS.runningPerVolumeMax + MOUNT_LIMITS.queuedMax;
     const turn = () => new Promise((resolve) => setTimeout(resolve, 2));
     let sent = 0;
-    // What the daemon does not read fills the socket, whose room is far less than the excess sent.
+    // What the daemon does not read fills the socket, whose buffer is far less than the excess sent.
     for (let fullTurns = 0; sent < limit + 3000 && fullTurns < 50; ) {
       if (kernel.send(request(OPCODE.readlink, BigInt(sent * 2 + 4), ZEROS))) {
         sent += 1;
@@ -430,7 +430,7 @@ describe.each([
     expect(sent).toBeGreaterThanOrEqual(limit);
     expect(sent).toBeLessThan(limit + 3000);
     expect(runningMax).toBe(MOUNT_LIMITS.runningPerVolumeMax);
-    // A few at a time, since the socket has room for few replies.
+    // A few at a time, since the socket buffers only a few replies.
     while (kernel.receive().length < sent) {
       for (const resolve of waiting.splice(0, 32)) resolve();
       await turn();

@@ -24,14 +24,14 @@ import { MOUNT_LIMITS } from '../limits.ts';
 import { Admission, type Admitted } from './admission.ts';
 import { PendingRequest } from './pending-request.ts';
 
-/** What a mount tells of itself. */
+/** Receives the events of a mount. */
 export interface MountObserver {
   /**
    * A request was answered: its operation, the seconds since it was read, its errno (0: success), and how many bytes
    * of a file it read or wrote.
    */
   onRequest?(op: RequestName, seconds: number, errno: number, bytes: number): void;
-  /** Other files that programs have open are void: see MountServer.voidFiles. */
+  /** The set of stale open files has changed: see MountServer.voidFiles. */
   onVoid?(): void;
   /** A program makes or looks up a file as a database server does: see `isMadeByServer` and `LOOKED_UP_BY_SERVER`. */
   onServerFile?(file: ServerFile): void;
@@ -40,7 +40,7 @@ export interface MountObserver {
 }
 
 /**
- * From bytes to handlers and back: each request read gets exactly one reply, whatever happens. A
+ * Decodes requests, runs their handlers and sends the replies. Every request gets exactly one reply, whatever happens: a
  * request without a reply would leave its caller unkillable.
  */
 export class Dispatcher implements ChannelListener {
@@ -73,15 +73,15 @@ export class Dispatcher implements ChannelListener {
     readonly state: () => MountState;
     readonly observer: MountObserver;
     readonly fences?: VolumeFences | undefined;
-    /** How requests are laid out, once that is agreed; asked for each. */
+    /** The layout of requests, once INIT has agreed on it. Called for each request. */
     readonly dialect: () => Dialect | undefined;
     /** Decides on INIT; throws to refuse the connection. */
     readonly onInit: (body: InitRequest, header: RequestHeader) => Reply;
-    /** Told of every request that will be answered later, and the lowest id of those. */
+    /** Called for every request that will be answered later, with the lowest id in flight. */
     readonly onRead: (header: RequestHeader, oldest: number) => void;
-    /** Told when the answer of a request has left, with each id under which it changed something. */
+    /** Called after a reply was sent, once for each id under which the request may have changed something. */
     readonly onAnswered: (requestId: number) => void;
-    /** Told before a request is answered with an error. */
+    /** Called before a request is answered with an error. */
     readonly onFailing: (requestId: number) => void;
     readonly onEnd: (error: HoldfastError | undefined) => void;
   }) {
@@ -108,13 +108,13 @@ export class Dispatcher implements ChannelListener {
   }
 
   /**
-   * Resolves when the last closes of a file that were read (before `request`, if it is given) have been
-   * worked on: close(2) has returned already, and what was locked through them is free to its caller.
+   * Resolves when the RELEASE requests of a file that were read (before `request`, if it is given) have been handled. Their
+   * close(2) has already returned, so the program expects their locks to be free.
    */
   async released({ volume, ino }: NodeReference, request?: PendingRequest): Promise<void> {
     const closes: Promise<void>[] = [];
     for (const other of this.#inFlight.values()) {
-      // Those that were sent again were not read in order.
+      // Resent requests were not read in order.
       if (other === request && !request.isResent) break;
       if (request?.isResent === true && other.requestId > request.requestId) continue;
       const { op, node } = other;
@@ -125,8 +125,8 @@ export class Dispatcher implements ChannelListener {
   }
 
   /**
-   * Resolves when all last closes of a file have been worked on whose close(2) has returned: what the
-   * kernel has for us is read first, and what it holds back because too much is under way already.
+   * Resolves when every RELEASE of a file whose close(2) has returned has been handled. It first reads the kernel's queue,
+   * including the requests that the kernel holds back because too many background requests are in flight.
    */
   async allReleased(node: NodeReference): Promise<void> {
     for (;;) {
@@ -226,7 +226,10 @@ export class Dispatcher implements ChannelListener {
     else this.#admission.admit(admitted);
   }
 
-  /** Reads on though the queue is full. All running requests may wait for the notification, which may need an unread request. */
+  /**
+   * Resumes reading even if the queue is full: all running requests may wait for the notification, which may need an unread
+   * request.
+   */
   onNotifying(): void {
     if (this.#onIdle === undefined) this.#channel.resume();
   }
@@ -257,7 +260,7 @@ export class Dispatcher implements ChannelListener {
     });
   }
 
-  /** Never rejects: what is thrown is answered. */
+  /** Never rejects: an exception becomes an error reply. */
   async #work(request: PendingRequest, body: RequestBody): Promise<void> {
     try {
       const handler = HANDLERS[body.op as keyof typeof HANDLERS] as Handler<RequestName>;
@@ -265,16 +268,16 @@ export class Dispatcher implements ChannelListener {
       refuseVoid(body, state);
       this.#fences?.refuse(body.op, request.node.volume);
       const reply = await handler(body as never, request, state);
-      // This daemon has closed its journals. Without an answer, the next one gets the request again and notes it.
+      // This daemon has closed its journals. Without a reply, the next daemon gets the request again and journals it.
       if (this.#channel.isClosed) return;
-      // What it was for may have become void meanwhile: then it is not known of which file this is.
+      // The handle may have become stale meanwhile. Then it is unknown which version of the file the result belongs to.
       refuseVoid(body, state);
       this.#answer(request, reply, fileBytes(body, reply));
       if (body.op === 'write' && !isFromCache(body)) this.#payloads.release(body.bytes);
     } catch (error) {
       // It has failed because this daemon ends. The next one gets the request again.
       if (this.#channel.isClosed) return;
-      // Whoever stored it may have ended, and asks for the outcome with msync(2) or close(2) at best.
+      // Log the loss: the program that stored the bytes may have exited, and learns of it from msync(2) or close(2) at best.
       if (body.op === 'write' && isFromCache(body)) {
         const { volume, ino } = request.node;
         this.#observer.onProblem?.('pages.lost', { volume, ino, offset: body.offset, error });
@@ -309,10 +312,9 @@ export class Dispatcher implements ChannelListener {
   }
 
   /**
-   * A signal came to a waiting caller. Only a lock wait gives up for any signal, not an unlock. Everything else
-   * behaves as on a local disk, whose reads and writes no handled signal disturbs (databases take
-   * EINTR from fsync for a lost disk): it gives up when the caller is being killed. The kernel tells
-   * of the first signal only, hence the repeated look.
+   * Handles a signal to a waiting caller. Any signal ends a wait for a lock, but not an unlock. All other requests end only
+   * when the caller is being killed, as on a local disk (databases take EINTR from fsync for a lost disk). The kernel reports
+   * only the first signal, so the check is repeated.
    */
   #interrupt(requestId: number): void {
     const request = this.#inFlight.get(requestId);
@@ -352,10 +354,10 @@ function fileBytes(body: RequestBody, reply: Reply): number {
   return reply.data.reduce((sum, part) => sum + part.length, 0);
 }
 
-/** What a file is closed with, whatever became of it. */
+/** The requests that close a handle, which work on stale handles too. */
 const CLOSING: ReadonlySet<RequestName> = new Set<RequestName>(['flush', 'release', 'releasedir']);
 
-/** Refuses what is asked of a file or directory that was opened before its volume became void: ESTALE. */
+/** Throws ESTALE for a request on a stale handle, unless it closes the handle. */
 function refuseVoid(body: RequestBody, { handles }: MountState): void {
   if (!('handle' in body) || body.handle === undefined || CLOSING.has(body.op)) return;
   handles.refuseVoid(body.handle);

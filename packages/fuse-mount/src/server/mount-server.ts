@@ -115,7 +115,7 @@ export class MountServer {
   #watermark: Watermark | undefined;
   #lost: LostRequests | undefined;
 
-  /** Begins to serve; goes on where an earlier daemon left off when the state directory knows of one. */
+  /** Starts to serve. Continues where an earlier daemon left off, if the state directory has its state. */
   static start(options: MountServerOptions): MountServer {
     return new MountServer(options);
   }
@@ -237,7 +237,7 @@ export class MountServer {
     return this.#handles.size;
   }
 
-  /** How many files of each volume programs still have open that were made void: they must be opened again. */
+  /** For each volume, how many stale files programs still have open. They must be opened again. */
   get voidFiles(): ReadonlyMap<VolumeNumber, number> {
     return this.#handles.voidFiles;
   }
@@ -277,7 +277,7 @@ export class MountServer {
     const offer = { ...body, flags: body.flags & ~(this.#options.withoutFlags ?? 0n) };
     const agreement = negotiate(offer, this.#options.wishes);
     const directory = this.#options.stateDirectory;
-    // Before the answer: a successor that knows an unanswered INIT is well, the contrary is not.
+    // Save before replying: the next daemon can cope with a saved INIT that has no reply, but not with the reverse.
     if (directory !== undefined) saveInit(directory, { requestId: header.requestId, agreement });
     this.#agree(agreement, { isRestart: false });
     return encodeAgreement(agreement);
@@ -346,7 +346,7 @@ export class MountServer {
     this.#agree(agreement, { isRestart: true });
     this.#isResuming = true;
     const { fileSystem, observer } = this.#options;
-    // These first: a recall may not have time for all.
+    // These go first, because a recall may not have time for all files.
     for (const node of this.#openForWriting)
       if (this.#mappedPages.hasRecords(node)) this.#unlockedStores.putOff(node);
     // All pages are dropped then anyway. Afterwards, renames and recalls need not go through every open file.
@@ -361,17 +361,20 @@ export class MountServer {
       this.#handles.inodes.ensure(node).writeLocks.inherited(handle);
       if (write) this.#unlockedStores.putOff(node);
       if (isAlone) this.#mappedPages.openedForPages(node);
-      else this.#mappedPages.suspect(node); // of what its predecessor gave the kernel nothing is known
+      else this.#mappedPages.suspect(node); // nothing is known of the pages that the previous daemon served
     }
     for (const node of this.#handles.directories) fileSystem.openDirectory(node);
-    // It may have died between writing INIT's outcome down and answering.
+    // The previous daemon may have died between saving INIT's outcome and replying.
     this.#channel.reply({ requestId, isResent: false }, encodeAgreement(agreement));
     if (hasResend(agreement)) this.#channel.notifyNow(encodeResend());
     // An idle host sends no new request, and one number that stays taken would in time block its whole session.
     void this.#channel.drained().then(() => this.#resumed());
   }
 
-  /** RESEND puts requests before all others: the first that is not sent again ends them, and so does an empty queue. */
+  /**
+   * Ends the resend phase. Resent requests come before all others, so it ends at the first new request, or when the queue is
+   * empty.
+   */
   #resumed(): void {
     if (!this.#isResuming) return;
     this.#isResuming = false;
@@ -380,7 +383,7 @@ export class MountServer {
     );
   }
 
-  /** An open that an earlier daemon has done, and that ends in an error, is open to nobody: no RELEASE will come. */
+  /** Undoes an open that an earlier daemon has executed and that now fails: the kernel will send no RELEASE for it. */
   #undoOpen(requestId: number): void {
     const { fileSystem, observer } = this.#options;
     const file = this.#handles.get(requestId);

@@ -37,7 +37,7 @@ export class PendingRequest implements RequestContext {
     this.readAtMs = readAtMs;
   }
 
-  /** Made when first asked for: most requests never need one, and it costs as much as a small request. */
+  /** Allocated on first use: most requests never need a signal, and it costs as much as a small request. */
   get signal(): AbortSignal {
     this.#abort ??= new AbortController();
     if (this.#isInterrupted) this.#abort.abort();
@@ -62,13 +62,13 @@ export class PendingRequest implements RequestContext {
     await this.#answered.promise;
   }
 
-  /** The caller no longer wants it: the file system may give up with EINTR. */
+  /** Records that the caller has given up, so that the file system may fail with EINTR. */
   interrupt(): void {
     this.#isInterrupted = true;
     this.#abort?.abort();
   }
 
-  /** To be called before the reply is written; throws INTERNAL at the second time. */
+  /** Must be called before the reply is written. Throws INTERNAL when it is called twice. */
   markAnswered(): void {
     if (this.#isAnswered) {
       throw new HoldfastError('INTERNAL', `${this.op} ${this.requestId} was to be answered twice`);
@@ -82,10 +82,7 @@ export class PendingRequest implements RequestContext {
     return step - (step % 2);
   }
 
-  /**
-   * The context for a second change within this request: exactly-once goes by id, and the kernel
-   * gives out even ones only.
-   */
+  /** The context for a second change within this request. Exactly-once execution goes by id, and the kernel uses only even ids. */
   secondStep(): RequestContext {
     this.#second ??= new SecondStep(this);
     return this.#second;
