@@ -42,11 +42,11 @@ const CLOSE_MS_MAX = 5_000;
 const CACHES_MS_MAX = LIMITS.sessionTrustMs + 1_000;
 /** Milliseconds for the write-back of mapped pages before programs are cut off. */
 const MAPPINGS_MS_MAX = 10_000;
-/** Milliseconds to tell the cluster of access times. Other hosts must drop their caches first, which may take a lease. */
+/** Milliseconds to send access times to the cluster. Other hosts must drop their caches first, which may take a lease. */
 const ACCESSES_MS_MAX = LIMITS.sessionLeaseMs + 2_000;
 /** Milliseconds in which failed requests are logged once, with their number. */
 const FAILURES_EVERY_MS = 10_000;
-/** Milliseconds in which changes of void files are gathered. */
+/** Milliseconds in which changes of the stale files are coalesced. */
 const VOID_PAUSE_MS = 100;
 /** Milliseconds after which the port for metrics is tried again. */
 const PORT_AGAIN_MS = 2_000;
@@ -55,7 +55,7 @@ const DAMAGED = "what was not synced is lost, and open files are void; test this
 
 const log = pino(logFormat('mount', 'info'), logOutput(process.stderr));
 
-/** Failures of single requests are for metrics; the log tells of the first of a while and of how many. */
+/** Metrics count every failed request. The log gets only the first failure of each interval, with a count. */
 class LoggingObserver implements MountObserver {
   readonly #metrics: MountMetrics;
   readonly #log: Logger;
@@ -142,7 +142,7 @@ async function run(options: DaemonOptions): Promise<number> {
     client
       .resumeSessions()
       .catch((error: unknown) => log.warn({ event: 'sessions.not-resumed', error }));
-  // Programs use the mount: it does not end for want of a port that somebody took while it restarted.
+  // Programs are using the mount, so it must not exit just because another process took the port during a restart.
   const failed = (error: Error): void => log.error({ event: 'metrics.failed', error });
   if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
@@ -152,7 +152,10 @@ async function run(options: DaemonOptions): Promise<number> {
   return status;
 }
 
-/** Reads what an earlier daemon has left. If that is damaged, each later one would fail too, and programs would wait for ever. */
+/**
+ * Reads an earlier daemon's state, and exits for good if it is damaged: every later daemon would fail too, and programs would
+ * hang.
+ */
 function inherited<T>(read: () => T): T {
   try {
     return read();
@@ -209,7 +212,7 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   const areMappingsSent =
     outcome !== 'cut-off' ||
     (await sent(withDeadline('mapped pages', MAPPINGS_MS_MAX, () => server.writeMappingsBack())));
-  // While requests are still answered: the kernel may have pages to write back.
+  // This must run while requests are still served, because the kernel may have pages to write back.
   const dropCaches = () => Promise.race([client.stopCaching(), server.ended]);
   const areCachesDropped =
     outcome === 'handover' && (await step('caches', CACHES_MS_MAX, dropCaches));
@@ -223,14 +226,17 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
     return EXIT_RESTART;
   }
   const isSent = await sent(client.sync());
-  // The last hosts of a cluster that is being stopped have nobody to tell.
+  // The last hosts of a cluster that is being stopped have no quorum to send to.
   await step('access times', ACCESSES_MS_MAX, () => whileQuorum(client, client.tellAccesses()));
   await step('close', CLOSE_MS_MAX, () => whileQuorum(client, client.close()));
   if (outcome === 'cut-off') await server.cutOff();
   return isSent && areMappingsSent ? 0 : EXIT_UNSENT;
 }
 
-/** Whether a step of the end succeeds in time. If not it is logged: the next one may still succeed. */
+/**
+ * Runs a step of the shutdown, and returns whether it succeeded in time. A failure is only logged: the next step may still
+ * succeed.
+ */
 async function step(name: string, limitMs: number, work: () => Promise<unknown>): Promise<boolean> {
   try {
     await withDeadline(name, limitMs, work);
@@ -264,7 +270,7 @@ function showForContainers(path: string, { mountpoint, stateDirectory }: DaemonO
 
 /** When a session ends: fences its volumes that had files open or unsent changes, and those for one host at a time. */
 function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: ClusterClient): void {
-  // The server listens since before, so it has made the files void by now.
+  // The server registered its listener earlier, so it has already marked the files as stale.
   client.fileSystem().onInvalidate(async (what) => {
     if (what.what !== 'handles' || what.why !== 'session-ended') return;
     const isSingle = client.volumes.knownByNumber(what.volume)?.policy.access === 'single';
@@ -272,13 +278,13 @@ function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: Clu
     try {
       if (isSingle || isInUse) fences.raise(what.volume);
     } catch (error) {
-      // /run is full. Open files are void all the same, and the next daemon would fare no better.
+      // /run is full. Open files are stale all the same, and the next daemon would fare no better.
       log.error({ event: 'fence.failed', volume: what.volume, error });
     }
   });
 }
 
-/** Tells people of volumes in which programs have files open that are void. */
+/** Reports to operators the volumes in which programs have stale files open. */
 class VoidVolumes {
   readonly #voidFiles: () => ReadonlyMap<VolumeNumber, number>;
   readonly #client: ClusterClient;
@@ -296,7 +302,7 @@ class VoidVolumes {
     this.#options = options;
   }
 
-  /** A program that ends closes all its files at once: that is told once. */
+  /** Schedules a report. A program that exits closes all its files at once, which should give only one. */
   changed(): void {
     if (this.#isDue) return;
     this.#isDue = true;
@@ -318,7 +324,7 @@ class VoidVolumes {
     try {
       noteVoidFiles(stateDirectory, dataDirectory, voidFiles);
     } catch (error) {
-      // For people only: no reason to end.
+      // The file only informs operators, so this is no reason to exit.
       log.warn({ event: 'volume.void-not-noted', error });
     }
   }
