@@ -134,7 +134,7 @@ export class MountRoot {
     const entry = await this.entry();
     if (entry === undefined || !entry.type.startsWith('fuse')) {
       const found = entry === undefined ? 'nothing is' : `a ${entry.type} file system is`;
-      const advice = "is 'holdfast run' running?";
+      const advice = "this host's mount is down; 'holdfast status' and 'holdfast doctor' say why";
       throw new HoldfastError('UNREACHABLE', `${found} mounted at ${this.path}: ${advice}`);
     }
     const [system, own, parent] = await Promise.all([

@@ -52,7 +52,7 @@ export async function checkMount(
 ): Promise<Finding[]> {
   const { path } = mount;
   if (!mounted) {
-    const wrong = `${path} is not mounted; start 'holdfast run', or 'holdfast mount ${path}' alone; if it is mounted elsewhere, say where with --mount-path`;
+    const wrong = `${path} is not mounted; start 'holdfast run', or 'holdfast mount ${path}' alone; if that runs already, 'holdfast status' has the mount's last error; if it is mounted elsewhere, say where with --mount-path`;
     return [finding('mount', false, '', wrong)];
   }
   const answer = await probe(path);
