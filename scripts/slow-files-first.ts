@@ -10,7 +10,7 @@ const SLOW_FILES: ReadonlySet<string> = new Set([
   'test/applications/trees.test.ts',
   'test/cluster/membership.test.ts',
   'test/cluster/replicas.test.ts',
-  'test/cluster/room-comes-back.test.ts',
+  'test/cluster/space-comes-back.test.ts',
 ]);
 
 /** In a fresh clone vitest goes by size alone. A slow file that starts last would keep the run waiting, with idle cores. */

@@ -26,12 +26,12 @@ export function metricsPage(): string {
   const mount = metricFacts(
     new MountMetrics(() => ({
       openFiles: 0,
-      heldVolumes: 0,
-      heldDirectories: 0,
+      delegatedVolumes: 0,
+      delegatedDirectories: 0,
       unsentChanges: 0,
       dirtyBytes: 0,
       recalls: 0,
-      uncachedAnswers: 0,
+      noCacheAnswers: 0,
       inFlight: [],
     })).registry,
   );

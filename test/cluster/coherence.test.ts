@@ -154,8 +154,8 @@ describe('one truth on every host', () => {
       upload();
       const before = await requests();
       for (let i = 0; i < 100; i++) statSync(at(1, 'code'));
-      const hasUncached = (await reader.mountMetric('holdfast_mount_uncached_answers_total')) > 0;
-      return hasUncached && (await requests()) - before < 100;
+      const hasNoCache = (await reader.mountMetric('holdfast_mount_uncached_answers_total')) > 0;
+      return hasNoCache && (await requests()) - before < 100;
     };
     await waitFor('the code to be cached', isCached, 120_000);
     for (let i = 0; i < 6; i++) upload();
@@ -280,11 +280,11 @@ describe('one truth on every host', () => {
       probe.call('close', await probe.call('open', path, constants.O_CREAT));
     const RENAME_NOREPLACE = 1;
     mkdirSync(on(0, 'renames'));
-    const uncachedAnswers = (): Promise<number> =>
+    const noCacheAnswers = (): Promise<number> =>
       cluster.peer(0).mountMetric('holdfast_mount_uncached_answers_total');
     // Only rounds count in which the directory is not cached any more.
     for (let round = 0, counted = 0; counted < 10; round++) {
-      const before = await uncachedAnswers();
+      const before = await noCacheAnswers();
       const [w, x, y, z] = [`w${round}`, `x${round}`, `y${round}`, `z${round}`];
       await touch(renamer, at(0, x));
       linkSync(at(1, x), at(1, y));
@@ -298,7 +298,7 @@ describe('one truth on every host', () => {
       await other.call('renameat2', at(1, z), at(1, x), 0);
       await renamer.call('renameat2', at(0, x), at(0, y), 0);
       expect([x, y].map((name) => existsSync(at(1, name)))).toEqual([false, true]);
-      if ((await uncachedAnswers()) > before) counted++;
+      if ((await noCacheAnswers()) > before) counted++;
     }
   });
 

@@ -159,13 +159,13 @@ describe('commands whose leaders die in the middle', { timeout: 600_000 * ROUNDS
   const start = (
     host: number,
     args: readonly string[],
-    holdOf: (command: RunningCommand) => Hold,
+    delegationEpochOf: (command: RunningCommand) => Hold,
     check: () => Promise<void>,
   ): Work => {
     const data = ['--data', cluster.peer(host % 3).dataDirectory];
     const command = new RunningCommand([...data, ...args], env);
     const repeat = args[1] === 'import' ? {} : { repeat: args };
-    return { args, command, hold: holdOf(command), check, ...repeat };
+    return { args, command, hold: delegationEpochOf(command), check, ...repeat };
   };
   /** Holds a backup's work up at this round's moment. */
   const atMoment = (what: keyof typeof MOMENTS, repository: string, round: number) => (): Hold => {

@@ -59,7 +59,7 @@ class SyncedMount {
   }
 
   /** Opens a new file in each volume; resolves when changes of all of them are sent behind. */
-  async openBehind(volumes: readonly string[]): Promise<number[]> {
+  async openWithWriteBack(volumes: readonly string[]): Promise<number[]> {
     const files = volumes.map((volume) => fs.openSync(join(this.path, volume, 'file'), 'w'));
     onTestFinished(async () => {
       await this.losePower();
@@ -254,7 +254,7 @@ describe('sync and syncfs', () => {
     context.skip(isTooOld, reason);
     const mount = new SyncedMount(cluster);
     const volumes = ['a', 'b'];
-    const files = await mount.openBehind(volumes);
+    const files = await mount.openWithWriteBack(volumes);
     const bytes = randomBytes(2 ** 20 + 100);
     for (const file of files) fs.writeSync(file, bytes, 0, bytes.length, 0);
     await syncFileSystem(files[0]!);
@@ -268,7 +268,7 @@ describe('sync and syncfs', () => {
   it('end without a quorum, and syncfs with an error', async (context) => {
     context.skip(isTooOld, reason);
     const mount = new SyncedMount(cluster, ['--wait', '3000']);
-    const [file] = await mount.openBehind(['c']);
+    const [file] = await mount.openWithWriteBack(['c']);
     // With something old that is not sent, the write would wait.
     await syncFileSystem(file!);
     const others = cluster.peers.slice(1).map(({ nodePid }) => nodePid!);

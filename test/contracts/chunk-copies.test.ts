@@ -95,13 +95,13 @@ describe('chunks of a client', () => {
   it('may be stored later only when peers said a moment ago that they have much room', async () => {
     let nowMs = 5_000;
     const writer = new ChunkWriter(connect(), () => nowMs);
-    expect(writer.hasAmpleRoom(THREE)).toBe(false);
+    expect(writer.hasAmpleSpace(THREE)).toBe(false);
     await writer.write(randomBytes(10), THREE);
-    expect(writer.hasAmpleRoom(THREE)).toBe(true);
+    expect(writer.hasAmpleSpace(THREE)).toBe(true);
     nowMs += 60_000; // others may have filled their disks since
-    expect(writer.hasAmpleRoom(THREE)).toBe(false);
+    expect(writer.hasAmpleSpace(THREE)).toBe(false);
     await writer.write(randomBytes(10), THREE);
-    expect(writer.hasAmpleRoom(THREE)).toBe(true);
+    expect(writer.hasAmpleSpace(THREE)).toBe(true);
   });
 
   it('are on as many peers as their volume wants, who know that', async () => {

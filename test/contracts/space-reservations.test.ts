@@ -33,7 +33,7 @@ describe('room that peers have promised to a mount', () => {
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'holdfast-promised-'));
     peers = new TestChunkPeers();
-    const promises = { ampleBytes: 8 * RECORD, promisedBytes: SHARE * RECORD };
+    const promises = { ampleBytes: 8 * RECORD, reservationBytes: SHARE * RECORD };
     for (let i = 0; i < 2; i++)
       await peers.add({ repairs: false, capacityBytes: CAPACITY * RECORD, promises });
     const tls = peers.authority.issue('client', 'h1');
@@ -66,7 +66,7 @@ describe('room that peers have promised to a mount', () => {
       directory: join(directory, holder),
       writer,
       source: { read: async () => [], ahead: () => {} },
-      isBehind: () => true,
+      isWriteBack: () => true,
       policyOf: () => POLICY,
       notes: new Map(),
     });
@@ -113,7 +113,7 @@ describe('room that peers have promised to a mount', () => {
     const { contents } = mount('a'.repeat(16));
     const before = Math.floor(Date.now() / 1000);
     const waitedFor = await contents.write(BYTES, VOLUME);
-    expect(contents.isWrittenBehind(VOLUME)).toBe(true);
+    expect(contents.usesWriteBack(VOLUME)).toBe(true);
     const { chunk } = await contents.write(BYTES, VOLUME);
     expect(madeAtOf(waitedFor.chunk)).toBe(0);
     expect(madeAtOf(chunk)).toBeGreaterThanOrEqual(before);
@@ -155,7 +155,7 @@ describe('room that peers have promised to a mount', () => {
     const write = vi.spyOn(peers.peer(1).store, 'write');
     const writer = new ChunkWriter(cluster, () => 0, { holder: 'one', owedBytes: () => 0 });
     await writer.write(BYTES, POLICY);
-    await writer.store(BYTES, POLICY, { isPromised: true });
+    await writer.store(BYTES, POLICY, { usesReservation: true });
     expect(write.mock.calls.map((call) => call[4]?.keepBytes === 0)).toEqual([false, true]);
   });
 

@@ -15,10 +15,10 @@ interface Implementation {
   close(): Promise<void>;
 }
 
-/** `writeBehindMs` decides whether what is scanned is still staged, being written, or written. */
-async function level(writeBehindMs: number): Promise<Implementation> {
+/** `writeBackMs` decides whether what is scanned is still staged, being written, or written. */
+async function level(writeBackMs: number): Promise<Implementation> {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-contract-'));
-  const store = await LevelStore.open(directory, { writeBehindMs, batchBytes: 4096 });
+  const store = await LevelStore.open(directory, { writeBackMs, batchBytes: 4096 });
   const state = await LevelState.open(store, 3 as ShardId);
   return {
     state,

@@ -4,7 +4,7 @@ import { type FreedChunk, freedChunks } from '@holdfast/metadata';
 import {
   type Attributes,
   type CommandResult,
-  fenceOf,
+  gcWatermarkOf,
   type InodeNumber,
   type LockRequest,
   type Operation,
@@ -318,7 +318,7 @@ export class Comparison {
     const again = open[index % Math.max(1, open.length)];
     if (again === undefined || (!again.result.ok && again.result.code === 'DELEGATED')) return;
     // This refusal is not kept, so that the write can come again with new chunks. With the old ones it must fail again.
-    if (!again.result.ok && fenceOf(again.result.detail) > 0) {
+    if (!again.result.ok && gcWatermarkOf(again.result.detail) > 0) {
       expect(await this.real.repeat(again.command)).toMatchObject({ ok: false });
       return;
     }

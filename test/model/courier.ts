@@ -1,5 +1,10 @@
 /** Delays and repeats commands, as a network does. */
-import { type ChunkId, type CommandResult, fenceOf, type Operation } from '@holdfast/protocol';
+import {
+  type ChunkId,
+  type CommandResult,
+  gcWatermarkOf,
+  type Operation,
+} from '@holdfast/protocol';
 import type { RealShard } from './real-shard.ts';
 import type { Interpreter } from './steps.ts';
 import type { TestSession } from './test-session.ts';
@@ -35,7 +40,7 @@ export async function sendWithChunks(
   for (let now = operation; ; ) {
     await courier?.put(chunksOf(now));
     const result = await real.execute(session, now);
-    const fenced = result.ok ? 0 : fenceOf(result.detail);
+    const fenced = result.ok ? 0 : gcWatermarkOf(result.detail);
     if (fenced === 0) return { operation: now, result };
     if (courier?.goesOn() !== true) return undefined;
     const known = real.knownChunks();

@@ -163,7 +163,7 @@ export class Disks implements Courier {
       look,
       lookAtAll: look,
       fence: async (shard, before) =>
-        (await shardOf(shard)).internal({ op: 'fence-chunks', before }),
+        (await shardOf(shard)).internal({ op: 'raise-gc-watermark', before }),
       deleteChunks: async (chunks) => {
         for (const store of this.#stores) {
           await each();

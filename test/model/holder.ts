@@ -1,5 +1,5 @@
 /** A session that holds a volume of a test exclusively, and tells the shard later what it did. */
-import { DelegatedVolume, isLookHere } from '@holdfast/metadata';
+import { DelegatedVolume, isLocalQuery } from '@holdfast/metadata';
 import {
   type ChunkId,
   type CommandResult,
@@ -42,7 +42,7 @@ interface Held {
 const OF_SHARD: ReadonlySet<OperationName> = new Set<OperationName>([
   'reclaim',
   'chunks-collected',
-  'fence-chunks',
+  'raise-gc-watermark',
 ]);
 
 /** One volume, held now by this session, now by that one, and sometimes by none. */
@@ -101,10 +101,10 @@ export class Holder {
     if (this.#held.session !== session) await this.release();
     if (this.#held === undefined) return undefined;
     const { volume } = this.#held;
-    const answer = isLookHere(wanted) ? await volume.view(wanted) : undefined;
+    const answer = isLocalQuery(wanted) ? await volume.view(wanted) : undefined;
     if (answer !== undefined && typeof answer !== 'string') return answer;
     await this.#send();
-    if (isLookHere(wanted)) volume.forget();
+    if (isLocalQuery(wanted)) volume.forget();
     return undefined;
   }
 

@@ -178,7 +178,7 @@ export class RealShard {
       'note-absence',
       'reclaim',
       'chunks-collected',
-      'fence-chunks',
+      'raise-gc-watermark',
       'adopt-base-records',
     ];
     return {

@@ -206,14 +206,14 @@ describe('what the kernel may cache', () => {
         why: 'session-ended',
       });
       await mounted.fileSystem.invalidate({ what: 'volume', volume: number });
-      expect(mounted.server.voidFiles).toEqual(new Map([[number, 1]]));
+      expect(mounted.server.staleFiles).toEqual(new Map([[number, 1]]));
       const again = await after.call('open', mounted.path('f'), constants.O_RDWR);
       const anew = await after.call('mmap', again, 4096);
       expect(String(await after.call('mapped', anew, 3))).toBe('old');
       // The pages are there again, and not for who had the file mapped before: SIGBUS.
-      const isVoid = expect.objectContaining({ code: expect.stringMatching(/EIO|-116|ESTALE/) });
-      await expect(before.call('write', fd, Buffer.from('x'), 0)).rejects.toEqual(isVoid);
-      await expect(before.call('fsync', folder)).rejects.toEqual(isVoid);
+      const isStale = expect.objectContaining({ code: expect.stringMatching(/EIO|-116|ESTALE/) });
+      await expect(before.call('write', fd, Buffer.from('x'), 0)).rejects.toEqual(isStale);
+      await expect(before.call('fsync', folder)).rejects.toEqual(isStale);
       await expect(before.call('mapped', mapping, 3)).rejects.toMatchObject({ code: 'exited' });
       expect(String(await after.call('mapped', anew, 3))).toBe('old');
       // A place is no open file.

@@ -12,7 +12,7 @@ const { O_APPEND, O_CREAT, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 /** Longer than a test: what is seen anew was dropped, and did not expire. */
 const VALID_MS = 6_000;
 /** What is said of a void file, ESTALE in the words of Node among them. */
-const VOID = /EIO|ESTALE|-116|UNKNOWN/;
+const STALE = /EIO|ESTALE|-116|UNKNOWN/;
 
 /** Files that are opened as those of snapshots, and of volumes that one host uses alone. */
 describe('a file that nobody else changes', () => {
@@ -105,14 +105,14 @@ describe('a file that nobody else changes', () => {
       const { volume } = await nodeOf();
       await mounted.fileSystem.invalidate({ what: 'handles', volume, why });
       await mounted.fileSystem.invalidate({ what: 'volume', volume });
-      const isVoid = expect.objectContaining({ code: expect.stringMatching(VOID) });
-      await expect(start(before)).rejects.toEqual(isVoid);
+      const isStale = expect.objectContaining({ code: expect.stringMatching(STALE) });
+      await expect(start(before)).rejects.toEqual(isStale);
       await probe.call('fstat', before).catch(() => {});
-      await expect(start(before)).rejects.toEqual(isVoid);
+      await expect(start(before)).rejects.toEqual(isStale);
       const anew = await probe.call('open', path, O_RDONLY);
       expect(await start(anew)).toBe('new');
       await probe.call('fstat', anew);
-      await expect(start(before)).rejects.toEqual(isVoid);
+      await expect(start(before)).rejects.toEqual(isStale);
       expect(await start(anew)).toBe('new');
     },
   );

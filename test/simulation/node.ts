@@ -122,8 +122,8 @@ export class SimNode {
     // A snapshot that came through brought its state with it.
     const isInstalled = durable.base.index > this.state.index;
     // A void state begins anew: from the log where that is whole, else from another's.
-    const isVoid = this.isStateLost && !isInstalled;
-    const state = isInstalled || isVoid ? durable.base : this.#random.pick(this.#checkpoints);
+    const isInvalid = this.isStateLost && !isInstalled;
+    const state = isInstalled || isInvalid ? durable.base : this.#random.pick(this.#checkpoints);
     this.#life += 1;
     this.isUp = false;
     this.#inbox = [];
@@ -133,7 +133,7 @@ export class SimNode {
     this.#toApply = [];
     this.#received.clear();
     this.#pausedUntil = 0;
-    this.#restart = () => this.#start(durable, state, isVoid && state.index > 0);
+    this.#restart = () => this.#start(durable, state, isInvalid && state.index > 0);
   }
 
   #restart: () => void = () => {};

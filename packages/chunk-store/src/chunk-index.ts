@@ -23,12 +23,12 @@ import {
 } from '@holdfast/protocol';
 import type { Level, Iterator as LevelIterator } from 'level';
 import {
-  hasIndexRoom,
+  hasIndexSpace,
   indexFailure,
   isIndexDamage,
-  isNoIndexRoom,
+  isNoIndexSpace,
   meaningOfFailure,
-  noIndexRoom,
+  noIndexSpace,
 } from './index-failure.ts';
 
 /** Where a chunk's record is. */
@@ -215,7 +215,7 @@ export class ChunkIndex {
       try {
         await this.#batch(batch);
       } catch (error) {
-        if (!isNoIndexRoom(error) && !isShortage(error)) throw error;
+        if (!isNoIndexSpace(error) && !isShortage(error)) throw error;
         for (const change of batch) this.#owed.set(change.key, change);
       }
     });
@@ -323,7 +323,7 @@ export class ChunkIndex {
 
   /** Nothing is lost by it: what level took before is in its log, and what it did not take is written again. */
   async #reopen(cause?: unknown): Promise<void> {
-    if (!(await hasIndexRoom(this.#directory))) throw noIndexRoom(cause);
+    if (!(await hasIndexSpace(this.#directory))) throw noIndexSpace(cause);
     try {
       await reopenLevel(this.#level);
     } catch (error) {

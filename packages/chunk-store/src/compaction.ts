@@ -22,7 +22,7 @@ export interface CompactionParts {
   readonly writer: SegmentWriter;
   readonly segmentBytes: number;
   readonly retention: Retention;
-  readonly room: Pick<FreeSpace, 'unpromised' | 'movableBytes' | 'checkMove' | 'freed'>;
+  readonly freeSpace: Pick<FreeSpace, 'unpromised' | 'movableBytes' | 'checkMove' | 'freed'>;
   /**
    * Asked before the bytes of freed chunks go for good; those that are needed after all are brought back
    * when it resolves. Rejects when that cannot be known now.
@@ -95,12 +95,12 @@ export class Compaction {
 
   /** The segment to compact next, if any. When room is short that may be the growing one, which is ended for it. */
   async #next(): Promise<number | undefined> {
-    const { space, writer, retention, room, segmentBytes } = this.#parts;
+    const { space, writer, retention, freeSpace, segmentBytes } = this.#parts;
     const { deadFraction, deadFractionShort, shortFraction } = CHUNK_STORE_LIMITS;
     const isHeld = await retention.held();
-    const { freeBytes, totalBytes } = await room.unpromised();
+    const { freeBytes, totalBytes } = await freeSpace.unpromised();
     // Live records are copied before their segment is deleted. Stopping halfway would leave no room even for tombstones.
-    const movableBytes = await room.movableBytes();
+    const movableBytes = await freeSpace.movableBytes();
     const now = performance.now();
     const isEligible = (number: number, live: number): boolean =>
       live <= movableBytes &&
@@ -121,7 +121,7 @@ export class Compaction {
   }
 
   async #compact(): Promise<boolean> {
-    const { files, index, space, room, retention } = this.#parts;
+    const { files, index, space, freeSpace, retention } = this.#parts;
     const segment = await this.#next();
     if (segment === undefined) return false;
     const records = await this.#scan(segment);
@@ -147,7 +147,7 @@ export class Compaction {
     this.#kept.delete(segment);
     this.#unsure.delete(segment);
     this.#endedEarly.delete(segment);
-    room.freed();
+    freeSpace.freed();
     await index.forgetSegment(segment);
     return true;
   }
@@ -237,8 +237,8 @@ export class Compaction {
   }
 
   async #move(segment: number, records: readonly FoundRecord[]): Promise<void> {
-    const { files, index, writer, room } = this.#parts;
-    await room.checkMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
+    const { files, index, writer, freeSpace } = this.#parts;
+    await freeSpace.checkMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
     await Promise.all(
       records.map(async ({ head, offset }) => {
         const { length, blocks } = head;

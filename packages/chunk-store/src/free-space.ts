@@ -7,7 +7,11 @@ import { CHUNK_STORE_LIMITS } from './limits.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { SegmentSpace } from './segment-space.ts';
 import type { SegmentWriter } from './segment-writer.ts';
-import { type PromiseLimits, type RoomClaim, SpaceReservations } from './space-reservations.ts';
+import {
+  type ReservationClaim,
+  type ReservationLimits,
+  SpaceReservations,
+} from './space-reservations.ts';
 
 /** Bytes of a chunk store: all that it may use, what is free of them, what records take. */
 export interface StoreSpace {
@@ -17,8 +21,8 @@ export interface StoreSpace {
 }
 
 /** What gives a record more room than others have. */
-export interface RoomUse {
-  readonly claim?: RoomClaim | undefined;
+export interface SpaceUse {
+  readonly claim?: ReservationClaim | undefined;
   /** It replaces a damaged copy. */
   readonly isRepair?: boolean;
 }
@@ -33,7 +37,7 @@ interface Look {
   readonly appendedBytes: number;
 }
 
-interface RoomParts {
+interface FreeSpaceParts {
   readonly files: SegmentFiles;
   readonly space: SegmentSpace;
   readonly writer: SegmentWriter;
@@ -43,7 +47,7 @@ interface RoomParts {
 interface Bounds {
   readonly capacityBytes: number;
   readonly reserveBytes: number;
-  readonly promises?: Partial<PromiseLimits> | undefined;
+  readonly promises?: Partial<ReservationLimits> | undefined;
 }
 
 /**
@@ -52,7 +56,7 @@ interface Bounds {
  */
 export class FreeSpace {
   readonly #directory: string;
-  readonly #parts: RoomParts;
+  readonly #parts: FreeSpaceParts;
   readonly #bounds: Bounds;
   readonly #promised: SpaceReservations;
   #look: Look | undefined;
@@ -60,7 +64,7 @@ export class FreeSpace {
   #isDoubted = false;
   #looking: Promise<Look> | undefined;
 
-  constructor(directory: string, parts: RoomParts, bounds: Bounds) {
+  constructor(directory: string, parts: FreeSpaceParts, bounds: Bounds) {
     this.#directory = directory;
     this.#parts = parts;
     this.#bounds = bounds;
@@ -139,7 +143,7 @@ export class FreeSpace {
   }
 
   /** Throws ENOSPC when a record of so many bytes has no room. */
-  async check(bytes: number, { claim, isRepair }: RoomUse = {}): Promise<void> {
+  async check(bytes: number, { claim, isRepair }: SpaceUse = {}): Promise<void> {
     const fits = (look: Look): boolean =>
       this.#promised.fits(this.#writableBy(look), bytes, claim) ||
       (isRepair === true && this.#fitsAsRepair(look, bytes));
@@ -147,7 +151,7 @@ export class FreeSpace {
     // There may be room again since: nothing is refused on an old look.
     this.#isDoubted = true;
     if (fits(await this.#recentLook())) return;
-    throw this.#noRoom();
+    throw this.#noSpace();
   }
 
   /**
@@ -155,11 +159,11 @@ export class FreeSpace {
    * together have all seen the same room. Throws ENOSPC when this one would take what is promised, or more
    * than repairs may borrow.
    */
-  take(bytes: number, { claim, isRepair }: RoomUse): void {
+  take(bytes: number, { claim, isRepair }: SpaceUse): void {
     if (this.#look === undefined) return;
     if (isRepair === true ? this.#fitsAsRepair(this.#look, bytes) : this.#promised.bytes === 0)
       return;
-    if (!this.#promised.take(this.#writableBy(this.#look), bytes, claim)) throw this.#noRoom();
+    if (!this.#promised.take(this.#writableBy(this.#look), bytes, claim)) throw this.#noSpace();
   }
 
   /** Bytes that compaction may copy before it deletes a segment. It may use the reserve, except for the part that removals need. */
@@ -173,14 +177,14 @@ export class FreeSpace {
    * from the shares: at most half as many bytes as the reserve has.
    */
   async checkMove(bytes: number): Promise<void> {
-    if (bytes > (await this.movableBytes())) throw this.#noRoom();
+    if (bytes > (await this.movableBytes())) throw this.#noSpace();
     const promised = this.#promised.bytes;
     if (promised === 0 || bytes === 0) return;
     const free = this.#freeBy(await this.#recentLook());
-    if (free + this.#bounds.reserveBytes / 2 < promised + bytes) throw this.#noRoom();
+    if (free + this.#bounds.reserveBytes / 2 < promised + bytes) throw this.#noSpace();
   }
 
-  #noRoom(): HoldfastError {
+  #noSpace(): HoldfastError {
     return new HoldfastError(
       'ENOSPC',
       `the chunk store in ${this.#directory} has no room left; add a disk or a peer, or delete data`,

@@ -7,7 +7,7 @@ import type { SegmentSpace } from './segment-space.ts';
 /** What {@link Retention} works with. */
 export interface RetentionParts {
   readonly space: SegmentSpace;
-  readonly room: Pick<FreeSpace, 'unpromised'>;
+  readonly freeSpace: Pick<FreeSpace, 'unpromised'>;
   /** Milliseconds for which the bytes of a freed chunk stay. */
   readonly retentionMs: number;
   /** Milliseconds since the epoch. */
@@ -28,8 +28,8 @@ export class Retention {
 
   /** Looks at the disk once; the answer is asked for each segment. */
   async held(): Promise<(segment: number) => boolean> {
-    const { space, room, retentionMs, nowMs } = this.#parts;
-    const { freeBytes, totalBytes } = await room.unpromised();
+    const { space, freeSpace, retentionMs, nowMs } = this.#parts;
+    const { freeBytes, totalBytes } = await freeSpace.unpromised();
     const { retainedOfDisk, retainedOfFree } = CHUNK_STORE_LIMITS;
     const bytesMax = Math.min(totalBytes * retainedOfDisk, freeBytes * retainedOfFree);
     if (space.retainedBytes > bytesMax) return () => false;

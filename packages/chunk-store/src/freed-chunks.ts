@@ -10,7 +10,7 @@ export interface FreedChunksParts {
   readonly reader: RecordReader;
   readonly writer: SegmentWriter;
   /** Throws ENOSPC when a chunk of so many bytes has no room. */
-  readonly checkRoom: (length: number) => Promise<void>;
+  readonly checkSpace: (length: number) => Promise<void>;
   readonly onRead: (chunk: ChunkId) => void;
   readonly onUndeleted: () => void;
 }
@@ -41,10 +41,10 @@ export class FreedChunks {
 
   /** As ChunkStore.undelete, for one. */
   async undelete(chunk: ChunkId): Promise<void> {
-    const { index, reader, writer, checkRoom, onUndeleted } = this.#parts;
+    const { index, reader, writer, checkSpace, onUndeleted } = this.#parts;
     const place = index.grave(chunk)?.place;
     const bytes = place && (await reader.unlessLost(place, index.witness));
-    if (bytes !== undefined) await checkRoom(bytes.length);
+    if (bytes !== undefined) await checkSpace(bytes.length);
     // Brought back by another call meanwhile.
     if (index.grave(chunk)?.kind !== 'tombstone') return;
     if (place === undefined || bytes === undefined) {

@@ -107,7 +107,7 @@ describe('a chunk store whose disk others fill', () => {
     const kept = await writeMany(30);
     const all: Deletions[] = [];
     for (let round = 0; round < 3; round++) {
-      const makeRoom = fill();
+      const makeSpace = fill();
       const refused = { code: 'ENOSPC' };
       const deletions = await deleteAll(doomed.splice(0, 100));
       expect(deletions.failure).toMatchObject(refused);
@@ -116,7 +116,7 @@ describe('a chunk store whose disk others fill', () => {
       await expect(store.delete([id()])).rejects.toMatchObject(refused);
       for (const { chunk, bytes } of kept)
         expect(bytes.equals((await store.read(chunk, 0, 600)).bytes)).toBe(true);
-      makeRoom();
+      makeSpace();
       kept.push(...(await writeMany(5)));
     }
     for (const deletions of all) await expectAnswered(deletions);
@@ -134,12 +134,12 @@ describe('a chunk store whose disk others fill', () => {
   it('closes, and opens with all that was promised once there is room', async () => {
     const doomed = await writeMany(100);
     const kept = await writeMany(10);
-    const makeRoom = fill();
+    const makeSpace = fill();
     const deletions = await deleteAll(doomed);
     expect(deletions.failure).toMatchObject({ code: 'ENOSPC' });
     await store.close();
     await expect(open()).rejects.toMatchObject({ code: 'ENOSPC' });
-    makeRoom();
+    makeSpace();
     store = await open();
     await expectAnswered(deletions);
     for (const { chunk, bytes } of kept)
@@ -150,13 +150,13 @@ describe('a chunk store whose disk others fill', () => {
     const [one] = await writeMany(20);
     const chunk = one?.chunk ?? id();
     await store.close();
-    const makeRoom = fill(10 * MIB); // which is enough for an index
+    const makeSpace = fill(10 * MIB); // which is enough for an index
     store = await open({ reserveBytes: 48 * MIB });
     const { usedBytes } = await store.space();
     await expect(store.delete([chunk])).rejects.toMatchObject({ code: 'ENOSPC' });
     expect(store.length(chunk)).toBe(600);
     expect((await store.space()).usedBytes).toBe(usedBytes);
-    makeRoom();
+    makeSpace();
     await store.delete([chunk]);
     expect(store.length(chunk)).toBeUndefined();
   });

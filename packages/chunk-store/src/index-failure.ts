@@ -28,14 +28,14 @@ export function indexFailure(cause: unknown): HoldfastError {
 }
 
 /** ENOSPC, with what to do. */
-export function noIndexRoom(cause: unknown): HoldfastError {
+export function noIndexSpace(cause: unknown): HoldfastError {
   return new HoldfastError('ENOSPC', 'the disk has no room for the chunk index; free some', {
     cause,
   });
 }
 
-/** Whether an error is that of {@link noIndexRoom}. */
-export function isNoIndexRoom(error: unknown): boolean {
+/** Whether an error is that of {@link noIndexSpace}. */
+export function isNoIndexSpace(error: unknown): boolean {
   return error instanceof HoldfastError && error.code === 'ENOSPC';
 }
 
@@ -46,12 +46,12 @@ export async function meaningOfFailure(directory: string, cause: unknown): Promi
     return new HoldfastError('DIRECTORY_IN_USE', `${directory} is in use by another process`);
   const text = failureText(cause);
   if (/input\/output error/i.test(text)) return indexFailure(cause);
-  const isFull = /no space left|quota exceeded/i.test(text) || !(await hasIndexRoom(directory));
-  return isFull ? noIndexRoom(cause) : indexFailure(cause);
+  const isFull = /no space left|quota exceeded/i.test(text) || !(await hasIndexSpace(directory));
+  return isFull ? noIndexSpace(cause) : indexFailure(cause);
 }
 
 /** Whether the disk has enough room to open the index again. */
-export async function hasIndexRoom(directory: string): Promise<boolean> {
+export async function hasIndexSpace(directory: string): Promise<boolean> {
   const { bavail, bsize } = await statfs(dirname(directory));
-  return bavail * bsize >= CHUNK_STORE_LIMITS.indexRoomBytes;
+  return bavail * bsize >= CHUNK_STORE_LIMITS.indexSpaceBytes;
 }

@@ -8,5 +8,5 @@ export {
   serveChunks,
   type Verified,
 } from './service.ts';
-export type { PromiseLimits } from './space-reservations.ts';
+export type { ReservationLimits } from './space-reservations.ts';
 export { ChunkStore, type ListedChunk } from './store.ts';

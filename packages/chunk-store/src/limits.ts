@@ -27,10 +27,10 @@ export const CHUNK_STORE_LIMITS = {
   ampleBytes: 2 ** 30,
   recordFactor: RECORD_FACTOR,
   /** Bytes of such a mount's share: all that it may promise, and the chunks that it may be sending already. */
-  promisedBytes:
+  reservationBytes:
     RECORD_FACTOR * (LIMITS.dirtyBytesMax + LIMITS.unsentBytesMax + LIMITS.unfinishedBytesMax),
   /** Milliseconds for which a share lasts: enough for an outage, a restart of the mount daemon, and another outage. */
-  promisedMs: LIMITS.roomKnownMs + 2 * LIMITS.operationWaitMs + LIMITS.sessionReturnMs,
+  reservationMs: LIMITS.spaceKnownMs + 2 * LIMITS.operationWaitMs + LIMITS.sessionReturnMs,
   /** Mounts for which room is set aside at a time; others store their bytes before they answer. */
   holdersMax: 1024,
   /** Part of the reserve for replacing damaged chunks: holds the largest one, and leaves the peer room to lead shards. */
@@ -39,7 +39,7 @@ export const CHUNK_STORE_LIMITS = {
   floorFraction: 0.25,
   floorBytesMax: 16 * 2 ** 20,
   /** Bytes free on the disk before an index that it was too full for is opened again. */
-  indexRoomBytes: 8 * 2 ** 20,
+  indexSpaceBytes: 8 * 2 ** 20,
   /** Milliseconds for which a look at the free space is good enough. */
   spaceValidMs: 500,
   /** Milliseconds for which the bytes of a freed chunk stay, so that it can be brought back: a day. */

@@ -4,7 +4,7 @@ import { type FileHandle, open, readdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DirectWriter } from '@holdfast/durable/direct-writer';
 import { dropCachedPages } from '@holdfast/durable/page-cache';
-import { setRoomAside } from '@holdfast/durable/set-room-aside';
+import { preallocate } from '@holdfast/durable/preallocate';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 
 const NAME = /^segment-(\d{8})$/;
@@ -63,7 +63,7 @@ export class SegmentFiles {
   async #setAside(file: FileHandle, bytes: number): Promise<void> {
     const { bavail, bsize } = await statfs(this.#directory);
     if (bavail * bsize - bytes < this.#reserveBytes) return;
-    if (await setRoomAside(file, bytes)) await file.sync();
+    if (await preallocate(file, bytes)) await file.sync();
   }
 
   /** Cuts off what lies behind an offset; room is set aside anew, as when it was made. */
@@ -156,7 +156,7 @@ export async function suitableSegmentBytes(directory: string, capacityBytes = 0)
   const { segmentBytes, segmentBytesMin, segmentDiskFraction, segmentFractionMax } =
     CHUNK_STORE_LIMITS;
   const { blocks, bsize } = await statfs(directory);
-  const roomBytes = Math.min(blocks * bsize, capacityBytes || Number.POSITIVE_INFINITY);
-  const leastBytes = Math.min(segmentBytesMin, roomBytes * segmentFractionMax);
-  return Math.ceil(Math.min(segmentBytes, Math.max(leastBytes, roomBytes * segmentDiskFraction)));
+  const spaceBytes = Math.min(blocks * bsize, capacityBytes || Number.POSITIVE_INFINITY);
+  const leastBytes = Math.min(segmentBytesMin, spaceBytes * segmentFractionMax);
+  return Math.ceil(Math.min(segmentBytes, Math.max(leastBytes, spaceBytes * segmentDiskFraction)));
 }

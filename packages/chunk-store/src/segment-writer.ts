@@ -234,7 +234,7 @@ export class SegmentWriter {
       await file.datasync();
     } catch (cause) {
       // The batch is cut off again, and all before it had been flushed.
-      if (isNoRoom(cause)) throw cause;
+      if (isNoSpace(cause)) throw cause;
       throw this.#stop(
         new HoldfastError(
           'DISK_FAILED',
@@ -262,7 +262,7 @@ export class SegmentWriter {
     const { message } = error as Error;
     if (isShortage(error))
       return new HoldfastError('OVERLOADED', `writing chunks failed: ${message}`, { cause: error });
-    if (isNoRoom(error)) {
+    if (isNoSpace(error)) {
       return new HoldfastError('ENOSPC', 'the disk of the chunk store is full', { cause: error });
     }
     return this.#stop(
@@ -276,7 +276,7 @@ export class SegmentWriter {
 }
 
 /** Whether an error of the operating system says that a disk, or a share of it, is full. */
-export function isNoRoom(error: unknown): boolean {
+export function isNoSpace(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;
   return code === 'ENOSPC' || code === 'EDQUOT' || code === 'EFBIG';
 }

@@ -163,9 +163,9 @@ function serveWrites(server: WireServer, store: ChunkStore, rules: ChunkRules): 
       const write = store.write(chunk, body, copies ?? 0, checksums, claim);
       underWay.add(write);
       await write.finally(() => underWay.delete(write));
-      const hasAmpleRoom = await store.grantRoom(claim?.holder);
+      const hasAmpleSpace = await store.grantReservation(claim?.holder);
       const second = Math.floor(Date.now() / 1000);
-      return { header: { hasAmpleRoom, second }, isDoneWithBody: true };
+      return { header: { hasAmpleSpace, second }, isDoneWithBody: true };
     },
   );
   server.handle('chunk.digest', ['node'], DIGEST, async ({ header: since }) => {

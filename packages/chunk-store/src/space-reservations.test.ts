@@ -17,75 +17,90 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
-import { type RoomClaim, SpaceReservations } from './space-reservations.ts';
+import { type ReservationClaim, SpaceReservations } from './space-reservations.ts';
 import { ChunkStore } from './store.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
 
-const of = (holder: string, keepBytes = 0): RoomClaim => ({ holder, keepBytes });
+const of = (holder: string, keepBytes = 0): ReservationClaim => ({ holder, keepBytes });
 
 describe('the count of promised room', () => {
-  const LIMITS = { ampleBytes: 1_000, promisedBytes: 100, promisedMs: 50, holdersMax: 3 };
+  const LIMITS = { ampleBytes: 1_000, reservationBytes: 100, reservationMs: 50, holdersMax: 3 };
   let nowMs: number;
-  let room: SpaceReservations;
+  let reservations: SpaceReservations;
 
   beforeEach(() => {
     nowMs = 0;
-    room = new SpaceReservations(() => nowMs, LIMITS);
+    reservations = new SpaceReservations(() => nowMs, LIMITS);
   });
 
   it('grants while there is ample room beside the shares of others', () => {
-    expect(room.grant(999, 'a')).toBe(false);
-    expect([room.grant(1_000, 'a'), room.grant(1_000, 'a')]).toEqual([true, true]);
-    expect([room.grant(1_099, 'b'), room.grant(1_099, undefined)]).toEqual([false, false]);
-    expect([room.grant(1_100, undefined), room.bytes]).toEqual([true, 100]);
-    expect([room.grant(1_100, 'b'), room.bytes]).toEqual([true, 200]);
+    expect(reservations.grant(999, 'a')).toBe(false);
+    expect([reservations.grant(1_000, 'a'), reservations.grant(1_000, 'a')]).toEqual([true, true]);
+    expect([reservations.grant(1_099, 'b'), reservations.grant(1_099, undefined)]).toEqual([
+      false,
+      false,
+    ]);
+    expect([reservations.grant(1_100, undefined), reservations.bytes]).toEqual([true, 100]);
+    expect([reservations.grant(1_100, 'b'), reservations.bytes]).toEqual([true, 200]);
   });
 
   it('leaves most of what is ample to other writers, however many holders have come and gone', () => {
-    room = new SpaceReservations(() => nowMs, { ...LIMITS, holdersMax: 99 });
-    for (let holder = 0; holder < 50; holder++) room.grant(3_000, String(holder));
-    expect([901, 900].map((bytes) => room.fits(3_000, bytes, undefined))).toEqual([false, true]);
+    reservations = new SpaceReservations(() => nowMs, { ...LIMITS, holdersMax: 99 });
+    for (let holder = 0; holder < 50; holder++) reservations.grant(3_000, String(holder));
+    expect([901, 900].map((bytes) => reservations.fits(3_000, bytes, undefined))).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it('has a bound on holders, and goes on with those that it has', () => {
-    const granted = ['a', 'b', 'c', 'd', 'a'].map((holder) => room.grant(9_000, holder));
-    expect([granted, room.bytes]).toEqual([[true, true, true, false, true], 300]);
+    const granted = ['a', 'b', 'c', 'd', 'a'].map((holder) => reservations.grant(9_000, holder));
+    expect([granted, reservations.bytes]).toEqual([[true, true, true, false, true], 300]);
   });
 
   it('lets a share lapse some time after its last grant, and not at a refusal', () => {
-    for (const holder of ['a', 'b']) room.grant(9_000, holder);
+    for (const holder of ['a', 'b']) reservations.grant(9_000, holder);
     nowMs = 30;
-    room.grant(9_000, 'a');
+    reservations.grant(9_000, 'a');
     nowMs = 49;
-    expect([room.grant(0, 'b'), room.bytes]).toEqual([false, 200]);
+    expect([reservations.grant(0, 'b'), reservations.bytes]).toEqual([false, 200]);
     nowMs = 50;
-    expect([room.fits(100, 1, of('b')), room.bytes]).toEqual([false, 100]);
+    expect([reservations.fits(100, 1, of('b')), reservations.bytes]).toEqual([false, 100]);
     nowMs = 80;
-    expect([room.fits(100, 100, undefined), room.bytes]).toEqual([true, 0]);
+    expect([reservations.fits(100, 100, undefined), reservations.bytes]).toEqual([true, 0]);
   });
 
   it('takes from a share last, and never from that of another', () => {
-    for (const holder of ['a', 'b']) room.grant(9_000, holder);
-    expect([room.take(260, 50, of('a')), room.bytes]).toEqual([true, 200]);
-    expect([room.take(210, 11, undefined), room.take(210, 11, of('c'))]).toEqual([false, false]);
-    expect([room.take(210, 90, of('a')), room.bytes]).toEqual([true, 120]);
-    expect([room.take(120, 21, of('a')), room.take(120, 100, of('b'))]).toEqual([false, true]);
+    for (const holder of ['a', 'b']) reservations.grant(9_000, holder);
+    expect([reservations.take(260, 50, of('a')), reservations.bytes]).toEqual([true, 200]);
+    expect([reservations.take(210, 11, undefined), reservations.take(210, 11, of('c'))]).toEqual([
+      false,
+      false,
+    ]);
+    expect([reservations.take(210, 90, of('a')), reservations.bytes]).toEqual([true, 120]);
+    expect([reservations.take(120, 21, of('a')), reservations.take(120, 100, of('b'))]).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it('leaves in a share what its holder owes, with the heads of the records', () => {
-    room.grant(9_000, 'a');
-    expect([51, 50].map((bytes) => room.fits(100, bytes, of('a', 40)))).toEqual([false, true]);
+    reservations.grant(9_000, 'a');
+    expect([51, 50].map((bytes) => reservations.fits(100, bytes, of('a', 40)))).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it('keeps the shares of others from chunks that were not promised, when a restart has made all whole', () => {
-    room = new SpaceReservations(() => nowMs, LIMITS, ['a', 'b']);
-    expect([6, 5].map((bytes) => room.fits(110, bytes, of('a', 4)))).toEqual([false, true]);
-    expect(room.take(110, 100, of('b'))).toBe(true);
+    reservations = new SpaceReservations(() => nowMs, LIMITS, ['a', 'b']);
+    expect([6, 5].map((bytes) => reservations.fits(110, bytes, of('a', 4)))).toEqual([false, true]);
+    expect(reservations.take(110, 100, of('b'))).toBe(true);
   });
 
   it('serves who comes first when other programs have filled the disk', () => {
-    for (const holder of ['a', 'b']) room.grant(9_000, holder);
-    expect([61, 60].map((bytes) => room.fits(60, bytes, of('a')))).toEqual([false, true]);
+    for (const holder of ['a', 'b']) reservations.grant(9_000, holder);
+    expect([61, 60].map((bytes) => reservations.fits(60, bytes, of('a')))).toEqual([false, true]);
   });
 });
 
@@ -103,14 +118,14 @@ describe('a store that has promised room', () => {
       segmentBytes: 5 * RECORD,
       reserveBytes: 0,
       retentionMs: 0,
-      promises: { ampleBytes: 8 * RECORD, promisedBytes: 4 * RECORD },
+      promises: { ampleBytes: 8 * RECORD, reservationBytes: 4 * RECORD },
       ...options,
     });
   }
 
   async function open(options: Partial<ChunkStoreOptions> = {}): Promise<void> {
     await reopen(options);
-    await store.grantRoom('mount');
+    await store.grantReservation('mount');
   }
 
   beforeEach(() => {
@@ -122,7 +137,7 @@ describe('a store that has promised room', () => {
   });
 
   /** Writes so many chunks at once; answers those that were stored. */
-  async function stored(count: number, claim?: RoomClaim): Promise<ChunkId[]> {
+  async function stored(count: number, claim?: ReservationClaim): Promise<ChunkId[]> {
     const chunks = Array.from({ length: count }, () =>
       makeChunkId(0 as PartitionId, 'abcdefabcdef', ++made),
     );
@@ -151,7 +166,7 @@ describe('a store that has promised room', () => {
 
   it('sets nothing aside after a restart for a holder whose share had lapsed', async () => {
     await open();
-    const laterMs = performance.now() + CHUNK_STORE_LIMITS.promisedMs;
+    const laterMs = performance.now() + CHUNK_STORE_LIMITS.reservationMs;
     const clock = vi.spyOn(performance, 'now').mockReturnValue(laterMs);
     await store.close().finally(() => clock.mockRestore());
     await reopen();
@@ -163,9 +178,12 @@ describe('a store that has promised room', () => {
     const file = join(directory, 'shares.json');
     rmSync(file, { force: true });
     mkdirSync(file);
-    expect(await Promise.all([store.grantRoom('b'), store.grantRoom('b')])).toEqual([false, false]);
+    expect(await Promise.all([store.grantReservation('b'), store.grantReservation('b')])).toEqual([
+      false,
+      false,
+    ]);
     rmSync(file, { recursive: true });
-    expect(await store.grantRoom('b')).toBe(true);
+    expect(await store.grantReservation('b')).toBe(true);
   });
 
   it('opens when the list of holders is damaged', async () => {
@@ -226,7 +244,7 @@ describe('a store that has promised room', () => {
       segmentBytes: 180 * RECORD,
       reserveBytes: 140 * RECORD,
       moveBytesPerSecond: 2 ** 40,
-      promises: { ampleBytes: 200 * RECORD, promisedBytes: 80 * RECORD },
+      promises: { ampleBytes: 200 * RECORD, reservationBytes: 80 * RECORD },
     });
     const chunks = [...(await stored(180)), ...(await stored(38))];
     await store.delete(chunks.slice(0, 80));

@@ -2,7 +2,7 @@
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 
 /** What a write says about the room that is set aside for its writer. */
-export interface RoomClaim {
+export interface ReservationClaim {
   /** Names a mount. It stays the same over its connections, and over restarts of its daemon. */
   readonly holder: string;
   /** Bytes of other chunks whose room this one must not take. 0 only for a chunk that a program was told of. */
@@ -10,8 +10,8 @@ export interface RoomClaim {
 }
 
 /** See CHUNK_STORE_LIMITS. */
-export type PromiseLimits = Readonly<
-  Record<'ampleBytes' | 'promisedBytes' | 'promisedMs' | 'holdersMax', number>
+export type ReservationLimits = Readonly<
+  Record<'ampleBytes' | 'reservationBytes' | 'reservationMs' | 'holdersMax', number>
 >;
 
 interface Share {
@@ -22,7 +22,7 @@ interface Share {
 /** A share for each holder. In every `freeBytes`, the shares count as free. */
 export class SpaceReservations {
   readonly #nowMs: () => number;
-  readonly #limits: PromiseLimits;
+  readonly #limits: ReservationLimits;
   /** In the order in which they lapse. */
   readonly #shares = new Map<string, Share>();
   #bytes = 0;
@@ -30,7 +30,7 @@ export class SpaceReservations {
   /** `nowMs`: a clock that never goes back. `earlier`: holders from before a restart, which get a whole share anew. */
   constructor(
     nowMs: () => number,
-    limits: Partial<PromiseLimits> = {},
+    limits: Partial<ReservationLimits> = {},
     earlier: readonly string[] = [],
   ) {
     this.#nowMs = nowMs;
@@ -74,7 +74,7 @@ export class SpaceReservations {
   }
 
   /** Whether a record of so many bytes has room: in what is not set aside, and then in its writer's share. */
-  fits(freeBytes: number, bytes: number, claim: RoomClaim | undefined): boolean {
+  fits(freeBytes: number, bytes: number, claim: ReservationClaim | undefined): boolean {
     const lacking = this.#lacking(freeBytes, bytes);
     if (lacking === 0) return true;
     if (claim === undefined || freeBytes < bytes) return false;
@@ -85,7 +85,7 @@ export class SpaceReservations {
   }
 
   /** As {@link fits}, for a record that is written now. The share shrinks by what the record takes of it. */
-  take(freeBytes: number, bytes: number, claim: RoomClaim | undefined): boolean {
+  take(freeBytes: number, bytes: number, claim: ReservationClaim | undefined): boolean {
     if (!this.fits(freeBytes, bytes, claim)) return false;
     const lacking = this.#lacking(freeBytes, bytes);
     const share = claim === undefined ? undefined : this.#shares.get(claim.holder);
@@ -101,10 +101,13 @@ export class SpaceReservations {
   }
 
   #begin(holder: string): void {
-    const { promisedBytes, promisedMs } = this.#limits;
+    const { reservationBytes, reservationMs } = this.#limits;
     this.#end(holder);
-    this.#shares.set(holder, { leftBytes: promisedBytes, untilMs: this.#nowMs() + promisedMs });
-    this.#bytes += promisedBytes;
+    this.#shares.set(holder, {
+      leftBytes: reservationBytes,
+      untilMs: this.#nowMs() + reservationMs,
+    });
+    this.#bytes += reservationBytes;
   }
 
   #end(holder: string): void {

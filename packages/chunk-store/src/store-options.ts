@@ -1,7 +1,7 @@
 /** What a chunk store is opened with. */
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import type { Registry } from 'prom-client';
-import type { PromiseLimits } from './space-reservations.ts';
+import type { ReservationLimits } from './space-reservations.ts';
 
 /** Options of ChunkStore.open. */
 export interface ChunkStoreOptions {
@@ -14,7 +14,7 @@ export interface ChunkStoreOptions {
   readonly reserveBytes?: number;
   readonly moveBytesPerSecond?: number;
   readonly checkpointBytes?: number;
-  readonly promises?: Partial<PromiseLimits> | undefined;
+  readonly promises?: Partial<ReservationLimits> | undefined;
   /** Milliseconds for which the bytes of freed chunks stay while there is room. A day. */
   readonly retentionMs?: number;
   /** Milliseconds since the epoch. */

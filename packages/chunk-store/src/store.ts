@@ -15,7 +15,7 @@ import { ChunkIndex } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
 import { PartitionDigests } from './digests.ts';
-import { FreeSpace, type RoomUse, type StoreSpace } from './free-space.ts';
+import { FreeSpace, type SpaceUse, type StoreSpace } from './free-space.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
 import { HolderFile } from './holder-file.ts';
@@ -32,12 +32,12 @@ import { SegmentSpace } from './segment-space.ts';
 import {
   type Appended,
   departure,
-  isNoRoom,
+  isNoSpace,
   type NewRecord,
   SegmentWriter,
   tombstone,
 } from './segment-writer.ts';
-import type { RoomClaim } from './space-reservations.ts';
+import type { ReservationClaim } from './space-reservations.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
 import { WantedCopies } from './wanted-copies.ts';
 
@@ -74,7 +74,7 @@ export class ChunkStore {
   readonly #metrics: ChunkMetrics;
   readonly #writer: SegmentWriter;
   readonly #ledger: Ledger;
-  readonly #room: FreeSpace;
+  readonly #freeSpace: FreeSpace;
   readonly #compaction: Compaction;
   readonly #reader: RecordReader;
   readonly #freed: FreedChunks;
@@ -119,7 +119,7 @@ export class ChunkStore {
     });
     this.#scanned = this.#ends();
     const { capacityBytes = 0 } = options;
-    this.#room = new FreeSpace(
+    this.#freeSpace = new FreeSpace(
       directory,
       { files, space, writer: this.#writer, holders: parts.holders },
       { ...options, capacityBytes },
@@ -131,7 +131,7 @@ export class ChunkStore {
       index,
       reader: this.#reader,
       writer: this.#writer,
-      checkRoom: (length) => this.#checkRoom(length),
+      checkSpace: (length) => this.#checkSpace(length),
       onRead: (chunk) => options.onFreedRead?.(chunk),
       onUndeleted: () => this.#metrics.undeletedChunks.inc(),
     });
@@ -139,7 +139,7 @@ export class ChunkStore {
     index.onDamage = (error) => options.onIndexDamage?.(error);
     this.#looking = setInterval(() => {
       this.#compaction.soon();
-      void this.#room.forgetLapsed(); // never rejects
+      void this.#freeSpace.forgetLapsed(); // never rejects
     }, CHUNK_STORE_LIMITS.compactionLookMs);
     this.#looking.unref();
   }
@@ -151,9 +151,14 @@ export class ChunkStore {
       index,
       space,
       writer: this.#writer,
-      room: this.#room,
+      freeSpace: this.#freeSpace,
       segmentBytes: options.segmentBytes,
-      retention: new Retention({ space, room: this.#room, retentionMs, nowMs: this.#nowMs }),
+      retention: new Retention({
+        space,
+        freeSpace: this.#freeSpace,
+        retentionMs,
+        nowMs: this.#nowMs,
+      }),
       beforeLoss: options.beforeLoss ?? (async () => {}),
       bytesPerSecond: options.moveBytesPerSecond ?? CHUNK_STORE_LIMITS.moveBytesPerSecond,
       noteDamage: this.#noteDamage,
@@ -198,7 +203,7 @@ export class ChunkStore {
       return await ChunkStore.#recovered(directory, sized);
     } catch (cause) {
       if (cause instanceof HoldfastError) throw cause;
-      if (isNoRoom(cause))
+      if (isNoSpace(cause))
         throw new HoldfastError('ENOSPC', `the disk of ${directory} is full; free some of it`, {
           cause,
         });
@@ -235,7 +240,7 @@ export class ChunkStore {
    * Stores a chunk (1 … LIMITS.chunkBytesMax bytes, which must not change meanwhile); durable when it
    * resolves. Again with the same bytes: success. `copies`: how many the chunk is to have, 0: one on
    * every replica of its partition. `blocks`: the checksum of each block, when bytes and checksums are known to
-   * belong together. `claim`: it may take room that {@link grantRoom} has set aside.
+   * belong together. `claim`: it may take room that {@link grantReservation} has set aside.
    * Throws CORRUPT for other bytes under a known id, CHUNK_FREED for one that was deleted, ENOSPC, OVERLOADED, DISK_FAILED, BAD_REQUEST.
    */
   async write(
@@ -243,7 +248,7 @@ export class ChunkStore {
     bytes: Uint8Array,
     copies = 0,
     blocks: readonly number[] = blockChecksums(bytes),
-    claim?: RoomClaim,
+    claim?: ReservationClaim,
   ): Promise<void> {
     if (!isChunkId(chunk) || bytes.length === 0 || bytes.length > LIMITS.chunkBytesMax) {
       throw new HoldfastError(
@@ -264,7 +269,11 @@ export class ChunkStore {
     }
   }
 
-  async #write(head: RecordHead, bytes: Uint8Array, claim: RoomClaim | undefined): Promise<void> {
+  async #write(
+    head: RecordHead,
+    bytes: Uint8Array,
+    claim: ReservationClaim | undefined,
+  ): Promise<void> {
     const { chunk, blocks } = head;
     const known = this.#parts.index.get(chunk);
     if (known !== undefined) {
@@ -279,19 +288,19 @@ export class ChunkStore {
       }
     }
     const use = { claim, isRepair: known !== undefined };
-    await this.#checkRoom(bytes.length, use);
+    await this.#checkSpace(bytes.length, use);
     // After the last await, so that no deletion comes in between.
     if (this.#deleting.has(chunk) || this.isFreed(chunk))
       throw new HoldfastError('CHUNK_FREED', `chunk ${chunk} was deleted`);
-    this.#room.take(recordBytes(bytes.length), use);
+    this.#freeSpace.take(recordBytes(bytes.length), use);
     await this.#writer.append({ head, bytes });
     this.#metrics.writtenBytes.inc(bytes.length);
   }
 
   /** What is kept of freed chunks gives way. */
-  async #checkRoom(length: number, use?: RoomUse): Promise<void> {
+  async #checkSpace(length: number, use?: SpaceUse): Promise<void> {
     try {
-      await this.#room.check(recordBytes(length), use);
+      await this.#freeSpace.check(recordBytes(length), use);
     } catch (error) {
       this.#compaction.soon();
       throw error;
@@ -406,12 +415,12 @@ export class ChunkStore {
 
   /** Bytes of the disk that chunks may use in all, that are free, and that records take. */
   space(): Promise<StoreSpace> {
-    return this.#room.space();
+    return this.#freeSpace.space();
   }
 
   /** Whether there is ample room. If so, some is set aside for `holder`, until it lapses, also over a restart. */
-  grantRoom(holder: string | undefined): Promise<boolean> {
-    return this.#room.grant(holder);
+  grantReservation(holder: string | undefined): Promise<boolean> {
+    return this.#freeSpace.grant(holder);
   }
 
   /** Rewrites the live records of the deadest segment, if one is dead enough; resolves when done. One at a time. */
@@ -424,7 +433,7 @@ export class ChunkStore {
     await this.#scrub.close();
     await this.#compaction.close();
     await this.#writer.settled();
-    await this.#room.forgetLapsed();
+    await this.#freeSpace.forgetLapsed();
     try {
       await this.#checkpoint();
     } catch (error) {
@@ -445,7 +454,7 @@ export class ChunkStore {
   /** What is durable and could not be entered comes first; and nothing, when the disk is full. */
   async #ready(): Promise<void> {
     await this.#parts.index.settle();
-    await this.#room.checkFloor();
+    await this.#freeSpace.checkFloor();
   }
 
   async #durable(batch: readonly Appended[]): Promise<void> {

@@ -168,7 +168,7 @@ export class SegmentCache {
     const arrival = this.#origin.read(chunk, offset, length);
     const bytes = size === LONG_BYTES ? size : length;
     const segment = { key: keyOf(chunk, at, size), offset, length, bytes, arrival, readers: 0 };
-    this.#makeRoom(bytes);
+    this.#makeSpace(bytes);
     this.#segments.set(segment.key, segment);
     this.#bytes += bytes;
     arrival.catch(() => {
@@ -178,7 +178,7 @@ export class SegmentCache {
   }
 
   /** For one more segment. */
-  #makeRoom(bytes: number): void {
+  #makeSpace(bytes: number): void {
     while (this.#bytes + bytes > this.#bytesMax || this.#segments.size >= SEGMENTS_MAX) {
       const oldest = this.#segments.pop();
       if (oldest === undefined) return;

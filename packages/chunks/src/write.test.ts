@@ -18,7 +18,7 @@ it('counts on no room on disks before a peer was reached, and does not fail', ()
   } as unknown as ChunkCluster;
   const writer = new ChunkWriter(cluster);
   expect(writer.isShort).toBe(true);
-  expect(writer.hasAmpleRoom({ replicas: 3, minReplicas: 2 })).toBe(false);
+  expect(writer.hasAmpleSpace({ replicas: 3, minReplicas: 2 })).toBe(false);
 });
 
 type Answer = Awaited<ReturnType<ChunkConnection['call']>>;
@@ -91,9 +91,9 @@ it.each([
   const stored = writer.store(Buffer.from('bytes'), policy).then(() => 'stored', codeOf);
   await new Promise(setImmediate);
   for (const { resolve } of answers.slice(0, 3))
-    resolve({ header: { hasAmpleRoom: true }, body: new Uint8Array() });
+    resolve({ header: { hasAmpleSpace: true }, body: new Uint8Array() });
   await new Promise(setImmediate);
-  expect(writer.hasAmpleRoom(policy)).toBe(isContent);
+  expect(writer.hasAmpleSpace(policy)).toBe(isContent);
   for (const { reject } of answers.slice(3)) reject(new HoldfastError('ENOSPC'));
   expect(await stored).toBe(isContent ? 'stored' : 'ENOSPC');
 });
@@ -123,8 +123,8 @@ it.each([
   ['has not answered', false],
 ])('counts on two peers beside one with little room when the third %s: %s', async (third, has) => {
   const policy = { replicas: 3, minReplicas: 2 };
-  const answer = (hasAmpleRoom: boolean): Answer => ({
-    header: { hasAmpleRoom },
+  const answer = (hasAmpleSpace: boolean): Answer => ({
+    header: { hasAmpleSpace },
     body: new Uint8Array(),
   });
   const { cluster, answers } = threePeers();
@@ -137,7 +137,7 @@ it.each([
   if (third === 'is full') answers[2]?.reject(new HoldfastError('ENOSPC'));
   await stored;
   await new Promise(setImmediate);
-  expect([writer.hasAmpleRoom(policy), writer.isShort]).toEqual([has, !has]);
+  expect([writer.hasAmpleSpace(policy), writer.isShort]).toEqual([has, !has]);
 });
 
 it('finds the one partition whose peers have room for a chunk that was promised', async () => {
@@ -155,7 +155,7 @@ it('finds the one partition whose peers have room for a chunk that was promised'
   const map = { epoch: 1, peers, partitions } as unknown as ClusterMap;
   const writer = new ChunkWriter({ ...threePeers().cluster, map, connections: { to } });
   const policy = { replicas: 2, minReplicas: 2 };
-  const chunk = await writer.store(Buffer.from('bytes'), policy, { isPromised: true });
+  const chunk = await writer.store(Buffer.from('bytes'), policy, { usesReservation: true });
   expect(partitionOf(chunk)).toBe(77);
 });
 
@@ -165,9 +165,9 @@ it('promises no chunk that needs every one of three peers', async () => {
   const stored = writer.store(Buffer.from('bytes'), { replicas: 3, minReplicas: 3 });
   await new Promise(setImmediate);
   for (const { resolve } of answers)
-    resolve({ header: { hasAmpleRoom: true }, body: new Uint8Array() });
+    resolve({ header: { hasAmpleSpace: true }, body: new Uint8Array() });
   await stored;
-  expect([2, 3].map((minReplicas) => writer.hasAmpleRoom({ replicas: 3, minReplicas }))).toEqual([
+  expect([2, 3].map((minReplicas) => writer.hasAmpleSpace({ replicas: 3, minReplicas }))).toEqual([
     true,
     false,
   ]);

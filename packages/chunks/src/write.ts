@@ -29,7 +29,7 @@ const PARTITION_TRIES = 32;
 const PARTITION_STRIDE = 7_919;
 
 /** A writer that tells programs of bytes before they are stored. Peers that say they have much room set some aside for it. */
-export interface Promiser {
+export interface ReservationHolder {
   /** 1 … 32 characters: the same for a process that goes on with its promises, and for nobody else. */
   readonly holder: string;
   /** Bytes that programs were told of, and that may still need room in chunks. */
@@ -54,8 +54,8 @@ export interface StoringOptions {
   readonly checksums?: readonly number[];
   /** Under which id the bytes are wanted: see {@link ChunkWriter.newChunk}. */
   readonly chunk?: ChunkId;
-  /** Programs were told of the bytes: they may take all the room that is set aside for the {@link Promiser}. */
-  readonly isPromised?: boolean;
+  /** Programs were told of the bytes: they may take all the room that is set aside for the {@link ReservationHolder}. */
+  readonly usesReservation?: boolean;
   readonly signal?: AbortSignal | undefined;
   /**
    * Called when all peers have answered that they have the bytes, which may be after the end of the call: the
@@ -76,7 +76,7 @@ interface Place extends WriteQuorum {
 export class ChunkWriter {
   readonly #cluster: ChunkCluster;
   readonly #nowMs: () => number;
-  readonly #promiser: Promiser | undefined;
+  readonly #reservationHolder: ReservationHolder | undefined;
   readonly #writer = randomBytes(6).toString('hex');
   #counter = 0;
   /** The second in which chunks are made, as their ids say. */
@@ -92,9 +92,13 @@ export class ChunkWriter {
   #neededMax = 1;
   #waiting: (() => void)[] = [];
 
-  /** `nowMs`: milliseconds since the epoch. Without `promiser` no room is set aside. */
-  constructor(cluster: ChunkCluster, nowMs = (): number => Date.now(), promiser?: Promiser) {
-    this.#promiser = promiser;
+  /** `nowMs`: milliseconds since the epoch. Without `reservationHolder` no room is set aside. */
+  constructor(
+    cluster: ChunkCluster,
+    nowMs = (): number => Date.now(),
+    reservationHolder?: ReservationHolder,
+  ) {
+    this.#reservationHolder = reservationHolder;
     this.#cluster = cluster;
     this.#nowMs = nowMs;
   }
@@ -122,33 +126,38 @@ export class ChunkWriter {
   async store(
     bytes: Uint8Array,
     policy: CopyPolicy,
-    { chunk, isPromised = false, signal, onTaken, checksums }: StoringOptions = {},
+    { chunk, usesReservation = false, signal, onTaken, checksums }: StoringOptions = {},
   ): Promise<ChunkId> {
     await this.#cluster.ready(signal);
-    await this.#room(bytes.length);
+    await this.#waitForSpace(bytes.length);
     const checked = { body: bytes, checksums: checksums ?? blockChecksums(bytes) };
     const wait = new BoundedWait(this.#cluster.operationWaitMs, signal);
     const full = new Set<PeerNumber>();
-    let noRoom: HoldfastError | undefined;
+    let noSpace: HoldfastError | undefined;
     let hasFailed = false;
     for (let wanted = chunk; ; wanted = undefined) {
       const { map } = this.#cluster;
-      const isLastResort = isPromised && noRoom !== undefined;
-      const isAfterOutage = hasFailed && noRoom === undefined;
+      const isLastResort = usesReservation && noSpace !== undefined;
+      const isAfterOutage = hasFailed && noSpace === undefined;
       const place =
         wanted === undefined
           ? this.#place(map, policy, full, { isLastResort, isAfterOutage })
           : this.#placeOfWanted(map, policy, wanted);
-      if (noRoom !== undefined && place.peers.some((peer) => full.has(peer))) throw noRoom;
+      if (noSpace !== undefined && place.peers.some((peer) => full.has(peer))) throw noSpace;
       try {
-        await this.#send(place, { checked, isPromised }, full, hasFailed ? undefined : onTaken);
+        await this.#send(
+          place,
+          { checked, usesReservation },
+          full,
+          hasFailed ? undefined : onTaken,
+        );
         return place.chunk;
       } catch (error) {
         hasFailed = true;
         if (!(error instanceof HoldfastError)) throw error;
         if (error.code === 'ENOSPC') {
           // Others may have room, at once; each try finds one more that is full.
-          noRoom = error;
+          noSpace = error;
           wait.check(error);
           continue;
         }
@@ -171,7 +180,7 @@ export class ChunkWriter {
   }
 
   /** Whether enough peers had much room when they stored something a moment ago: a chunk may be stored later. */
-  hasAmpleRoom(policy: CopyPolicy): boolean {
+  hasAmpleSpace(policy: CopyPolicy): boolean {
     return this.#amplePeers() >= policy.minReplicas && this.mayPromise(policy);
   }
 
@@ -198,7 +207,7 @@ export class ChunkWriter {
     const { peers } = this.#cluster.map;
     const ample = peers.filter(({ state, number }) => {
       const agoMs = nowMs - (this.#ampleAtMs.get(number) ?? Number.NEGATIVE_INFINITY);
-      return state === 'up' && agoMs >= 0 && agoMs <= LIMITS.roomKnownMs;
+      return state === 'up' && agoMs >= 0 && agoMs <= LIMITS.spaceKnownMs;
     });
     const keepers = peers.filter(({ state }) => state === 'up' || state === 'down');
     return areZonesEnough(ample, keepers) ? ample.length : Math.min(1, ample.length);
@@ -286,7 +295,10 @@ export class ChunkWriter {
   /** `full`: gets the peers that have no room. */
   async #send(
     place: Place,
-    { checked, isPromised }: { readonly checked: CheckedBytes; readonly isPromised: boolean },
+    {
+      checked,
+      usesReservation,
+    }: { readonly checked: CheckedBytes; readonly usesReservation: boolean },
     full: Set<PeerNumber>,
     onTaken: (() => void) | undefined,
   ): Promise<void> {
@@ -304,7 +316,7 @@ export class ChunkWriter {
     const mayGoOn = Promise.withResolvers<boolean>();
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
-    const asked = { chunk, copies: place.copies, ...this.#claim(isPromised) };
+    const asked = { chunk, copies: place.copies, ...this.#claim(usesReservation) };
     const durable: PeerNumber[] = [];
     let left = peers;
     const failures: unknown[] = [];
@@ -340,11 +352,11 @@ export class ChunkWriter {
   }
 
   /** A chunk that is not promised may use the share too, or a disk would seem full early. It leaves room for what is owed. */
-  #claim(isPromised: boolean): { claim?: { holder: string; keepBytes: number } } {
-    if (this.#promiser === undefined) return {};
-    const { holder, owedBytes } = this.#promiser;
+  #claim(usesReservation: boolean): { claim?: { holder: string; keepBytes: number } } {
+    if (this.#reservationHolder === undefined) return {};
+    const { holder, owedBytes } = this.#reservationHolder;
     // Peers know a promised chunk by the 0.
-    return { claim: { holder, keepBytes: isPromised ? 0 : Math.max(1, owedBytes()) } };
+    return { claim: { holder, keepBytes: usesReservation ? 0 : Math.max(1, owedBytes()) } };
   }
 
   async #copy(
@@ -357,20 +369,20 @@ export class ChunkWriter {
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
     const header = { ...asked, epoch: this.#cluster.map.epoch };
     const options = { ...checked, deadlineMs: WRITE_MS_MAX };
-    const answer = await connection.call<{ hasAmpleRoom?: boolean; second?: number }>(
+    const answer = await connection.call<{ hasAmpleSpace?: boolean; second?: number }>(
       'chunk.write',
       header,
       options,
     );
-    const { hasAmpleRoom, second = 0 } = answer.header;
+    const { hasAmpleSpace, second = 0 } = answer.header;
     // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind gives way to the peers'.
-    if (this.#promiser !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
+    if (this.#reservationHolder !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
       this.fenced(Math.floor(second));
-    if (hasAmpleRoom === true) this.#ampleAtMs.set(peer, this.#nowMs());
+    if (hasAmpleSpace === true) this.#ampleAtMs.set(peer, this.#nowMs());
     else this.#ampleAtMs.delete(peer);
   }
 
-  async #room(bytes: number): Promise<void> {
+  async #waitForSpace(bytes: number): Promise<void> {
     while (this.#unfinishedBytes > 0 && this.#unfinishedBytes + bytes > LIMITS.unfinishedBytesMax) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }

@@ -7,7 +7,7 @@ import type { CommandContext } from './context.ts';
 type Admin = CommandContext['admin'];
 
 /** The query of a call that makes, changes, releases, removes or brings back a volume. */
-export async function sinceTurn(admin: Admin): Promise<string> {
+export async function sinceRevision(admin: Admin): Promise<string> {
   const { turn } = await admin<{ turn: number }>('GET', '/v1/turn');
   return `?since=${turn}`;
 }

@@ -2,7 +2,7 @@
 import { askAnew, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from './context.ts';
-import { sinceTurn } from './since.ts';
+import { sinceRevision } from './since.ts';
 
 /** The route of a volume in the admin API. */
 export function volumeRoute(volume: string): string {
@@ -16,7 +16,7 @@ export async function changePolicy(
   policy: Partial<VolumePolicy>,
 ): Promise<VolumeRecord> {
   const { volume } = await askAnew<{ volume: VolumeRecord }>(async () =>
-    admin('PATCH', `${volumeRoute(name)}${await sinceTurn(admin)}`, { policy }),
+    admin('PATCH', `${volumeRoute(name)}${await sinceRevision(admin)}`, { policy }),
   );
   return volume;
 }

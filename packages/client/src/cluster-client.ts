@@ -41,7 +41,7 @@ import { withSnapshots } from './snapshots/with-snapshots.ts';
 import { wallClockNs } from './wall-clock.ts';
 import { DirtyChunks } from './write-back/data/dirty-chunks.ts';
 import { ChangeLog } from './write-back/journal/change-log.ts';
-import { WriteBack, type WriteBehindStatus } from './write-back/write-back.ts';
+import { WriteBack, type WriteBackStatus } from './write-back/write-back.ts';
 
 /** Milliseconds for which an answer about free space is good enough for statfs. */
 const SPACE_VALID_MS = 5_000;
@@ -279,13 +279,13 @@ export class ClusterClient {
     const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
     // Without a journal there are no dirty chunks, so short-lived clients reserve no space.
     const holder = journalDirectory && holderOf(this.cluster.identity.name, journalDirectory);
-    const promiser = holder ? { holder, owedBytes } : undefined;
-    const writer = new ChunkWriter(this.cluster, () => Date.now(), promiser);
+    const reservationHolder = holder ? { holder, owedBytes } : undefined;
+    const writer = new ChunkWriter(this.cluster, () => Date.now(), reservationHolder);
     const contents: DirtyChunks = new DirtyChunks({
       directory: journalDirectory && join(journalDirectory, 'dirty'),
       writer,
       source: new SegmentCache(new ChunkReader(this.cluster, memoryForSegment), cacheBytes),
-      isBehind: ({ number }) => this.#writeBack?.isBehind(number) === true,
+      isWriteBack: ({ number }) => this.#writeBack?.isWriteBack(number) === true,
       policyOf: (volume) => this.volumes.recentPolicy(volume) ?? this.volumes.policyOf(volume),
       notes: log.chunkNotes,
     });
@@ -321,10 +321,9 @@ export class ClusterClient {
         isCached: (node) => this.#fileSystem?.isCached(node) === true,
         refresh: (volume) => session.refresh(volume),
         cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
-        isHeld: (node) => session.holds(node),
-        isWrittenBehind: (volume, node) => {
-          const policy =
-            contents.isWrittenBehind(volume) && this.volumes.recentPolicy(volume.number);
+        isDelegated: (node) => session.holds(node),
+        usesWriteBack: (volume, node) => {
+          const policy = contents.usesWriteBack(volume) && this.volumes.recentPolicy(volume.number);
           return policy ? session.mayGather(node, policy.minReplicas) : false;
         },
       }),
@@ -397,20 +396,20 @@ export class ClusterClient {
       this.#fileSystem?.recalled(notice.volume, notice.directory);
     }
     if (notice.notice === 'recall-if-idle')
-      this.#writeBack?.giveBackIfIdle({ shard, volume: notice.volume }, notice.directory);
+      this.#writeBack?.returnIfIdle({ shard, volume: notice.volume }, notice.directory);
     if (notice.notice === 'recall-cache-if-idle')
       this.#fileSystem?.recalled(notice.volume, undefined, { ifIdle: true });
     if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice);
   }
 
   /** The write-back status, with counts of recalls and of replies about no-cache subtrees. */
-  get holdings(): WriteBehindStatus & {
+  get holdings(): WriteBackStatus & {
     readonly recalls: number;
-    readonly uncachedAnswers: number;
+    readonly noCacheAnswers: number;
   } {
-    const none = { heldVolumes: 0, heldDirectories: 0, unsentChanges: 0, dirtyBytes: 0 };
-    const uncachedAnswers = this.#fileSystem?.caching.uncachedAnswers ?? 0;
-    return { ...(this.#writeBack?.holdings ?? none), recalls: this.#recalls, uncachedAnswers };
+    const none = { delegatedVolumes: 0, delegatedDirectories: 0, unsentChanges: 0, dirtyBytes: 0 };
+    const noCacheAnswers = this.#fileSystem?.caching.noCacheAnswers ?? 0;
+    return { ...(this.#writeBack?.holdings ?? none), recalls: this.#recalls, noCacheAnswers };
   }
 
   /**

@@ -4,7 +4,7 @@ import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FollowerLag } from './follower-lag.ts';
 import { ShardReplica } from './replica.ts';
-import { NO_ROOM_RETRY_MS, StateSender } from './state-transfer/sender.ts';
+import { NO_SPACE_RETRY_MS, StateSender } from './state-transfer/sender.ts';
 import { StateSpool } from './state-transfer/spool.ts';
 import { ConsensusCluster, type TestClusterOptions, type TestPeer } from './testing/cluster.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
@@ -236,7 +236,7 @@ describe('consensus driver', () => {
     vi.spyOn(StateSpool.prototype, 'store').mockRejectedValueOnce(new HoldfastError('ENOSPC'));
     const timers = vi.spyOn(globalThis, 'setTimeout').mock;
     await on.startPeer(away, 'join');
-    const [retry] = await on.until(() => timers.calls.find(([, ms]) => ms === NO_ROOM_RETRY_MS));
+    const [retry] = await on.until(() => timers.calls.find(([, ms]) => ms === NO_SPACE_RETRY_MS));
     retry();
     await allShow(on, 30);
   });

@@ -5,7 +5,7 @@
 import type { GroupStatus, Heartbeat, LogIndex } from '@holdfast/raft';
 
 /** Milliseconds that a follower may fail to keep up before it is named. */
-const BEHIND_MS = 5_000;
+const WRITE_BACK_DELAY_MS = 5_000;
 /** Milliseconds that a follower may be silent after it got the whole state. It does not answer while it installs that. */
 const INSTALL_MS_MAX = 600_000;
 
@@ -81,7 +81,7 @@ export class FollowerLag {
 
   /** The followers that could not stand in for another one at once. */
   behind({ followers }: LeaderView): readonly number[] {
-    const sinceMs = this.#nowMs() - BEHIND_MS;
+    const sinceMs = this.#nowMs() - WRITE_BACK_DELAY_MS;
     return followers.flatMap(({ id, match }) => {
       const { getsState, keptUpAtMs } = this.#of(id);
       return match < this.#commit && (getsState || keptUpAtMs < sinceMs) ? [id] : [];

@@ -12,7 +12,7 @@ const FIRST_GROUP = 2 ** 16;
 const ID: IntentLogId = {
   shard: 3 as ShardId,
   session: '00112233445566aa' as SessionId,
-  turn: 7,
+  epoch: 7,
 };
 const intentOf = (value: number): Uint8Array => Uint8Array.of(value);
 
@@ -119,7 +119,7 @@ describe('intent logs of a peer', () => {
 
   it('keep the last log of a session until the next one is used', async () => {
     await add(1);
-    const next = { ...ID, turn: 8 };
+    const next = { ...ID, epoch: 8 };
     await logs.begin(next, 'node/1');
     await logs.begin(next, 'node/1');
     expect(await taken()).toEqual([1]);
@@ -129,7 +129,7 @@ describe('intent logs of a peer', () => {
   });
 
   it('are begun once, however often they are asked for', async () => {
-    const other = { ...ID, turn: 9 };
+    const other = { ...ID, epoch: 9 };
     await Promise.all([logs.begin(other, 'node/1'), logs.begin(other, 'node/1')]);
     expect(wal.groups.size).toBe(2);
   });
@@ -137,8 +137,8 @@ describe('intent logs of a peer', () => {
   it.each([
     ['a higher', 9],
     ['after a step of the clock, a lower', 5],
-  ])('stay when the first entry of an older log comes late, with %s turn', async (_, turn) => {
-    const newer = { ...ID, turn };
+  ])('stay when the first entry of an older log comes late, with %s turn', async (_, epoch) => {
+    const newer = { ...ID, epoch };
     await logs.begin(newer, 'node/1');
     await add(1);
     await add(1, 1, newer);
@@ -146,7 +146,7 @@ describe('intent logs of a peer', () => {
   });
 
   it('keep their entries when an older log is begun again and written, both late', async () => {
-    const newer = { ...ID, turn: 9 };
+    const newer = { ...ID, epoch: 9 };
     await logs.begin(newer, 'node/1');
     await add(1, 1, newer);
     await logs.begin(ID, 'node/1');
@@ -165,11 +165,11 @@ describe('intent logs of a peer', () => {
   });
 
   it('count against their owner also after a restart', async () => {
-    const turns = Array.from({ length: 255 }, (_, n) => ({ ...ID, turn: 100 + n }));
+    const turns = Array.from({ length: 255 }, (_, n) => ({ ...ID, epoch: 100 + n }));
     await Promise.all(turns.map((id) => logs.begin(id, 'node/1')));
     await wal.close();
     await open();
-    const next = { ...ID, turn: 8 };
+    const next = { ...ID, epoch: 8 };
     expect(logs.ownerOf(ID)).toBe('node/1');
     await expect(logs.begin(next, 'node/1')).rejects.toMatchObject({ code: 'OVERLOADED' });
     await logs.begin(next, 'node/2');

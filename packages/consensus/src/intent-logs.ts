@@ -24,7 +24,7 @@ const TAKEN = 2;
 const TAKEN_BYTES = 2 ** 21;
 
 /** One entry as the write-ahead log has it: each says whose it is, since the older ones go. */
-type StoredIntent = readonly [ShardId, SessionId, turn: number, intent: Uint8Array, owner: string];
+type StoredIntent = readonly [ShardId, SessionId, epoch: number, intent: Uint8Array, owner: string];
 
 /** Logs of one peer. */
 const LOGS_MAX = 8_192;
@@ -168,7 +168,7 @@ export class IntentLogs {
     const common = prefixOf(id);
     for (const [name, { group }] of this.#logs) {
       if (group >= ownGroup || !name.startsWith(common)) continue;
-      if (Number(name.slice(common.length)) < id.turn) this.#drop(name, group);
+      if (Number(name.slice(common.length)) < id.epoch) this.#drop(name, group);
     }
   }
 
@@ -226,16 +226,16 @@ function prefixOf({ shard, session }: Pick<IntentLogId, 'shard' | 'session'>): s
 }
 
 function keyOf(id: IntentLogId): string {
-  return `${prefixOf(id)}${id.turn}`;
+  return `${prefixOf(id)}${id.epoch}`;
 }
 
 function entryOf(
-  { shard, session, turn }: IntentLogId,
+  { shard, session, epoch }: IntentLogId,
   owner: string,
   index: number,
   intent: Uint8Array,
 ): Entry {
-  const stored: StoredIntent = [shard, session, turn, intent, owner];
+  const stored: StoredIntent = [shard, session, epoch, intent, owner];
   return { index, term: OPEN, kind: 'normal', data: encode(stored) };
 }
 
@@ -244,8 +244,8 @@ function storedIn({ data }: Entry): StoredIntent {
 }
 
 function nameOf(entry: Entry): string {
-  const [shard, session, turn] = storedIn(entry);
-  return keyOf({ shard, session, turn });
+  const [shard, session, epoch] = storedIn(entry);
+  return keyOf({ shard, session, epoch });
 }
 
 function entriesFrom(

@@ -175,7 +175,7 @@ export class ShardReplica {
     const { wal, proposalsMax, now, waitMs, wake, shard, needsFullFollower } = this.#options;
     if (this.#isClosed) return Promise.reject(shuttingDown());
     const isRefused = takesSpace === true ? wal.isScarce : wal.isFull;
-    if (isRefused && this.#isLeader) return Promise.reject(this.#noRoom());
+    if (isRefused && this.#isLeader) return Promise.reject(this.#noSpace());
     if (takesSpace === true && this.#isLeader && needsFullFollower(shard)) {
       const message = `too many peers of shard ${shard} have a full disk; make room there, or delete files`;
       return Promise.reject(new HoldfastError('ENOSPC', message));
@@ -191,7 +191,7 @@ export class ShardReplica {
     return caller.promise;
   }
 
-  #noRoom(): HoldfastError {
+  #noSpace(): HoldfastError {
     const { shard, isLeaving } = this.#options;
     return isLeaving(shard)
       ? new HoldfastError('OVERLOADED', `shard ${shard} is leaving a peer whose disk is full`)

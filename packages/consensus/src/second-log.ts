@@ -48,10 +48,10 @@ async function openCopies(options: LogOptions): Promise<Wal> {
   const { directory, onMended } = options;
   await removeUnfinished(directory);
   const first = directoryDisk(directory);
-  let hasRoom = (await first.freeBytes()) >= AMPLE_BYTES;
-  const isOnlyCopy = (): boolean => hasRoom && options.isOnlyCopy();
+  let hasSpace = (await first.freeBytes()) >= AMPLE_BYTES;
+  const isOnlyCopy = (): boolean => hasSpace && options.isOnlyCopy();
   const look = async (): Promise<void> => {
-    hasRoom &&= (await first.freeBytes()) >= AMPLE_BYTES;
+    hasSpace &&= (await first.freeBytes()) >= AMPLE_BYTES;
   };
   const copy = `${directory}.copy`;
   if (existsSync(copy)) {

@@ -77,8 +77,8 @@ export class SegmentSet {
 
   /** Whether there is room to keep entries that only other peers need. */
   get mayGrow(): boolean {
-    const hasRoom = this.#freeBytes >= this.#options.scarceBytes + KEPT_FREE_BYTES_MIN;
-    return hasRoom && this.count <= KEPT_SEGMENTS_MAX;
+    const hasSpace = this.#freeBytes >= this.#options.scarceBytes + KEPT_FREE_BYTES_MIN;
+    return hasSpace && this.count <= KEPT_SEGMENTS_MAX;
   }
 
   /** Looks at the free space when the last look is not fresh any more. */
@@ -123,7 +123,7 @@ export class SegmentSet {
   }
 
   /** True when a batch of so many bytes fits into the present segment. */
-  hasRoom(bytes: number): boolean {
+  hasSpace(bytes: number): boolean {
     const { current } = this;
     return current !== undefined && this.end + bytes <= current.header.length;
   }

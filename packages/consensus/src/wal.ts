@@ -302,7 +302,7 @@ export class Wal {
   /** Writes records as one batch and flushes it; then tells each its place, and who waited. */
   async #writeBatch(batch: readonly QueuedRecord[]): Promise<void> {
     const bytes = bytesOf(batch);
-    while (!this.#segments.hasRoom(BATCH_HEADER_BYTES + bytes)) {
+    while (!this.#segments.hasSpace(BATCH_HEADER_BYTES + bytes)) {
       if (!(await this.#segments.roll(this.#nextBatch))) {
         throw new HoldfastError('ENOSPC', 'the disk of the write-ahead log is full');
       }

@@ -28,7 +28,7 @@ import { whileQuorum } from './daemon/while-quorum.ts';
 import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import { VolumeFences } from './fencing/fences.ts';
-import { noteVoidFiles, voidFilesText } from './fencing/stale-files.ts';
+import { noteStaleFiles, staleFilesText } from './fencing/stale-files.ts';
 import { clearState, loadInit, memoryDirectory } from './restart/restart.ts';
 import type { MountObserver } from './server/dispatcher.ts';
 import { MountServer } from './server/mount-server.ts';
@@ -47,7 +47,7 @@ const ACCESSES_MS_MAX = LIMITS.sessionLeaseMs + 2_000;
 /** Milliseconds in which failed requests are logged once, with their number. */
 const FAILURES_EVERY_MS = 10_000;
 /** Milliseconds in which changes of the stale files are coalesced. */
-const VOID_PAUSE_MS = 100;
+const STALE_PAUSE_MS = 100;
 /** Milliseconds after which the port for metrics is tried again. */
 const PORT_AGAIN_MS = 2_000;
 
@@ -60,15 +60,15 @@ class LoggingObserver implements MountObserver {
   readonly #metrics: MountMetrics;
   readonly #log: Logger;
   readonly #databases: DatabaseServers;
-  readonly onVoid: () => void;
+  readonly onStale: () => void;
   #failures = 0;
   #quietUntilMs = 0;
 
-  constructor(metrics: MountMetrics, logger: Logger, client: ClusterClient, onVoid: () => void) {
+  constructor(metrics: MountMetrics, logger: Logger, client: ClusterClient, onStale: () => void) {
     this.#databases = new DatabaseServers(client, (fields) => logger.warn(fields));
     this.#metrics = metrics;
     this.#log = logger;
-    this.onVoid = onVoid;
+    this.onStale = onStale;
   }
 
   onServerFile(file: ServerFile): void {
@@ -121,7 +121,7 @@ async function run(options: DaemonOptions): Promise<number> {
   }));
   const fences =
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
-  const voidVolumes = new VoidVolumes(() => server.voidFiles, client, options);
+  const staleVolumes = new StaleVolumes(() => server.staleFiles, client, options);
   const server: MountServer = inherited(() =>
     MountServer.start({
       descriptor: options.descriptor,
@@ -131,13 +131,13 @@ async function run(options: DaemonOptions): Promise<number> {
       backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
       fences,
       wishes: { clusterLocks: true },
-      observer: new LoggingObserver(metrics, log, client, () => voidVolumes.changed()),
+      observer: new LoggingObserver(metrics, log, client, () => staleVolumes.changed()),
     }),
   );
   neverHangAtExit(server);
   if (fences !== undefined) fenceLostVolumes(fences, server, client);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
-  voidVolumes.changed(); // those of an earlier daemon
+  staleVolumes.changed(); // those of an earlier daemon
   if (isSuccessor)
     client
       .resumeSessions()
@@ -274,7 +274,7 @@ function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: Clu
   client.fileSystem().onInvalidate(async (what) => {
     if (what.what !== 'handles' || what.why !== 'session-ended') return;
     const isSingle = client.volumes.knownByNumber(what.volume)?.policy.access === 'single';
-    const isInUse = server.voidFiles.has(what.volume) || client.hasUnsent(what.volume);
+    const isInUse = server.staleFiles.has(what.volume) || client.hasUnsent(what.volume);
     try {
       if (isSingle || isInUse) fences.raise(what.volume);
     } catch (error) {
@@ -285,19 +285,19 @@ function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: Clu
 }
 
 /** Reports to operators the volumes in which programs have stale files open. */
-class VoidVolumes {
-  readonly #voidFiles: () => ReadonlyMap<VolumeNumber, number>;
+class StaleVolumes {
+  readonly #staleFiles: () => ReadonlyMap<VolumeNumber, number>;
   readonly #client: ClusterClient;
   readonly #options: DaemonOptions;
   #told: ReadonlyMap<VolumeNumber, number> = new Map();
   #isDue = false;
 
   constructor(
-    voidFiles: () => ReadonlyMap<VolumeNumber, number>,
+    staleFiles: () => ReadonlyMap<VolumeNumber, number>,
     client: ClusterClient,
     options: DaemonOptions,
   ) {
-    this.#voidFiles = voidFiles;
+    this.#staleFiles = staleFiles;
     this.#client = client;
     this.#options = options;
   }
@@ -309,20 +309,20 @@ class VoidVolumes {
     setTimeout(() => {
       this.#isDue = false;
       this.#tell();
-    }, VOID_PAUSE_MS).unref();
+    }, STALE_PAUSE_MS).unref();
   }
 
   #tell(): void {
     const { stateDirectory, dataDirectory } = this.#options;
-    const voidFiles = this.#voidFiles();
-    for (const [volume, files] of voidFiles) {
+    const staleFiles = this.#staleFiles();
+    for (const [volume, files] of staleFiles) {
       if (files <= (this.#told.get(volume) ?? 0)) continue;
       const name = this.#client.volumes.knownByNumber(volume)?.name ?? volume;
-      log.error({ event: 'volume.void', volume: name, files, message: voidFilesText(files) });
+      log.error({ event: 'volume.void', volume: name, files, message: staleFilesText(files) });
     }
-    this.#told = voidFiles;
+    this.#told = staleFiles;
     try {
-      noteVoidFiles(stateDirectory, dataDirectory, voidFiles);
+      noteStaleFiles(stateDirectory, dataDirectory, staleFiles);
     } catch (error) {
       // The file only informs operators, so this is no reason to exit.
       log.warn({ event: 'volume.void-not-noted', error });

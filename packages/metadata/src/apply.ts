@@ -4,7 +4,7 @@ import {
   BESIDE_DELEGATION,
   type Command,
   type CommandResult,
-  fenceOf,
+  gcWatermarkOf,
   HoldfastError,
   INTERNAL_SESSION,
   type InodeNumber,
@@ -16,10 +16,10 @@ import { CommittedRefusal, isFinal, refusalOf } from './commands/refusal.ts';
 import { checkCommand, checkOperation } from './commands/validate.ts';
 import { FREEING_REFUSALS, freeUnusedOf } from './content/unused-chunks.ts';
 import { type Context, volumeOf } from './context.ts';
-import { isAllUncached, isInOwnHold, whereIs } from './delegation/delegated-directories.ts';
+import { isAllNoCache, isInOwnDelegation, whereIs } from './delegation/delegated-directories.ts';
 import { holdingsOfSession } from './delegation/holdings.ts';
 import { isHolderGone, skipLostNumbers } from './delegation/lost-numbers.ts';
-import { nextNumberOf, ownHold } from './delegation/own-delegation.ts';
+import { nextNumberOf, ownDelegation } from './delegation/own-delegation.ts';
 import { answerKey, sessionKey } from './format/keys.ts';
 import { ANSWER, SESSION, type SessionRecord } from './format/shard-records.ts';
 import { checkReachable } from './gc/trash.ts';
@@ -30,7 +30,7 @@ import { checkReplayed, openSessionOf } from './operations/sessions.ts';
 import { checkDelegation, exclusiveHolder } from './operations/volumes.ts';
 import { perform } from './perform.ts';
 import { useVolume } from './sessions/single-host.ts';
-import { checkFence, presentTree } from './snapshots/trees.ts';
+import { checkGcWatermark, presentTree } from './snapshots/trees.ts';
 import type { StateWriter } from './state/state.ts';
 import { Transaction } from './state/transaction.ts';
 
@@ -88,7 +88,7 @@ export function outcomeOf(state: StateWriter, command: Command): Outcome {
  * the shard's state, under a write delegation. The shard reaches the same result later, when it
  * receives the operation in a batch.
  */
-export function applyHeld(state: StateWriter, command: Command): CommandResult {
+export function applyDelegated(state: StateWriter, command: Command): CommandResult {
   try {
     const { operation, volume: home } = command;
     checkOperation(operation);
@@ -118,9 +118,9 @@ function first(result: CommandResult): Outcome {
 function replayIntents(
   state: StateWriter,
   command: Command,
-  { of, turn, batches, keepsHold }: Extract<Operation, { op: 'replay-intents' }>,
+  { of, epoch, batches, keepsDelegation }: Extract<Operation, { op: 'replay-intents' }>,
 ): Outcome {
-  checkReplayed(new Transaction(state), of, turn);
+  checkReplayed(new Transaction(state), of, epoch);
   const steps: AppliedStep[] = [];
   let answer: OperationAnswer = {};
   for (const { sequence, ...batch } of batches) {
@@ -139,7 +139,7 @@ function replayIntents(
     const tried = run(state, own, session, steps);
     // Do not wait for a batch that can never be applied: the session could not end, and would keep
     // its other volumes.
-    const result = isFinal(tried) || mayWriteBack(state, own) ? tried : NOT_HELD;
+    const result = isFinal(tried) || mayWriteBack(state, own) ? tried : NOT_DELEGATED;
     if (!isFinal(result)) return first(result);
     const book = new Transaction(state);
     book.write(ANSWER, answerKey(of, sequence), { result: REPLAYED });
@@ -149,8 +149,10 @@ function replayIntents(
     answer = { refused: result.message ?? result.code };
     break;
   }
-  const back = { op: 'return-delegation', of, intents: turn } as const;
-  const returned = keepsHold ? undefined : run(state, { ...command, operation: back }, NOBODY);
+  const back = { op: 'return-delegation', of, intents: epoch } as const;
+  const returned = keepsDelegation
+    ? undefined
+    : run(state, { ...command, operation: back }, NOBODY);
   const result: CommandResult = returned?.ok === false ? returned : { ok: true, answer };
   return { ...first(result), ...(steps.length > 0 && { steps }) };
 }
@@ -160,7 +162,7 @@ function mayWriteBack(state: StateWriter, { volume, session }: Command): boolean
   return held !== undefined && (held.whole === 'exclusive' || held.directories.length > 0);
 }
 
-const NOT_HELD: CommandResult = {
+const NOT_DELEGATED: CommandResult = {
   ok: false,
   code: 'CONFLICT',
   message: 'the volume is not held exclusively by this session',
@@ -198,7 +200,7 @@ function applyOnce(state: StateWriter, command: Command, session: SessionRecord)
   const book = new Transaction(state);
   // A write or batch whose chunks were below the GC watermark is retried with new chunks, under the
   // same sequence number.
-  const comesAgain = !result.ok && fenceOf(result.detail) > 0;
+  const comesAgain = !result.ok && gcWatermarkOf(result.detail) > 0;
   if (isFinal(result) && !comesAgain) {
     kept.push(sequence);
     book.write(ANSWER, answerKey(command.session, sequence), { result });
@@ -303,7 +305,7 @@ function performBatch(
   applied: AppliedStep[],
 ): OperationAnswer {
   const isWhole = exclusiveHolder(context) === context.session;
-  if (!isWhole && ownHold(context) === undefined)
+  if (!isWhole && ownDelegation(context) === undefined)
     throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
   context.transaction.together(() => {
     for (const { timeNs, operation } of steps) {
@@ -341,7 +343,7 @@ export const OF_SHARD: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'keep-intents',
   'reclaim',
   'chunks-collected',
-  'fence-chunks',
+  'raise-gc-watermark',
   'adopt-base-records',
 ]);
 
@@ -352,7 +354,7 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'replay-intents',
   'reclaim',
   'chunks-collected',
-  'fence-chunks',
+  'raise-gc-watermark',
   'hold-snapshot',
   'release-snapshot',
   'clone-remote',
@@ -413,7 +415,7 @@ function checkDoor(context: Context, operation: Operation): void {
   checkReachable(context, op);
   // A tree that a rollback has closed must not change any more.
   if (volumeOf(context).isClosed) throw new HoldfastError('ESTALE', 'the volume was rolled back');
-  if (!isInternal && op !== 'acknowledge-rollback') checkFence(context);
+  if (!isInternal && op !== 'acknowledge-rollback') checkGcWatermark(context);
   if (isHolderGone(context)) skipLostNumbers(context);
   useVolume(context, operation);
   // Most reads change no access time and should recall nothing, so `noteAccesses` checks the
@@ -427,9 +429,9 @@ function checkDoor(context: Context, operation: Operation): void {
     return;
   }
   // No other session caches anything inside this session's subtree delegations.
-  const isOwn = !BESIDE_DIRECTORIES.has(op) && isInOwnHold(context, operation);
+  const isOwn = !BESIDE_DIRECTORIES.has(op) && isInOwnDelegation(context, operation);
   if (isOwn || isInternal || BESIDE_DELEGATION.has(op)) return;
-  if (!isAllUncached(context, operation)) checkDelegation(context);
+  if (!isAllNoCache(context, operation)) checkDelegation(context);
 }
 
 /** Adds the attributes of the changed directories to the answer, which saves the client a query. */

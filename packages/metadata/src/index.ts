@@ -3,11 +3,11 @@ export { check } from './check/check.ts';
 export {
   BaseMemory,
   type BaseOrigin,
-  type LookAtBase,
   nextCopy,
   type PartialClonesParts,
   partialRemoteBases,
   planAdoption,
+  type QueryBase,
   viewWithBase,
 } from './clones/partial-clones.ts';
 export { checkCommand, checkOperation, checkView, parseIntent } from './commands/validate.ts';
@@ -29,8 +29,8 @@ export {
   inlineRegion,
   nextInlineRegion,
 } from './content/inline-search.ts';
-export type { DirectoryHold } from './delegation/delegated-directories.ts';
-export { DelegatedVolume, isLookHere, type OwnUse } from './delegation/delegated-volume.ts';
+export type { SubtreeDelegation } from './delegation/delegated-directories.ts';
+export { DelegatedVolume, isLocalQuery, type OwnUse } from './delegation/delegated-volume.ts';
 export { holdingsOfSession } from './delegation/holdings.ts';
 export { keyFromText, keyText } from './format/key-text.ts';
 export {
@@ -48,13 +48,13 @@ export {
 export { ReclaimPlaces } from './gc/reclaim-places.ts';
 export { reclaimSteps } from './gc/reclaim-steps.ts';
 export {
-  blockingHolds,
+  blockingDelegations,
   cachingSessions,
-  changesUncached,
+  changesNoCache,
   inodeNamed,
+  noCacheSubtreesOf,
   type Position,
   positionOf,
-  uncachedPartsOf,
 } from './no-cache/positions.ts';
 export type { LockHolder } from './operations/locks.ts';
 export {
@@ -71,9 +71,9 @@ export { SortedKeys } from './state/sorted-keys.ts';
 export type { StateReader, StateScanner, StateSource, StateWriter } from './state/state.ts';
 export type { ViewRequest } from './view-request.ts';
 export {
+  conflictingDelegations,
   delegationsOf,
   exclusiveHolderOf,
-  holdsInTheWay,
   lockHolders,
   view,
   writerToAsk,

@@ -12,7 +12,7 @@ import {
 import { noteAccesses, setAttributes } from './operations/attributes.ts';
 import { cloneVolume } from './operations/clones.ts';
 import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
-import { fenceChunks } from './operations/gc-watermark.ts';
+import { raiseGcWatermark } from './operations/gc-watermark.ts';
 import { releaseLocks, setLock } from './operations/locks.ts';
 import { create, link, removeDirectory, unlink } from './operations/names.ts';
 import { resumeCaching, stopCaching } from './operations/no-cache.ts';
@@ -103,7 +103,7 @@ const OPERATIONS: {
   },
   reclaim,
   'chunks-collected': chunksCollected,
-  'fence-chunks': fenceChunks,
+  'raise-gc-watermark': raiseGcWatermark,
 };
 
 /** Stages the changes of a validated operation. Throws if the operation is refused. */

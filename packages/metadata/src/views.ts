@@ -15,7 +15,7 @@ import { extentsBetween } from './content/content-reader.ts';
 import { dataRanges, seek } from './content/seek.ts';
 import { volumeChunks } from './content/volume-chunks.ts';
 import { type Context, volumeOf } from './context.ts';
-import { type DirectoryHold, holdsToAsk } from './delegation/delegated-directories.ts';
+import { delegationsToRecall, type SubtreeDelegation } from './delegation/delegated-directories.ts';
 import { recordsFrom } from './delegation/records-from.ts';
 import { sessionKey, shardKindRange, volumeKey } from './format/keys.ts';
 import { VOLUME } from './format/records.ts';
@@ -38,7 +38,7 @@ import { difference } from './snapshots/difference.ts';
 import { PastReader } from './snapshots/past.ts';
 import { snapshotSpace } from './snapshots/snapshot-space.ts';
 import { listSnapshots, snapshotRecordOf } from './snapshots/snapshots.ts';
-import { checkFence, presentTree, treeAt } from './snapshots/trees.ts';
+import { checkGcWatermark, presentTree, treeAt } from './snapshots/trees.ts';
 import type { StateReader, StateSource } from './state/state.ts';
 import { Transaction } from './state/transaction.ts';
 import type { ViewRequest } from './view-request.ts';
@@ -113,10 +113,10 @@ export function writerToAsk(
 }
 
 /** The subtree delegations of other sessions that must be recalled before a query is answered. */
-export function holdsInTheWay(
+export function conflictingDelegations(
   state: StateSource,
   { session, volume: home, view: wanted }: ViewRequest,
-): readonly DirectoryHold[] {
+): readonly SubtreeDelegation[] {
   // Only holders ask for 'records', and they use only those that their own delegations cover.
   const isBeside = BESIDE_EXCLUSIVE.has(wanted.view) || wanted.view === 'records';
   if (wanted.at !== undefined || isBeside) return [];
@@ -124,7 +124,7 @@ export function holdsInTheWay(
   const volume = presentTree(transaction, home);
   if (transaction.read(VOLUME, volumeKey(volume)) === undefined) return [];
   const ordinal = transaction.read(SESSION, sessionKey(session))?.ordinal ?? 0;
-  return holdsToAsk({ transaction, volume, ordinal }, wanted);
+  return delegationsToRecall({ transaction, volume, ordinal }, wanted);
 }
 
 /** Whether the volume has access 'single' and the session has not entered it. */
@@ -194,7 +194,7 @@ function contextOf(
   volumeOf(context);
   if (!isInternal) {
     checkReachable({ transaction, volume: presentTree(transaction, home) });
-    checkFence(context);
+    checkGcWatermark(context);
     if (at === undefined) refuseDisplaced(context);
   }
   if (!isSeenOutside(wanted) && isOutside(context)) throw new HoldfastError('DELEGATED');

@@ -77,7 +77,7 @@ it.each([
 it('frees at its start the intent logs of sessions that are not open', async () => {
   const cluster = await TestCluster.begin();
   onTestFinished(() => cluster.close());
-  const id = { shard: 1 as ShardId, session: 'a'.repeat(16) as SessionId, turn: 1 };
+  const id = { shard: 1 as ShardId, session: 'a'.repeat(16) as SessionId, epoch: 1 };
   await new IntentLogs(cluster.peer('n1').core.wal).begin(id, 'node/1');
   await cluster.stop('n1');
 

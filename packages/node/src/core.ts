@@ -20,10 +20,10 @@ import { nothing } from '@holdfast/wire/shape';
 import { Registry as MetricsRegistry } from 'prom-client';
 import type { PeerConfig } from './config.ts';
 import { openInlineDestination } from './inline-destination.ts';
-import { type LeaderRoom, leaderRoom } from './leaders/leader-disk-space.ts';
+import { type LeaderDiskSpace, leaderDiskSpace } from './leaders/leader-disk-space.ts';
 import { Leadership } from './leaders/leadership.ts';
 import {
-  type LookInShard,
+  type QueryShard,
   type RunInShard,
   replicaAsker,
   type ShardCallerOptions,
@@ -82,15 +82,15 @@ export interface Core extends CoreInput {
   readonly groups: ShardGroups;
   readonly leadership: Leadership;
   /** Room here for what shards write that this peer leads. */
-  readonly leaderRoom: () => Promise<LeaderRoom>;
+  readonly leaderDiskSpace: () => Promise<LeaderDiskSpace>;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
   readonly shardCalls: ShardCalls;
   /** What the cluster itself does in volume shards, wherever they are led. */
   readonly runInShard: RunInShard;
-  readonly lookInShard: LookInShard;
+  readonly queryShard: QueryShard;
   /** See VolumeShards.glance. */
-  readonly glance: LookInShard;
+  readonly glance: QueryShard;
   readonly askReplica: AskReplica;
   readonly intentPeers: VolumeShards['intentPeers'];
   readonly blockedVolumes: VolumeShards['blockedVolumes'];
@@ -208,7 +208,7 @@ function callsOf(shards: VolumeShards): ShardCalls {
   return {
     run: (request, signal) => shards.run(request, signal),
     look: (request, signal) => shards.look(request, signal),
-    replica: (question, signal) => shards.replicaWord(question, signal),
+    replica: (question, signal) => shards.replicaReply(question, signal),
   };
 }
 
@@ -218,7 +218,7 @@ function ownWork(
   caller: Omit<ShardCallerOptions, 'here'>,
 ): Pick<
   Core,
-  'volumes' | 'snapshots' | 'shardCalls' | 'runInShard' | 'lookInShard' | 'glance' | 'askReplica'
+  'volumes' | 'snapshots' | 'shardCalls' | 'runInShard' | 'queryShard' | 'glance' | 'askReplica'
 > {
   const shardCalls = callsOf(shards);
   const options = { ...caller, here: shardCalls };
@@ -228,7 +228,7 @@ function ownWork(
   const volumes = new VolumeLifecycle({ registry, run, snapshots });
   const askReplica = replicaAsker(options);
   const glance = shards.glance.bind(shards);
-  return { volumes, snapshots, shardCalls, runInShard: run, lookInShard: look, glance, askReplica };
+  return { volumes, snapshots, shardCalls, runInShard: run, queryShard: look, glance, askReplica };
 }
 
 async function openVolumeShards(
@@ -261,7 +261,7 @@ async function openVolumeShards(
   const intentPeers = new ChunkPeers(peers);
   teardown.add('intent logs of others', () => intentPeers.close());
   const path = join(config.dataDirectory, DATA_NAMES.state, 'volumes');
-  const holder: { look?: LookInShard; ask?: AskReplica } = {};
+  const holder: { look?: QueryShard; ask?: AskReplica } = {};
   const intents = new IntentLogs(wal);
   const shards = await VolumeShards.open(path, {
     host,
@@ -271,7 +271,7 @@ async function openVolumeShards(
     logBegins: logBeginsOf(wal).filter(([shard]) => shard !== SYSTEM_SHARD),
     intents,
     takeIntents: (peer, id, from) => takeIntents(intentPeers.call, map.current, { peer, id, from }),
-    lookAtBase: ({ shard, volume }, wanted) => (holder.look as LookInShard)(shard, volume, wanted),
+    queryBase: ({ shard, volume }, wanted) => (holder.look as QueryShard)(shard, volume, wanted),
     confirmFreed: async (shard, freed) => {
       const question = { shard, chunks: [], freed };
       return freedByAll(await askReplicas(holder.ask as AskReplica, question, 'majority'));
@@ -311,7 +311,7 @@ function logBeginsOf(wal: Wal): (readonly [ShardId, number])[] {
   return shardLogs(wal).map(([shard, log]) => [shard, log.firstIndex() - 1]);
 }
 
-type Consensus = Pick<Core, 'wal' | 'transport' | 'host' | 'leadership' | 'leaderRoom'>;
+type Consensus = Pick<Core, 'wal' | 'transport' | 'host' | 'leadership' | 'leaderDiskSpace'>;
 
 async function openConsensus(
   input: CoreInput,
@@ -375,10 +375,10 @@ async function openConsensus(
 function leadershipOf(
   { config, identity, log }: CoreInput,
   { wal, host, map, peers, book }: Pick<Core, 'wal' | 'host' | 'map' | 'peers' | 'book'>,
-): Pick<Core, 'leadership' | 'leaderRoom'> {
+): Pick<Core, 'leadership' | 'leaderDiskSpace'> {
   const statePath = join(config.dataDirectory, DATA_NAMES.state);
-  const roomHere = async (): Promise<LeaderRoom> => ({
-    ...(await leaderRoom(wal, statePath)),
+  const spaceHere = async (): Promise<LeaderDiskSpace> => ({
+    ...(await leaderDiskSpace(wal, statePath)),
     isSlow: leadership.isSlow,
     isUnreachable: leadership.reach.isUnreachable,
     unready: host.shards().filter((shard) => !host.mayLead(shard)),
@@ -388,12 +388,12 @@ function leadershipOf(
     host,
     isUp: (peer) => map.peer(peer)?.state === 'up',
     isDraining: () => map.peer(identity.number)?.state === 'draining',
-    roomHere,
-    roomAt: async (peer) => (await ask({ peers }, peer, { isBrief: true }))?.leaderRoom,
+    spaceHere,
+    spaceAt: async (peer) => (await ask({ peers }, peer, { isBrief: true }))?.leaderDiskSpace,
     reaches: async (peer) => (await reaches({ book, peers }, peer)) === true,
     log,
   });
-  return { leadership, leaderRoom: roomHere };
+  return { leadership, leaderDiskSpace: spaceHere };
 }
 
 /** State of the shards on this peer's disk. */

@@ -29,7 +29,7 @@ import { BackupJobs } from './jobs/backup-jobs.ts';
 import { BackupWatch } from './jobs/overdue-backups.ts';
 import { SnapshotSchedules } from './jobs/snapshot-schedules.ts';
 import { TrashKeeper } from './jobs/trash-keeper.ts';
-import { roomsOf } from './jobs/trash-space.ts';
+import { spacesOf } from './jobs/trash-space.ts';
 import { serveShards } from './leaders/shard-calls.ts';
 import { DATA_NAMES, inspectDirectory, lockDirectory } from './membership/data-directory.ts';
 import { type Discovery, EventualDiscovery, LAST_KNOWN_ADDRESSES } from './membership/discovery.ts';
@@ -255,8 +255,8 @@ async function serve(
     trash: () => trash.status(),
   };
   const status = sharingRuns(() => clusterStatus(core, source));
-  const rooms: AdminOperations['rooms'] = async () => roomsOf(await peerSpaces(core, source));
-  const trash = new TrashKeeper({ ...core, now: Date.now, rooms });
+  const spaces: AdminOperations['spaces'] = async () => spacesOf(await peerSpaces(core, source));
+  const trash = new TrashKeeper({ ...core, now: Date.now, spaces });
   serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));
   serveCallBacks(rpc, core);
   serveRegistry(wire, { registry, map, volumes, snapshots: core.snapshots, jobs, status });
@@ -271,7 +271,7 @@ async function serve(
   void watchOwnReach(core, core.leadership.reach);
   const controller = new Controller({ ...core, liveness });
   startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left });
-  const operations = adminOperations(core, { heartbeat, source, rooms, store, findAbsent });
+  const operations = adminOperations(core, { heartbeat, source, spaces, store, findAbsent });
   observePeer(core.metrics, {
     map: () => map.current,
     shards: () => shardStatuses(core),
@@ -416,7 +416,7 @@ function adminOperations(
   o: {
     readonly heartbeat: HeartbeatSender;
     readonly source: ConditionSource;
-    readonly rooms: AdminOperations['rooms'];
+    readonly spaces: AdminOperations['spaces'];
     readonly store: ChunkStore;
     readonly findAbsent: AdminOperations['findAbsent'];
   },
@@ -427,9 +427,9 @@ function adminOperations(
     registry,
     volumes,
     snapshots,
-    look: core.lookInShard,
+    look: core.queryShard,
     status: statusForAdmins(core, o.source),
-    rooms: o.rooms,
+    spaces: o.spaces,
     findAbsent: o.findAbsent,
     map: () => {
       if (map.current === undefined)

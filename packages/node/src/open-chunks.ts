@@ -23,7 +23,7 @@ import {
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
 import type { WireServer } from '@holdfast/wire';
 import type { Registry as MetricsRegistry } from 'prom-client';
-import type { LookInShard, RunInShard } from './leaders/shard-calls.ts';
+import type { QueryShard, RunInShard } from './leaders/shard-calls.ts';
 import type { AddressBook } from './membership/address-book.ts';
 import { DATA_NAMES } from './membership/data-directory.ts';
 import type { Identity } from './membership/identity.ts';
@@ -51,7 +51,7 @@ export interface ChunkParts {
   readonly registry: Pick<Registry, 'execute' | 'view'>;
   readonly wire: WireServer;
   readonly runInShard: RunInShard;
-  readonly lookInShard: LookInShard;
+  readonly queryShard: QueryShard;
   readonly askReplica: AskReplica;
   readonly metrics: MetricsRegistry;
   readonly log: Log;
@@ -126,7 +126,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     store,
     goals: async () => (await registry.view({ view: 'copy-goals' })).goals,
     chunks: ({ shard, volume }, after) =>
-      parts.lookInShard(shard, volume, { view: 'chunks', after, count: REPAIR_LIMITS.pageCount }),
+      parts.queryShard(shard, volume, { view: 'chunks', after, count: REPAIR_LIMITS.pageCount }),
     transfer: repair.transfer,
     handOver: (partitions) => repair.handOver(partitions),
     log,
@@ -177,13 +177,13 @@ function searchOrphans(parts: ChunkParts, store: ChunkStore): Orphans {
   return new Orphans({
     store,
     shards: () => volumeShardsOf(parts),
-    look: (shard, chunks) =>
-      parts.lookInShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks }),
+    look: (shard, chunks) => parts.queryShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks }),
     lookAtAll: async (shard, chunks) => {
       const question = { shard, chunks, freed: [] };
       return knownToAny(await askReplicas(parts.askReplica, question, 'all'));
     },
-    fence: (shard, before) => parts.runInShard(shard, ROOT_VOLUME, { op: 'fence-chunks', before }),
+    fence: (shard, before) =>
+      parts.runInShard(shard, ROOT_VOLUME, { op: 'raise-gc-watermark', before }),
     deleteChunks: (chunks) => collector.delete(chunks),
     nowMs: Date.now,
     steadyMs: () => performance.now(),

@@ -99,8 +99,8 @@ export function madeAtOf(chunk: ChunkId): number {
 }
 
 /** The GC watermark (Unix seconds) in a CHUNK_FREED refusal; 0 if it had another cause. */
-export function fenceOf(detail: Readonly<Record<string, unknown>> | undefined): number {
-  const before = detail?.['fencedBefore'];
+export function gcWatermarkOf(detail: Readonly<Record<string, unknown>> | undefined): number {
+  const before = detail?.['gcWatermark'];
   return typeof before === 'number' && before > 0 ? before : 0;
 }
 

@@ -43,7 +43,7 @@ export const LIMITS = {
   /** Bytes of a writer's chunks that still have a copy in flight. Beyond that, its writes wait. */
   unfinishedBytesMax: 64 * 1024 * 1024,
   /** Milliseconds for which a mount relies on a space reservation that a peer has confirmed. */
-  roomKnownMs: 5_000,
+  spaceKnownMs: 5_000,
   /** Milliseconds for which a writer caches a volume's number of copies. */
   policyKnownMs: 10_000,
   /** Replies of one session kept for retries, and so also its maximum of requests in flight. */
@@ -83,19 +83,19 @@ export const LIMITS = {
   /** Sessions that may hold a delegation of one volume. Any change recalls them all. */
   delegationHoldersMax: 64,
   /** Subtree delegations that one session may hold in one volume. */
-  heldDirectoriesMax: 256,
+  delegatedDirectoriesMax: 256,
   /**
    * Up to this many, one change in a directory earns a subtree delegation. Further ones are only
    * for the session's hot set.
    */
-  heldOnTrialMax: 16,
+  delegatedOnTrialMax: 16,
   /**
-   * Once a volume has this many subtree delegations, each session gets only heldOnTrialMax, because
+   * Once a volume has this many subtree delegations, each session gets only delegatedOnTrialMax, because
    * all are stored in one record.
    */
-  heldInVolumeMax: 1024,
+  delegatedInVolumeMax: 1024,
   /** No-cache subtrees of one volume. All are stored in one record. */
-  uncachedPartsMax: 32,
+  noCacheSubtreesMax: 32,
   /** Ended sessions that a shard remembers, so that a late command cannot revive one. */
   sessionsEndedMax: 65_536,
   /** Locks on one inode, of both families: they are one record. */

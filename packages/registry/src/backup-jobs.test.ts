@@ -40,7 +40,7 @@ class Bench {
   }
 
   silence(due: number, worker = 'w1'): RegistryResult {
-    return this.try({ op: 'void-claim', job: JOB, due: at(due), worker });
+    return this.try({ op: 'revoke-claim', job: JOB, due: at(due), worker });
   }
 
   get state(): RegistryState {

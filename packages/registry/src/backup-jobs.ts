@@ -95,9 +95,9 @@ function failed({ claim: _, ...runs }: JobRuns, failure: string, failedAt: strin
   return { ...runs, failures: runs.failures + 1, failedAt, failure: shown };
 }
 
-export function voidClaim(
+export function revokeClaim(
   records: RegistryRecords,
-  { job, due, worker }: ChangeOf<'void-claim'>,
+  { job, due, worker }: ChangeOf<'revoke-claim'>,
   time: string,
 ): RegistryResult {
   const runs = runsIn(records, job);

@@ -135,8 +135,8 @@ export type RegistryChange =
     }
   /** The shard refused to make it: its name is free again. No change when it is ready. */
   | { readonly op: 'cancel-create'; readonly volume: VolumeNumber }
-  /** The volume's shard has it now. `turn`: of its return from the trash, 0 for its making; without effect when that is over. */
-  | { readonly op: 'volume-ready'; readonly volume: VolumeNumber; readonly turn?: number }
+  /** The volume's shard has it now. `revision`: of its return from the trash, 0 for its making; without effect when that is over. */
+  | { readonly op: 'volume-ready'; readonly volume: VolumeNumber; readonly revision?: number }
   /**
    * Closes the volume to new attachments; it stays visible until `volume-destroyed`, since its shard
    * may still refuse (ENOTEMPTY). CONFLICT while a host has it attached. It
@@ -154,8 +154,8 @@ export type RegistryChange =
       readonly since?: number;
     }
   | TrashChange
-  /** The shard refused: the volume is as before. `turn`: of the removal; without effect when that is over. */
-  | { readonly op: 'cancel-remove'; readonly volume: VolumeNumber; readonly turn?: number }
+  /** The shard refused: the volume is as before. `revision`: of the removal; without effect when that is over. */
+  | { readonly op: 'cancel-remove'; readonly volume: VolumeNumber; readonly revision?: number }
   /** The shard has dropped what the volume held: its name is free again, its space is being given back. */
   | { readonly op: 'volume-destroyed'; readonly volume: VolumeNumber }
   /** Nothing of the volume is left. Its number is never used again. */
@@ -191,7 +191,7 @@ export type RegistryChange =
       readonly force: boolean;
       readonly since?: number;
     }
-  /** Answers `turn`. When anything has changed, the volume's shard is in doubt from then on, until `policy-told`. */
+  /** Answers `revision`. When anything has changed, the volume's shard is in doubt from then on, until `policy-told`. */
   | {
       readonly op: 'set-policy';
       readonly name: string;
@@ -201,7 +201,7 @@ export type RegistryChange =
       /** Refused when it would undo what was done from this turn on: late-changes.ts. */
       readonly since?: number;
     }
-  /** The volume's shard may have another policy, or is about to get one. Answers the volume and `turn`. NOT_FOUND. */
+  /** The volume's shard may have another policy, or is about to get one. Answers the volume and `revision`. NOT_FOUND. */
   | {
       readonly op: 'doubt-policy';
       readonly volume: VolumeNumber;
@@ -209,7 +209,7 @@ export type RegistryChange =
       readonly since?: number;
     }
   /** The shard has the policy of that turn. Without effect when there is a later doubt. */
-  | { readonly op: 'policy-told'; readonly volume: VolumeNumber; readonly turn: number }
+  | { readonly op: 'policy-told'; readonly volume: VolumeNumber; readonly revision: number }
   /**
    * The snapshot that was due at `due` (ISO 8601) is made; `schedule` is the one that asked for it.
    * No change when the volume has another by now, or a later run is done.
@@ -257,7 +257,7 @@ export type RegistryChange =
   | { readonly op: 'note-backup'; readonly volume: VolumeNumber; readonly backup: LastBackup }
   /**
    * The files of a database were recognized in the volume. Unless somebody has chosen its access, it gets access 'single', and
-   * the answer has the `turn` in which to tell its shard. `runsOn`: the host on which the server runs, which keeps the volume.
+   * the answer has the `revision` in which to tell its shard. `runsOn`: the host on which the server runs, which keeps the volume.
    * Without that, a volume that several hosts have attached only gets the note. Answers the volume.
    */
   | {
@@ -313,7 +313,7 @@ export type RegistryChange =
     }
   /** The worker fell silent: another may take the run. No change when it is not the worker's. */
   | {
-      readonly op: 'void-claim';
+      readonly op: 'revoke-claim';
       readonly job: JobName;
       readonly due: string;
       readonly worker: string;
@@ -369,7 +369,7 @@ export interface RegistryAnswer {
   /** Of an attach. */
   readonly use?: number;
   /** Of set-policy, doubt-policy, detach and release: when the volume was as answered. Counted like `use`. */
-  readonly turn?: number;
+  readonly revision?: number;
   /** Of begin-remove and delete-trash: the removal that is under way. */
   readonly removal?: Removal;
   readonly token?: TokenRecord;

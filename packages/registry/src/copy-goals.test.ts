@@ -33,6 +33,6 @@ describe('the number of copies that data is to have', () => {
     expect(copyGoals(bench.state.volumes)[0]).toEqual(before);
     set('first', 4);
     set('first', 5);
-    expect(copyGoals(bench.state.volumes)[0]?.turn).toBeGreaterThan(before?.turn ?? 0);
+    expect(copyGoals(bench.state.volumes)[0]?.revision).toBeGreaterThan(before?.revision ?? 0);
   });
 });

@@ -16,9 +16,9 @@ export function copyGoals(volumes: Iterable<StoredVolume>): readonly CopyGoal[] 
   const copiesOf = ({ number, policy }: VolumeRecord): number =>
     Math.max(policy.replicas, ...(clones.get(number) ?? []).map(copiesOf));
   return records.flatMap((record) => {
-    const { number, name, shard, state, copiesTurn } = record;
-    if (copiesTurn === undefined || state === 'creating' || state === 'removing') return [];
-    return [{ volume: number, name, shard, copies: copiesOf(record), turn: copiesTurn }];
+    const { number, name, shard, state, copiesRevision } = record;
+    if (copiesRevision === undefined || state === 'creating' || state === 'removing') return [];
+    return [{ volume: number, name, shard, copies: copiesOf(record), revision: copiesRevision }];
   });
 }
 
@@ -29,18 +29,18 @@ export function copyGoals(volumes: Iterable<StoredVolume>): readonly CopyGoal[] 
 export function noteCopies(records: RegistryRecords, record: VolumeRecord, before: number): void {
   const { number, policy } = record;
   if (before === policy.replicas) return;
-  const turn = records.present.answered;
+  const revision = records.present.answered;
   const highest = Math.max(before, policy.replicas);
-  if (before > 0) mark(records, number, turn);
+  if (before > 0) mark(records, number, revision);
   for (let at = record.from?.volume; at !== undefined; ) {
     const origin = records.volumes.get(at)?.record;
-    if (origin !== undefined && highest > origin.policy.replicas) mark(records, at, turn);
+    if (origin !== undefined && highest > origin.policy.replicas) mark(records, at, revision);
     at = origin?.from?.volume;
   }
 }
 
-function mark(records: RegistryRecords, number: VolumeNumber, copiesTurn: number): void {
+function mark(records: RegistryRecords, number: VolumeNumber, copiesRevision: number): void {
   const volume = records.volumes.get(number);
   if (volume !== undefined)
-    records.putVolume({ ...volume, record: { ...volume.record, copiesTurn } });
+    records.putVolume({ ...volume, record: { ...volume.record, copiesRevision } });
 }

@@ -15,11 +15,11 @@ function withVolume(policy: Partial<VolumePolicy>, ...hosts: string[]): Registry
 describe('a volume in which a database was recognized', () => {
   it('is kept by the host that has it attached, until its shard knows', () => {
     const bench = withVolume({}, 'h2');
-    const { volume, turn = 0 } = bench.do(NOTE);
+    const { volume, revision = 0 } = bench.do(NOTE);
     expect(volume).toMatchObject({ policy: { access: 'single' }, databaseHost: 'h2' });
-    bench.do({ op: 'policy-told', volume: (volume as VolumeRecord).number, turn });
+    bench.do({ op: 'policy-told', volume: (volume as VolumeRecord).number, revision });
     const again = bench.do({ ...NOTE, runsOn: 'h1' });
-    expect([again.changed, again.turn]).toEqual([false, undefined]);
+    expect([again.changed, again.revision]).toEqual([false, undefined]);
     expect(again.volume).not.toHaveProperty('databaseHost');
   });
 

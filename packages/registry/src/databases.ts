@@ -32,7 +32,7 @@ export function noteDatabase(
     database,
     ...(databaseHost !== undefined && { databaseHost }),
   };
-  const turn = records.present.answered;
-  records.putVolume({ ...volume, record, doubtTurn: turn });
-  return done({ volume: record, turn });
+  const revision = records.present.answered;
+  records.putVolume({ ...volume, record, doubtRevision: revision });
+  return done({ volume: record, revision });
 }

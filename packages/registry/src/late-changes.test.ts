@@ -9,8 +9,8 @@ const CREATE = { op: 'create-volume', name: 'v', policy: {} } as const;
 const REMOVE = { op: 'begin-remove', name: 'v', force: true } as const;
 
 function trash(bench: RegistryBench): void {
-  const { turn = 0 } = bench.do(REMOVE).removal ?? {};
-  bench.do({ op: 'volume-trashed', volume, turn, snapshots: 0, until: '' });
+  const { revision = 0 } = bench.do(REMOVE).removal ?? {};
+  bench.do({ op: 'volume-trashed', volume, revision, snapshots: 0, until: '' });
 }
 
 function others(bench: RegistryBench, count: number): void {
@@ -19,7 +19,7 @@ function others(bench: RegistryBench, count: number): void {
 
 it('makes a volume only as long as it knows all that was done since that was asked for', () => {
   const bench = begun();
-  const since = bench.state.turn;
+  const since = bench.state.revision;
   others(bench, REGISTRY_LIMITS.answersMax);
   bench.do({ ...CREATE, since });
   const refused = { code: 'CONFLICT', detail: { mayBeLate: true } };
@@ -29,7 +29,7 @@ it('makes a volume only as long as it knows all that was done since that was ask
 
 it('tells a late removal from a new one, however much was done since', () => {
   const bench = begun();
-  const since = bench.state.turn;
+  const since = bench.state.revision;
   bench.do({ ...CREATE, since });
   bench.do({ op: 'volume-ready', volume });
   others(bench, REGISTRY_LIMITS.answersMax + 1);
@@ -39,7 +39,7 @@ it('tells a late removal from a new one, however much was done since', () => {
 
 it('refuses the same after a restart', () => {
   const bench = begun();
-  const since = bench.state.turn;
+  const since = bench.state.revision;
   bench.do({ ...CREATE, since });
   bench.do({ op: 'volume-ready', volume });
   trash(bench);

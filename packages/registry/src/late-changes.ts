@@ -16,8 +16,8 @@ interface Asked {
 export function cameNow(
   records: RegistryRecords,
   { since }: Asked,
-): Pick<StoredVolume, 'cameTurn'> {
-  return since === undefined ? {} : { cameTurn: records.present.answered };
+): Pick<StoredVolume, 'cameRevision'> {
+  return since === undefined ? {} : { cameRevision: records.present.answered };
 }
 
 /** For a name that is free. A volume that was deleted for good leaves no record, so the kept answers are searched. */
@@ -41,10 +41,10 @@ export function refuseLateCreate(
 
 /** For the volume that has the name now. */
 export function refuseLateRemove(
-  { record, cameTurn }: StoredVolume,
+  { record, cameRevision }: StoredVolume,
   { since }: Asked,
 ): RegistryResult | undefined {
-  if (since === undefined || cameTurn === undefined || cameTurn < since) return undefined;
+  if (since === undefined || cameRevision === undefined || cameRevision < since) return undefined;
   return refuse(
     'NOT_FOUND',
     `volume '${record.name}' was made or brought back after its removal was asked for, so it stays`,
@@ -54,28 +54,28 @@ export function refuseLateRemove(
 /** What a volume remembers of options that are set, also to the value that they have. */
 export function setNow(
   records: RegistryRecords,
-  { setTurns }: StoredVolume,
+  { setRevisions }: StoredVolume,
   { since, policy }: Asked & { readonly policy: Partial<VolumePolicy> },
-): Pick<StoredVolume, 'setTurns'> {
+): Pick<StoredVolume, 'setRevisions'> {
   if (since === undefined) return {};
-  const turns = { ...setTurns };
-  for (const key of POLICY_KEYS) if (key in policy) turns[key] = records.present.answered;
-  return { setTurns: turns };
+  const revisions = { ...setRevisions };
+  for (const key of POLICY_KEYS) if (key in policy) revisions[key] = records.present.answered;
+  return { setRevisions: revisions };
 }
 
 /** For the options that would change. */
 export function refuseLateSet(
-  { record: { name }, cameTurn = -1, setTurns = {} }: StoredVolume,
+  { record: { name }, cameRevision = -1, setRevisions = {} }: StoredVolume,
   { since }: Asked,
   keys: readonly PolicyKey[],
 ): RegistryResult | undefined {
   if (since === undefined) return undefined;
-  if (cameTurn >= since)
+  if (cameRevision >= since)
     return refuse(
       'NOT_FOUND',
       `volume '${name}' was made or brought back after this was asked for`,
     );
-  const key = keys.find((one) => (setTurns[one] ?? -1) >= since);
+  const key = keys.find((one) => (setRevisions[one] ?? -1) >= since);
   if (key === undefined) return undefined;
   const message = `${policyField(key).option} of volume '${name}' was set after this was asked for; ask again`;
   return refuse('CONFLICT', message, { mayBeLate: true });
@@ -99,7 +99,7 @@ export function refuseLateInTrash(
   { record: { name, trash } }: StoredVolume,
   { since }: Asked,
 ): RegistryResult | undefined {
-  if (since === undefined || trash === undefined || trash.turn < since) return undefined;
+  if (since === undefined || trash === undefined || trash.revision < since) return undefined;
   return refuse(
     'NOT_FOUND',
     `volume '${name}' was removed after this was asked for, so it stays in the trash`,

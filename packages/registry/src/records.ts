@@ -64,13 +64,13 @@ export interface StoredVolume {
     readonly count: number;
   }[];
   /** The turn in which it was made, or last brought back: late-changes.ts. */
-  readonly cameTurn?: number;
+  readonly cameRevision?: number;
   /** The turn in which each option was last set: late-changes.ts. */
-  readonly setTurns?: Readonly<Partial<Record<PolicyKey, number>>>;
+  readonly setRevisions?: Readonly<Partial<Record<PolicyKey, number>>>;
   /** Present from begin-remove on. */
   readonly removal?: Removal;
-  /** The turn since which its shard may hold it to another quota or access than its policy says: policy-turns.ts. */
-  readonly doubtTurn?: number;
+  /** The turn since which its shard may hold it to another quota or access than its policy says: policy-revisions.ts. */
+  readonly doubtRevision?: number;
 }
 
 /** A partition's replicas, and which of them have fetched what they are to hold. */
@@ -252,11 +252,11 @@ export class RegistryRecords {
   }
 
   /** The results of all commands from this turn on; undefined when some are not kept any more. */
-  answersSince(turn: number): RegistryResult[] | undefined {
+  answersSince(revision: number): RegistryResult[] | undefined {
     const results: RegistryResult[] = [];
     const { answered } = this.present;
-    if (answered - turn > REGISTRY_LIMITS.answersMax) return undefined;
-    for (let next = turn; next < answered; next++) {
+    if (answered - revision > REGISTRY_LIMITS.answersMax) return undefined;
+    for (let next = revision; next < answered; next++) {
       const result = this.answerOf(this.#answerIds[next % REGISTRY_LIMITS.answersMax] ?? '');
       if (result === undefined) return undefined;
       results.push(result);

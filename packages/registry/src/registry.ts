@@ -12,7 +12,7 @@ import type {
   VolumeRecord,
 } from '@holdfast/protocol';
 import { release } from './attachments.ts';
-import { askJob, beginJob, endJob, voidClaim } from './backup-jobs.ts';
+import { askJob, beginJob, endJob, revokeClaim } from './backup-jobs.ts';
 import { noteBackup, noteVerification } from './backups.ts';
 import {
   REGISTRY_LIMITS,
@@ -25,7 +25,7 @@ import { activatePeer, drainPeer } from './drains.ts';
 import { awaitLastKeepers } from './last-keeper.ts';
 import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
-import { doubtPolicy, policyTold } from './policy-turns.ts';
+import { doubtPolicy, policyTold } from './policy-revisions.ts';
 import { claimPopulate, releasePopulate } from './populating.ts';
 import {
   type ClusterRecord,
@@ -53,7 +53,7 @@ export class RegistryState {
   }
 
   /** The turn of the next command: how many were answered so far. */
-  get turn(): number {
+  get revision(): number {
     return this.#records.cluster?.answered ?? 0;
   }
 
@@ -340,8 +340,8 @@ function changeBackups(
       return beginJob(records, change, time);
     case 'end-job':
       return endJob(records, change, time);
-    case 'void-claim':
-      return voidClaim(records, change, time);
+    case 'revoke-claim':
+      return revokeClaim(records, change, time);
     case 'ask-job':
       return askJob(records, change, time);
     case 'remove-repository':

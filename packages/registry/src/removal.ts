@@ -4,5 +4,5 @@ export interface Removal {
   /** Milliseconds that it is to be in the trash; 0: it is deleted at once. */
   readonly keepMs: number;
   /** See TrashOperation. */
-  readonly turn: number;
+  readonly revision: number;
 }

@@ -7,7 +7,7 @@ export type TrashChange =
       readonly op: 'volume-trashed';
       readonly volume: VolumeNumber;
       /** Of the removal: without effect when it is over. */
-      readonly turn: number;
+      readonly revision: number;
       readonly snapshots: number;
       /** ISO 8601: when it is to be deleted for good. */
       readonly until: string;

@@ -24,8 +24,8 @@ function withVolume(): { bench: RegistryBench; clock: { day: number } } {
 function remove(bench: RegistryBench, name: string): VolumeRecord | undefined {
   const { volume, removal } = bench.do({ op: 'begin-remove', name, force: true });
   const { number = v } = volume ?? {};
-  const { turn = 0 } = removal ?? {};
-  return bench.do({ op: 'volume-trashed', volume: number, turn, ...kept }).volume;
+  const { revision = 0 } = removal ?? {};
+  return bench.do({ op: 'volume-trashed', volume: number, revision, ...kept }).volume;
 }
 
 describe('the trash', () => {
@@ -79,18 +79,18 @@ describe('the trash', () => {
   it('takes no notice of a remover that comes back after another removal has begun', () => {
     const { bench } = withVolume();
     const begin: RegistryChange = { op: 'begin-remove', name: 'v', force: false };
-    const late = bench.do(begin).removal?.turn ?? 0;
-    bench.do({ op: 'cancel-remove', volume: v, turn: late });
+    const late = bench.do(begin).removal?.revision ?? 0;
+    bench.do({ op: 'cancel-remove', volume: v, revision: late });
     const { removal } = bench.do(begin);
-    bench.do({ op: 'volume-trashed', volume: v, turn: late, ...kept });
-    bench.do({ op: 'cancel-remove', volume: v, turn: late });
+    bench.do({ op: 'volume-trashed', volume: v, revision: late, ...kept });
+    bench.do({ op: 'cancel-remove', volume: v, revision: late });
     expect([...bench.state.volumes]).toMatchObject([{ record: { state: 'ready' }, removal }]);
   });
 });
 
 const name = fc.constantFrom('a', 'b');
 const volume = fc.integer({ min: 1, max: 5 }) as fc.Arbitrary<VolumeNumber>;
-const turn = fc.nat({ max: 60 });
+const revision = fc.nat({ max: 60 });
 const change: fc.Arbitrary<RegistryChange> = fc.oneof(
   fc.record({
     op: fc.constant('create-volume'),
@@ -105,7 +105,7 @@ const change: fc.Arbitrary<RegistryChange> = fc.oneof(
     force: fc.boolean(),
   }),
   fc
-    .record({ op: fc.constant('volume-trashed'), volume, turn })
+    .record({ op: fc.constant('volume-trashed'), volume, revision })
     .map((one) => ({ ...one, ...kept })),
   fc.record({ op: fc.constant('cancel-remove'), volume }),
   fc.record({ op: fc.constant('restore-trash'), volume, name }),
@@ -121,9 +121,12 @@ it('keeps every volume under its name or in the trash, whatever comes in whateve
       const before = [...bench.state.volumes];
       // Most removers are in time.
       const removal = before.find(({ removal: begun }) => begun !== undefined);
-      const isTimely = one.op === 'volume-trashed' && one.turn % 2 === 0 && removal !== undefined;
+      const isTimely =
+        one.op === 'volume-trashed' && one.revision % 2 === 0 && removal !== undefined;
       const { number } = removal?.record ?? { number: v };
-      bench.try(isTimely ? { ...one, volume: number, turn: removal.removal?.turn ?? 0 } : one);
+      bench.try(
+        isTimely ? { ...one, volume: number, revision: removal.removal?.revision ?? 0 } : one,
+      );
       const after = [...bench.state.volumes];
       // Only the shard's word ends a volume, and nobody gives it here.
       expect(after.length).toBeGreaterThanOrEqual(before.length);

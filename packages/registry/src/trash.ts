@@ -43,13 +43,13 @@ export function changeTrash(
 
 function volumeTrashed(
   records: RegistryRecords,
-  { volume: number, turn, snapshots, until }: Of<'volume-trashed'>,
+  { volume: number, revision, snapshots, until }: Of<'volume-trashed'>,
   time: string,
 ): RegistryResult {
   const volume = records.volumes.get(number);
-  if (volume?.removal?.turn !== turn || volume.record.state !== 'ready')
+  if (volume?.removal?.revision !== revision || volume.record.state !== 'ready')
     return unchanged(volume && { volume: volume.record });
-  const trash: TrashRecord = { removedAt: time, until, snapshots, turn };
+  const trash: TrashRecord = { removedAt: time, until, snapshots, revision };
   const record: VolumeRecord = { ...volume.record, state: 'trashed', trash };
   const { removal: _, ...rest } = volume;
   records.putVolume({ ...rest, record });
@@ -84,12 +84,12 @@ function restoreTrash(records: RegistryRecords, change: Of<'restore-trash'>): Re
       `there is a volume '${name}' now; bring the removed one back under another name (--as)`,
     );
   const { trash } = volume.record;
-  const turn = records.present.answered;
+  const revision = records.present.answered;
   const record: VolumeRecord = {
     ...volume.record,
     name,
     state: 'creating',
-    ...(trash !== undefined && { trash: { ...trash, turn } }),
+    ...(trash !== undefined && { trash: { ...trash, revision } }),
   };
   records.putVolume({ ...volume, record, ...cameNow(records, change) });
   renameInClones(records, record);
@@ -121,7 +121,7 @@ function deleteTrash(
   if (isDue && time < (record.trash?.until ?? '')) return unchanged({ volume: record });
   const refusal = refuseLateInTrash(volume, change) ?? whyInUse(records, record);
   if (refusal !== undefined) return refusal;
-  const begun = { force: true, keepMs: 0, turn: records.present.answered };
+  const begun = { force: true, keepMs: 0, revision: records.present.answered };
   records.putVolume({ ...volume, removal: begun });
   return done({ volume: record, removal: begun });
 }

@@ -229,7 +229,7 @@ export function volumeReady(
   const volume = records.volumes.get(change.volume);
   if (volume === undefined) return noVolume(`number ${change.volume}`);
   const { trash, ...rest } = volume.record;
-  const isOver = change.turn !== undefined && change.turn !== (trash?.turn ?? 0);
+  const isOver = change.revision !== undefined && change.revision !== (trash?.revision ?? 0);
   if (rest.state !== 'creating' || isOver) return unchanged({ volume: volume.record });
   const record: VolumeRecord = { ...rest, state: 'ready' };
   records.putVolume({ ...volume, record });
@@ -269,7 +269,7 @@ export function beginRemove(
     return unchanged({ volume: record, removal: volume.removal });
   const inUse = keepMs > 0 ? undefined : whyInUse(records, record);
   if (inUse !== undefined) return inUse;
-  const removal = { force, keepMs, turn: records.present.answered };
+  const removal = { force, keepMs, revision: records.present.answered };
   records.putVolume({ ...volume, removal });
   return done({ volume: record, removal });
 }
@@ -282,7 +282,7 @@ export function cancelRemove(
   if (volume === undefined) return noVolume(`number ${change.volume}`);
   const { removal, ...before } = volume;
   const { record } = volume;
-  const isOver = change.turn !== undefined && change.turn !== removal?.turn;
+  const isOver = change.revision !== undefined && change.revision !== removal?.revision;
   if (removal === undefined || isOver || record.state === 'removing')
     return unchanged({ volume: record });
   records.putVolume(before);
@@ -366,13 +366,13 @@ export function detach(records: RegistryRecords, change: ChangeOf<'detach'>): Re
   const { attachedTo } = volume.record;
   const last = volume.uses?.find(({ host }) => host === change.host)?.use;
   const isOver = change.use !== undefined && last !== undefined && change.use !== last;
-  const turn = records.present.answered;
+  const revision = records.present.answered;
   if (!attachedTo.includes(change.host) || isOver)
-    return unchanged({ volume: volume.record, turn });
+    return unchanged({ volume: volume.record, revision });
   const hosts = attachedTo.filter((host) => host !== change.host);
   const record = { ...volume.record, attachedTo: hosts };
   records.putVolume({ ...volume, record, uses: usesWithout(volume, change.host) });
-  return done({ volume: record, turn });
+  return done({ volume: record, revision });
 }
 
 export function setPolicy(
@@ -386,7 +386,7 @@ export function setPolicy(
     return refuse('NOT_FOUND', replacedText(change.name));
   const policy = completePolicy(change.policy, volume.record.policy);
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
-  const turn = records.present.answered;
+  const revision = records.present.answered;
   const differing = differingFields(policy, volume.record.policy);
   const late = refuseLateSet(volume, change, differing);
   if (late !== undefined) return late;
@@ -395,7 +395,7 @@ export function setPolicy(
   const noted = { ...volume, record: present, ...setNow(records, volume, change) };
   if (differing.length === 0) {
     if (change.since !== undefined || present !== volume.record) records.putVolume(noted);
-    return unchanged({ volume: present, turn });
+    return unchanged({ volume: present, revision });
   }
   const refusal =
     changesRoot(volume, policy) ?? unknownRepository(records, policy) ?? usedByMany(volume, policy);
@@ -411,9 +411,9 @@ export function setPolicy(
     ...(snapshotRuns !== undefined && { snapshotRuns }),
     ...(backupRuns !== undefined && { backupRuns }),
   };
-  records.putVolume({ ...noted, record, doubtTurn: turn });
+  records.putVolume({ ...noted, record, doubtRevision: revision });
   noteCopies(records, record, volume.record.policy.replicas);
-  return done({ volume: record, turn });
+  return done({ volume: record, revision });
 }
 
 /** The root has its owner and mode since it was made; only a restore, which writes the root, brings others along. */

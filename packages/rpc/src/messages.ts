@@ -118,7 +118,7 @@ export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('repositories') }),
   z.strictObject({ view: z.literal('trash') }),
   z.strictObject({ view: z.literal('copy-goals') }),
-  z.strictObject({ view: z.literal('turn') }),
+  z.strictObject({ view: z.literal('revision') }),
 ]);
 
 /** See {@link REGISTRY_VIEW}. */
@@ -135,7 +135,7 @@ export interface RegistryViewAnswers {
   trash: { readonly volumes: readonly VolumeRecord[] };
   'copy-goals': { readonly goals: readonly CopyGoal[] };
   /** What a change of volumes takes as `since`. */
-  turn: { readonly turn: number };
+  revision: { readonly revision: number };
 }
 
 /** A change to be made by the leader of the system shard; answered by a RegistryAnswer, refusals travel as errors. */

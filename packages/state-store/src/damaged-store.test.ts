@@ -45,7 +45,7 @@ async function fill(
 ): Promise<Written> {
   const expected = new Map<string, string>();
   const logBegins = new Map<ShardId, number>();
-  const options = { writeBehindMs: 1e6, isOnlyCopy: () => o.isOnlyCopy };
+  const options = { writeBackMs: 1e6, isOnlyCopy: () => o.isOnlyCopy };
   let store = await LevelStore.open(directory, options);
   for (let round = 1; round <= ROUNDS; round += 1) {
     for (const shard of SHARDS) {

@@ -13,7 +13,7 @@ const STATE_FLOOR_BYTES = 16 * 2 ** 20;
  * The free bytes, beyond the reserve, below which hosts stop using write-back. They then send each
  * change at once, so that a full disk refuses it before a program sees it succeed.
  */
-export const BEHIND_ROOM_BYTES = 2 ** 30;
+export const WRITE_BACK_FREE_BYTES = 2 ** 30;
 /** Milliseconds between checks while the disk is full. */
 const RETRY_MS = 500;
 
@@ -35,7 +35,7 @@ export class EnospcRetry {
   /** Whether there is enough free space for write-back. False if it cannot be determined. */
   async isAmple(): Promise<boolean> {
     const disk = await diskReserve(this.#path).catch(() => undefined);
-    return disk !== undefined && disk.freeBytes - disk.forChunks >= BEHIND_ROOM_BYTES;
+    return disk !== undefined && disk.freeBytes - disk.forChunks >= WRITE_BACK_FREE_BYTES;
   }
 
   /** Resolves when there is free space. Throws ENOSPC if there is none and `close` was called. */
@@ -55,6 +55,6 @@ export class EnospcRetry {
 }
 
 /** Whether a write was abandoned because the disk was full. */
-export function hadNoRoom(error: unknown): error is HoldfastError {
+export function hadNoSpace(error: unknown): error is HoldfastError {
   return error instanceof HoldfastError && error.code === 'ENOSPC';
 }

@@ -1,4 +1,4 @@
-export { BEHIND_ROOM_BYTES, EnospcRetry, hadNoRoom } from './enospc-retry.ts';
+export { EnospcRetry, hadNoSpace, WRITE_BACK_FREE_BYTES } from './enospc-retry.ts';
 export { packFrames, unpackFrames } from './frames.ts';
 export { LevelState } from './level-state.ts';
 export { LevelStore, type LevelStoreOptions } from './level-store.ts';

@@ -9,7 +9,7 @@ import { LevelStore, type LevelStoreOptions } from './level-store.ts';
 const ONE = 1 as ShardId;
 const TWO = 2 as ShardId;
 /** Nothing is written unless a test asks for it. */
-const LAZY: LevelStoreOptions = { writeBehindMs: 1e6, batchBytes: 1e9 };
+const LAZY: LevelStoreOptions = { writeBackMs: 1e6, batchBytes: 1e9 };
 let directory = '';
 const open: LevelStore[] = [];
 
@@ -110,7 +110,7 @@ describe('level state', () => {
   });
 
   it('agrees with a plain map under random changes, scans and flushes', async () => {
-    const store = await openStore({ writeBehindMs: 1, batchBytes: 2000 });
+    const store = await openStore({ writeBackMs: 1, batchBytes: 2000 });
     const state = await LevelState.open(store, ONE);
     const model = new Map<string, string>();
     let seed = 12345;
@@ -202,7 +202,7 @@ describe('level state', () => {
   });
 
   it('holds back when too much is staged, and lets go when it is written', async () => {
-    const store = await openStore({ writeBehindMs: 1e6, batchBytes: 1e9, stagedBytesMax: 10_000 });
+    const store = await openStore({ writeBackMs: 1e6, batchBytes: 1e9, stagedBytesMax: 10_000 });
     const state = await LevelState.open(store, ONE);
     for (let i = 0; i < 30; i += 1) state.put(bytes(`key ${i}`), Buffer.alloc(1000));
     state.setApplied(1);
@@ -212,7 +212,7 @@ describe('level state', () => {
   });
 
   it('does not make anybody wait for what a closed store will never write', async () => {
-    const store = await openStore({ writeBehindMs: 1e6, batchBytes: 1e9, stagedBytesMax: 10_000 });
+    const store = await openStore({ writeBackMs: 1e6, batchBytes: 1e9, stagedBytesMax: 10_000 });
     const state = await LevelState.open(store, ONE);
     for (let i = 0; i < 30; i += 1) state.put(bytes(`key ${i}`), Buffer.alloc(1000));
     state.setApplied(1);

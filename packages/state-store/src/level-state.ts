@@ -27,7 +27,7 @@ export class LevelState implements StateWriter, StateScanner {
   #digest: StateDigest;
   /** The current seals of records, by key. Undefined means that the record does not exist. */
   readonly #seals = new Map<string, number | undefined>();
-  #isVoid = false;
+  #isInvalid = false;
   readonly #decoded = new DecodedRecords();
   #decodedBytes = 0;
   /** The index of the last entry whose changes are all here, decoded or staged. */
@@ -55,7 +55,7 @@ export class LevelState implements StateWriter, StateScanner {
 
   /** See StateReader. Throws NOT_LEADER if the state has been discarded. */
   get decoded(): DecodedRecords {
-    if (this.#isVoid) throw voidState();
+    if (this.#isInvalid) throw invalidState();
     return this.#decoded;
   }
 
@@ -66,8 +66,8 @@ export class LevelState implements StateWriter, StateScanner {
   }
 
   /** True from {@link forget} until a state was installed. */
-  get isVoid(): boolean {
-    return this.#isVoid;
+  get isInvalid(): boolean {
+    return this.#isInvalid;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -81,7 +81,7 @@ export class LevelState implements StateWriter, StateScanner {
   }
 
   #read(text: string): Uint8Array | undefined {
-    if (this.#isVoid) throw voidState();
+    if (this.#isInvalid) throw invalidState();
     try {
       return this.#store.read(this.#prefix + text);
     } catch (error) {
@@ -100,9 +100,9 @@ export class LevelState implements StateWriter, StateScanner {
   #damaged(error: unknown): HoldfastError {
     if (this.#store.isClosed) return new HoldfastError('SHUTTING_DOWN');
     // A scan of the database that was set aside says nothing about the new one.
-    if ((error as NodeJS.ErrnoException).code === 'LEVEL_ITERATOR_NOT_OPEN') return voidState();
+    if ((error as NodeJS.ErrnoException).code === 'LEVEL_ITERATOR_NOT_OPEN') return invalidState();
     this.#store.unreadable(this.shard, error);
-    if (this.#isVoid) return voidState();
+    if (this.#isInvalid) return invalidState();
     return new HoldfastError('CORRUPT', 'a metadata record is damaged', { cause: error });
   }
 
@@ -145,13 +145,13 @@ export class LevelState implements StateWriter, StateScanner {
   /** Stages the decoded changes for the store's next batch, together with the matching head. */
   #stageDecoded(): void {
     const isStaged = this.#decoded.changes === 0 && this.#head.applied === this.#applied;
-    if (this.#isVoid || isStaged) return;
+    if (this.#isInvalid || isStaged) return;
     this.#decodedBytes = 0;
     try {
       this.#decoded.moveInto(this);
     } catch (error) {
       // An old record turned out to be damaged, and the whole state was discarded.
-      if (this.#isVoid) return;
+      if (this.#isInvalid) return;
       throw error;
     }
     this.#seals.clear();
@@ -174,14 +174,14 @@ export class LevelState implements StateWriter, StateScanner {
    * LevelDB keeps all the data that it could return.
    */
   #pairs(from: string, to: string, limit: number): AsyncIterable<Pair> | undefined {
-    return this.#isVoid ? undefined : this.#store.scan(from, to, limit);
+    return this.#isInvalid ? undefined : this.#store.scan(from, to, limit);
   }
 
   async *#records(
     pairs: AsyncIterable<Pair> | undefined,
     found?: StateDigest,
   ): AsyncGenerator<[Uint8Array, Uint8Array]> {
-    if (this.#isVoid || pairs === undefined) throw voidState();
+    if (this.#isInvalid || pairs === undefined) throw invalidState();
     try {
       for await (const [storedKey, sealed] of pairs) {
         const key = storedKey.subarray(PREFIX_BYTES);
@@ -202,7 +202,7 @@ export class LevelState implements StateWriter, StateScanner {
   async flushed(): Promise<number> {
     const applied = this.#applied;
     await this.#store.flush();
-    return (await this.#store.secure()) ? applied : 0;
+    return (await this.#store.makeDurable()) ? applied : 0;
   }
 
   /** The whole state as of this call. The stream fails when records are damaged or missing. */
@@ -230,13 +230,13 @@ export class LevelState implements StateWriter, StateScanner {
     this.#prefix = prefixOf(this.shard, this.#head.incarnation);
     this.#digest = new StateDigest(this.#head.digest);
     this.#forgetValues(applied);
-    this.#isVoid = false;
+    this.#isInvalid = false;
     await this.#store.clearBefore(this.shard, this.#head.incarnation);
   }
 
   /** See StateMachine.forget. */
   forget(): void {
-    this.#isVoid = true;
+    this.#isInvalid = true;
     this.#head = { ...EMPTY_HEAD, incarnation: this.#head.incarnation };
     this.#digest = new StateDigest();
     this.#forgetValues(0);
@@ -255,7 +255,7 @@ export class LevelState implements StateWriter, StateScanner {
   }
 }
 
-function voidState(): HoldfastError {
+function invalidState(): HoldfastError {
   const message = 'the metadata on this peer was damaged and is being fetched from another one';
   return new HoldfastError('NOT_LEADER', message, { detail: { leader: 0 } });
 }

@@ -31,7 +31,7 @@ import {
 } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
 import { encode, HoldfastError, type ShardId } from '@holdfast/protocol';
-import { EnospcRetry, hadNoRoom } from './enospc-retry.ts';
+import { EnospcRetry, hadNoSpace } from './enospc-retry.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
 import { merge } from './merged-pairs.ts';
@@ -50,7 +50,7 @@ import { type Pair, unpackPairs } from './state-stream.ts';
 /** Options of {@link LevelStore.open}. */
 export interface LevelStoreOptions {
   /** Milliseconds for which changes are gathered before they are written. Default: 500. */
-  readonly writeBehindMs?: number;
+  readonly writeBackMs?: number;
   /** Bytes of staged changes that trigger a write without waiting. Default: 4 MiB. */
   readonly batchBytes?: number;
   /** Bytes of staged changes above which applying waits. Default: 16 MiB. */
@@ -72,7 +72,7 @@ export interface LevelStoreOptions {
 }
 
 const DEFAULTS = {
-  writeBehindMs: 500,
+  writeBackMs: 500,
   batchBytes: 4 * 1024 * 1024,
   stagedBytesMax: 16 * 1024 * 1024,
   onFatal: () => {},
@@ -117,9 +117,9 @@ export class LevelStore {
     this.#options = { ...DEFAULTS, ...options };
     this.#copy = new SecondCopy({
       path,
-      room: this.#freeSpace,
+      enospcRetry: this.#freeSpace,
       isOnlyCopy: this.#options.isOnlyCopy,
-      isVoid: () => this.#isDamaged || this.#isClosed,
+      isInvalid: () => this.#isDamaged || this.#isClosed,
     });
   }
 
@@ -190,7 +190,7 @@ export class LevelStore {
    * Renews the second copy of all flushed data, if one is needed. Returns false if that is not
    * possible yet. The Raft log must then be kept from where the last copy ends.
    */
-  async secure(): Promise<boolean> {
+  async makeDurable(): Promise<boolean> {
     if (this.#options.isOnlyCopy() && this.#unseen.size > 0) return false;
     try {
       await this.#copy.renew();
@@ -202,7 +202,7 @@ export class LevelStore {
   }
 
   /** See EnospcRetry. */
-  hasAmpleRoom(): Promise<boolean> {
+  hasAmpleSpace(): Promise<boolean> {
     return this.#freeSpace.isAmple();
   }
 
@@ -213,7 +213,7 @@ export class LevelStore {
     const problem = await inspectShard(this.#database, shard, rest);
     if (problem === undefined || this.#isClosed) {
       const wasUnseen = this.#unseen.delete(shard);
-      if (wasUnseen) this.secure().catch((cause: unknown) => this.#fail(cause));
+      if (wasUnseen) this.makeDurable().catch((cause: unknown) => this.#fail(cause));
       return true;
     }
     this.damaged(`shard ${shard}: ${problem}`);
@@ -323,9 +323,9 @@ export class LevelStore {
   }
 
   #schedule(): void {
-    const { batchBytes, writeBehindMs } = this.#options;
+    const { batchBytes, writeBackMs } = this.#options;
     if (this.#staged.bytes >= batchBytes) this.#write();
-    else this.#timer ??= setTimeout(() => this.#write(), writeBehindMs).unref();
+    else this.#timer ??= setTimeout(() => this.#write(), writeBackMs).unref();
   }
 
   /**
@@ -361,7 +361,7 @@ export class LevelStore {
   }
 
   #fail(cause: unknown): void {
-    if (hadNoRoom(cause)) {
+    if (hadNoSpace(cause)) {
       this.#failure = cause; // the store is closing; the Raft log will be replayed
       return;
     }
@@ -478,7 +478,7 @@ export class LevelStore {
     try {
       if (!this.#failure) await this.flush();
     } catch (error) {
-      if (!hadNoRoom(error)) throw error;
+      if (!hadNoSpace(error)) throw error;
     }
     await this.abandon();
   }

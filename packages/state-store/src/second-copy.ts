@@ -5,11 +5,11 @@ import type { EnospcRetry } from './enospc-retry.ts';
 /** Options of {@link SecondCopy}. */
 export interface SecondCopyOptions {
   readonly path: string;
-  readonly room: EnospcRetry;
+  readonly enospcRetry: EnospcRetry;
   /** Whether no other peer has what is in the database. */
   readonly isOnlyCopy: () => boolean;
   /** Whether the database is damaged or closing, and so must not overwrite its copy. */
-  readonly isVoid: () => boolean;
+  readonly isInvalid: () => boolean;
 }
 
 /** Keeps a second copy of a database on the same disk, while no other peer has its content. */
@@ -44,14 +44,14 @@ export class SecondCopy {
   }
 
   async #renew(): Promise<void> {
-    const { path, room, isOnlyCopy, isVoid } = this.#options;
-    if (isVoid()) return;
-    const isPossible = isOnlyCopy() && (await room.isAmple());
+    const { path, enospcRetry, isOnlyCopy, isInvalid } = this.#options;
+    if (isInvalid()) return;
+    const isPossible = isOnlyCopy() && (await enospcRetry.isAmple());
     if (this.#isDamaged || !isPossible) await removeSecondCopy(path);
     this.#isDamaged = false;
     if (!isPossible) return;
     try {
-      await makeSecondCopy(path, () => !isVoid());
+      await makeSecondCopy(path, () => !isInvalid());
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
       await removeSecondCopy(path);

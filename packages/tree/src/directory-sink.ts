@@ -251,11 +251,11 @@ class OpenDirectory implements SinkDirectory {
     });
   }
 
-  enter(name: string, { isLook = false }: EnterOptions = {}): Promise<SinkDirectory | undefined> {
+  enter(name: string, { isQuery = false }: EnterOptions = {}): Promise<SinkDirectory | undefined> {
     return guarded(name, async () => {
       if ((await existing(this.#at(name))) === undefined) return undefined;
       const directory = await this.#open(name);
-      if (isLook) return directory;
+      if (isQuery) return directory;
       const { atimeNs, mtimeNs } = await directory.#handle.stat({ bigint: true });
       directory.#kept = { atimeNs, mtimeNs };
       return directory;

@@ -2,7 +2,7 @@
 import { HoldfastError, nameText } from '@holdfast/protocol';
 import type { FileOptions, Present, SinkDirectory, SinkEntry, SinkFile, TreeSink } from './sink.ts';
 
-const LOOK = { isLook: true } as const;
+const LOOK = { isQuery: true } as const;
 
 /** A file that would be written. */
 class DryFile implements SinkFile {

@@ -37,7 +37,7 @@ export interface FileOptions {
 /** How {@link SinkDirectory.enter} deals with a directory. */
 export interface EnterOptions {
   /** Nothing will be changed in it. */
-  readonly isLook?: boolean;
+  readonly isQuery?: boolean;
 }
 
 /** What has a name already. */

@@ -137,7 +137,7 @@ class VolumeDirectory implements SinkDirectory {
 
   async enter(
     name: string,
-    { isLook = false }: EnterOptions = {},
+    { isQuery = false }: EnterOptions = {},
   ): Promise<SinkDirectory | undefined> {
     const found = await this.#writer.look(this.#node, name);
     if (found === undefined) return undefined;
@@ -145,7 +145,7 @@ class VolumeDirectory implements SinkDirectory {
       throw new HoldfastError('ENOTDIR', `${nameText(name)} is not a directory`);
     return new VolumeDirectory(this.#writer, found.node, {
       root: this.#root,
-      ...(isLook ? {} : { kept: found.attributes }),
+      ...(isQuery ? {} : { kept: found.attributes }),
     });
   }
 

@@ -1,6 +1,6 @@
 /** Asks the cluster for what the driver needs. */
 import type { ClusterClient } from '@holdfast/client';
-import { voidFilesText } from '@holdfast/fuse-mount/void-files';
+import { staleFilesText } from '@holdfast/fuse-mount/stale-files';
 import {
   type BackupSource,
   backupSourceText,
@@ -28,21 +28,21 @@ export interface FillStarter {
 export class ClusterBackend implements VolumeBackend {
   readonly #client: ClusterClient;
   readonly #fills: FillStarter;
-  readonly #voidFiles: (volume: VolumeNumber) => number;
+  readonly #staleFiles: (volume: VolumeNumber) => number;
   /** Numbers of this host's last attaches, by volume. */
   readonly #uses = new Map<string, number>();
   /** Volumes whose last attach or detach was not answered. */
   readonly #doubted = new Set<string>();
 
-  /** `voidFiles`: how many files of a volume programs of this host have open that are void. */
+  /** `staleFiles`: how many files of a volume programs of this host have open that are void. */
   constructor(
     client: ClusterClient,
     fills: FillStarter,
-    voidFiles: (volume: VolumeNumber) => number,
+    staleFiles: (volume: VolumeNumber) => number,
   ) {
     this.#client = client;
     this.#fills = fills;
-    this.#voidFiles = voidFiles;
+    this.#staleFiles = staleFiles;
   }
 
   async list(signal?: AbortSignal): Promise<readonly VolumeInfo[]> {
@@ -55,10 +55,10 @@ export class ClusterBackend implements VolumeBackend {
   }
 
   #describe(volume: VolumeRecord): VolumeInfo {
-    const files = this.#voidFiles(volume.number);
+    const files = this.#staleFiles(volume.number);
     const info = describe(volume);
     if (files === 0) return info;
-    return { ...info, status: { ...info.status, void: voidFilesText(files) } };
+    return { ...info, status: { ...info.status, void: staleFilesText(files) } };
   }
 
   async create(name: string, policy: Partial<VolumePolicy>, signal?: AbortSignal): Promise<void> {

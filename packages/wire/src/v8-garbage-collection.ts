@@ -36,7 +36,7 @@ export function bodyPassed(body: Uint8Array): void {
     // Not at the start: with another flag V8 refuses the compile cache, and all modules after this one are compiled anew.
     setFlagsFromString('--external-memory-accounted-in-global-limit');
     collect = collector();
-    leaveRoomForGarbage();
+    leaveSpaceForGarbage();
   }
   setImmediate(collect);
 }
@@ -63,7 +63,7 @@ export function garbagePercent(usedBytes: number): number {
  * By itself V8 leaves room for as little as 8 MiB. Under small synced writes it then marked the whole heap more than once a
  * second, for a sixth of their processor time.
  */
-function leaveRoomForGarbage(): void {
+function leaveSpaceForGarbage(): void {
   const adjust = (): void => {
     const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
     setFlagsFromString(`--heap-growing-percent=${garbagePercent(heap + external)}`);

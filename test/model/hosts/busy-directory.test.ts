@@ -9,7 +9,7 @@ const FILES = 200;
 const LEADER = 1 as PeerNumber;
 
 /** Each host has worked in its own directory for long enough to hold it. */
-function withHolds(
+function withDelegations(
   play: (a: PathHost, b: PathHost, shard: TestShard) => Promise<void>,
 ): Promise<void> {
   return withTwoHosts(async (a, b, shard) => {
@@ -17,38 +17,38 @@ function withHolds(
     for (const path of ['/a/log', '/a/old/file']) await a.make(path);
     for (let step = 0; step < 60; step++)
       await Promise.all([a.make(`/a/${step}`), b.make(`/b/${step}`), pause(STEP_MS)]);
-    expect(await isHeld(a)).toBe(true);
+    expect(await isDelegated(a)).toBe(true);
     await play(a, b, shard);
   });
 }
 
-const isHeld = async (a: PathHost) => a.mount.writeBack.holds(await a.node('/a'));
+const isDelegated = async (a: PathHost) => a.mount.writeBack.holds(await a.node('/a'));
 
 /** Runs `act` when a host is next about to return a hold, before it sends its changes. */
 function beforeReturn(host: PathHost, act: () => Promise<unknown>): void {
   const once = vi.fn<typeof act>().mockImplementationOnce(act);
   host.files.onInvalidate(async ({ what }) => {
-    if (what === 'hold') await once();
+    if (what === 'delegation-ends') await once();
   });
 }
 
 describe('a read in a directory that another host holds shows', () => {
   it('what was written', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       const { node } = await a.stat('/a/log');
       await a.write('/a/log', 'unsent');
       expect(await b.read(node)).toBe('unsent');
     }));
 
   it('a new file and its size', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       await a.make('/a/new');
       await a.write('/a/new', 'unsent');
       expect((await b.list('/a')).at(-1)).toBe('new:6');
     }));
 
   it('a name that was moved in, and one that was replaced', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       const node = await a.node('/a/old/file');
       await a.move('/a/old/file', '/a/new');
       expect(await b.node('/a/new')).toEqual(node);
@@ -57,7 +57,7 @@ describe('a read in a directory that another host holds shows', () => {
     }));
 
   it('that a name is gone', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       const directory = await a.node('/a');
       await a.move('/a/log', '/a/log.1');
       const found = b.call((by) => b.files.lookup(directory, 'log', by));
@@ -65,7 +65,7 @@ describe('a read in a directory that another host holds shows', () => {
     }));
 
   it('a lock that was not sent', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       const log = await a.node('/a/log');
       const lock = {
         family: 'posix',
@@ -80,14 +80,14 @@ describe('a read in a directory that another host holds shows', () => {
     }));
 
   it('what was stored to a mapping before an unlock', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       const log = await a.node('/a/log');
       beforeReturn(a, () => a.write('/a/log', 'stored'));
       expect(await b.read(log)).toBe('stored');
     }));
 
   it('the unsent changes of a file whose new name was on its way', () =>
-    withHolds(async (a, b, shard) => {
+    withDelegations(async (a, b, shard) => {
       const directory = await a.node('/a');
       await Promise.all([a, b].map(({ mount }) => mount.writeBack.syncAll()));
       await a.move('/a/0', '/a/log');
@@ -106,7 +106,7 @@ describe('a read in a directory that another host holds shows', () => {
     }));
 
   it('nothing from a leader that was replaced during the recall', () =>
-    withHolds(async (a, b, shard) => {
+    withDelegations(async (a, b, shard) => {
       const { volume, ino } = await a.node('/a/log');
       beforeReturn(a, async () => shard.lead(0));
       const view = { view: 'attributes', ino } as const;
@@ -118,10 +118,10 @@ describe('a read in a directory that another host holds shows', () => {
 
 describe('what a host has read in such a directory', () => {
   it('may be cached, and is recalled by the next change', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       await a.write('/a/log', 'old');
       const { node, validMs } = await b.stat('/a/log');
-      expect([await b.read(node), await isHeld(a)]).toEqual(['old', false]);
+      expect([await b.read(node), await isDelegated(a)]).toEqual(['old', false]);
       expect(validMs).toBeGreaterThan(0);
       const { recalls } = b;
       await a.write('/a/log', 'new');
@@ -132,14 +132,14 @@ describe('what a host has read in such a directory', () => {
 
 describe('a host does not cache a file that it holds', () => {
   it('without a delegation', () =>
-    withHolds(async (a, b) => {
+    withDelegations(async (a, b) => {
       const log = await a.node('/a/log');
       await b.make('/other');
       expect([a.mount.writeBack.holds(log), a.files.isCached(log)]).toEqual([true, false]);
     }));
 
   it('in an uncached part', () =>
-    withHolds(async (a, _, shard) => {
+    withDelegations(async (a, _, shard) => {
       const log = await a.node('/a/log');
       await shard.run({ op: 'stop-caching', ino: log.ino });
       while ((await a.stat('/')).validMs === 0 || !a.mount.writeBack.holds(log))

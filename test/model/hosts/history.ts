@@ -45,7 +45,7 @@ interface Loss {
  * The error of calls that began before their session ended: they had no effect. close(2) gives up its locks all the same,
  * and only reports with this error that something was lost.
  */
-const VOID = 'SESSION_EXPIRED';
+const STALE = 'SESSION_EXPIRED';
 /** Answers to changes that were done. */
 const DONE = /^(ok|\d+)$/;
 
@@ -164,12 +164,12 @@ export class History {
     // What it made may have its number, or leave that to others.
     const notes = { requestId, found: new Map() };
     const perhaps = { ...recorded, notes, answered: { ...answered, answer: UNKNOWN } };
-    if (answered.answer === VOID) return about === 'lock' ? [perhaps] : [];
+    if (answered.answer === STALE) return about === 'lock' ? [perhaps] : [];
     // Begun with a session that ended meanwhile, for a file that is void now.
-    const isVoid = this.#ends.some(
+    const isStale = this.#ends.some(
       ({ callers, to }) => callers.includes(caller) && answered.startNs < to && to < answered.endNs,
     );
-    if (isVoid && answered.answer === 'ESTALE') return [];
+    if (isStale && answered.answer === 'ESTALE') return [];
     for (const { callers, requests, at } of this.#losses) {
       if (!callers.includes(caller) || answered.startNs > at) continue;
       const before = this.#callers.filter((_, other) => callers.includes(other)).flat();

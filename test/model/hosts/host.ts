@@ -14,7 +14,7 @@ export type Request<T> = (fileSystem: FileSystem, context: RequestContext) => Pr
 /** What {@link TestHost} works with. */
 export interface HostOptions extends MountOptions {
   /** The session has ended, some time after the host was cut off: all that was open is void. */
-  readonly onVoid: (cutAt: number) => void;
+  readonly onStale: (cutAt: number) => void;
   /** Grows with everything that happens. */
   readonly moment: () => number;
 }
@@ -59,7 +59,7 @@ export class TestHost {
     if (what !== 'handles') return;
     this.#open.length = 0;
     this.#age += 1;
-    this.#options.onVoid(this.#cutAt ?? 0);
+    this.#options.onStale(this.#cutAt ?? 0);
     this.#cutAt = undefined;
   }
 

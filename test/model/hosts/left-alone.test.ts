@@ -37,7 +37,7 @@ const hasWorked: Past = (a, b) =>
 const hasShared: Past = async (a, b) => {
   const step: Step = (host) => makeIn(host, '/jobs').then(() => repeat(host, look, 100));
   await Promise.all([a, b].map((host) => repeat(host, step, 15_000)));
-  expect((await a.stat('/jobs')).attributes.isUncached).toBe(true);
+  expect((await a.stat('/jobs')).attributes.isNoCache).toBe(true);
 };
 
 async function prepare(host: PathHost): Promise<void> {

@@ -20,7 +20,7 @@ it.each([
       if (isBeside) await b.write('/b/out', 'line');
       await pause(20);
     }
-    expect(a.files.holdOf(await a.node('/a/lock'))).toBeDefined();
+    expect(a.files.delegationEpochOf(await a.node('/a/lock'))).toBeDefined();
     await a.flock('/a/lock', 'unlock');
     await pause(20);
     await a.flock('/a/lock', 'write');

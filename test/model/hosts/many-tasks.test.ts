@@ -88,6 +88,6 @@ describe('many tasks on each host', () => {
       await shard.run({ op: 'stop-caching', ino: (await a.node('/jobs')).ino, isTree: true });
       await work(3 * SETTLING_STEPS);
       expect(await work(5)).toBeLessThan(0.1);
-      expect((await a.stat('/jobs')).attributes.isUncached).toBeUndefined();
+      expect((await a.stat('/jobs')).attributes.isNoCache).toBeUndefined();
     }));
 });

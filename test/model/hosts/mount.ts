@@ -18,7 +18,7 @@ import { ChangeLog } from '../../../packages/client/src/write-back/journal/chang
 import { WriteBack } from '../../../packages/client/src/write-back/write-back.ts';
 import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
 import type { Random } from '../../simulation/random.ts';
-import type { ChunkRoom } from './chunk-room.ts';
+import type { ModelChunks } from './model-chunks.ts';
 import { Wire } from './network.ts';
 import { SHARD, type TestShard, VOLUME } from './shard.ts';
 
@@ -40,7 +40,7 @@ export interface MountOptions {
   /** What a successor goes on with. */
   readonly directory: string;
   readonly shard: TestShard;
-  readonly chunks: ChunkRoom;
+  readonly chunks: ModelChunks;
   readonly random: Random;
   /** Changes that programs were told of are lost: those of these requests. */
   readonly onLost: (requests: readonly number[]) => void;
@@ -85,7 +85,7 @@ export class Mount {
         else if (notice.notice === 'recall')
           this.#cluster.recalled(notice.volume, notice.directory);
         if (notice.notice === 'recall-if-idle')
-          this.writeBack.giveBackIfIdle(ADDRESS, notice.directory);
+          this.writeBack.returnIfIdle(ADDRESS, notice.directory);
         if (notice.notice === 'recall-cache-if-idle')
           this.#cluster.recalled(notice.volume, undefined, { ifIdle: true });
         if (notice.notice === 'orphans') this.#cluster.orphansAnnounced(notice);
@@ -101,7 +101,7 @@ export class Mount {
       directory: `${directory}/dirty`,
       writer: chunks,
       source: chunks,
-      isBehind: ({ number }) => this.writeBack.isBehind(number),
+      isWriteBack: ({ number }) => this.writeBack.isWriteBack(number),
       policyOf: () => POLICY,
       notes: log.chunkNotes,
     });
@@ -129,7 +129,7 @@ export class Mount {
         cachedAttributes: ({ volume, ino }) => this.#cluster.caching.known(volume, ino),
         refresh,
         // At random: files here are so small that no write would get a chunk of its own otherwise.
-        isWrittenBehind: (volume) => contents.isWrittenBehind(volume) && random.chance(0.5),
+        usesWriteBack: (volume) => contents.usesWriteBack(volume) && random.chance(0.5),
       }),
       clusterSpace: async () => ({ totalBytes: 2 ** 40, freeBytes: 2 ** 40 }),
       close: async () => {},

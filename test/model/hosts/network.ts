@@ -148,7 +148,7 @@ export class Wire {
         const answer = await service.keepalive(session as never, this.#channel, {
           hasSuccessor,
         } as never);
-        return { ...answer, hasAmpleRoom: true };
+        return { ...answer, hasAmpleSpace: true };
       }
       case 'meta.answer':
         service.answered(session as never, question as never, isUsed as never);

@@ -6,7 +6,7 @@ import { nodeOf } from './mount.ts';
 /** Entries that follow a cookie. Like the mount's pages, it leaves held entries to their holders. */
 export function pageOf(host: TestHost, parent: number, { after = 0, count = 1 } = {}) {
   return host.request((fileSystem, context) =>
-    fileSystem.readDirectory(nodeOf(parent), after, count, { ...context, leavesHolds: true }),
+    fileSystem.readDirectory(nodeOf(parent), after, count, { ...context, leavesDelegations: true }),
   );
 }
 

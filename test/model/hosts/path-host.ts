@@ -11,7 +11,7 @@ import type {
 } from '@holdfast/protocol';
 import { onTestFinished } from 'vitest';
 import { Random } from '../../simulation/random.ts';
-import { ChunkRoom } from './chunk-room.ts';
+import { ModelChunks } from './model-chunks.ts';
 import { Mount, nodeOf } from './mount.ts';
 import { TestShard } from './shard.ts';
 import { inVirtualTime } from './virtual-time.ts';
@@ -32,7 +32,7 @@ export class PathHost {
     this.mount = mount;
     this.files = mount.fileSystem;
     this.files.onInvalidate(async ({ what }) => {
-      if (what === 'hold') this.returns += 1;
+      if (what === 'delegation-ends') this.returns += 1;
       else if (what !== 'orphans') this.recalls += 1;
     });
   }
@@ -104,7 +104,7 @@ export function withTwoHosts(
 ): Promise<void> {
   return inVirtualTime(async () => {
     const random = new Random(1);
-    const chunks = new ChunkRoom(random.fork());
+    const chunks = new ModelChunks(random.fork());
     const shard = new TestShard(1, random.fork(), { deleteChunks() {}, areIntentsLost: false });
     shard.lead(1 as PeerNumber);
     const [a, b] = ['a', 'b'].map((host) => {

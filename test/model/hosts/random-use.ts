@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import type { InodeNumber, PeerNumber } from '@holdfast/protocol';
 import { Random } from '../../simulation/random.ts';
 import { Caller } from './caller.ts';
-import { ChunkRoom } from './chunk-room.ts';
 import { History } from './history.ts';
 import { TestHost } from './host.ts';
 import { KnownInodes } from './known-inodes.ts';
+import { ModelChunks } from './model-chunks.ts';
 import type { Mistake } from './mount.ts';
 import { TestShard } from './shard.ts';
 import { inVirtualTime, pause } from './virtual-time.ts';
@@ -79,7 +79,7 @@ class World {
     this.#faults = faults;
     const random = new Random(seed);
     this.#random = random;
-    const chunks = new ChunkRoom(random.fork());
+    const chunks = new ModelChunks(random.fork());
     const shard = new TestShard(3, random.fork(), {
       deleteChunks: (gone) => chunks.delete(gone),
       areIntentsLost: faults.mistake === 'forgets-intents',
@@ -102,7 +102,7 @@ class World {
           if (requests.length > 0 && faults.cutEveryMs === 0) this.#hasLostForNothing = true;
           this.#history.lost(numbers, requests);
         },
-        onVoid: (cutAt) => {
+        onStale: (cutAt) => {
           this.#history.ended(numbers, cutAt);
           for (const number of numbers) this.#callers[number]?.lose();
           this.#known[index]?.forget();

@@ -139,7 +139,7 @@ describe('tasks on two hosts', () => {
     let wasLost = false;
     await movingUp('', async (host) => {
       await host.stat('/jobs/b/0');
-      wasLost ||= host.mount.writeBack.holdings.heldVolumes === 0;
+      wasLost ||= host.mount.writeBack.holdings.delegatedVolumes === 0;
     });
     expect(wasLost).toBe(false);
   });

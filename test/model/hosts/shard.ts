@@ -28,7 +28,7 @@ const COMMIT_MS_MAX = 4;
 /** What a replica keeps on disk, here in memory. */
 class ReplicaState extends ValueState {
   readonly shard = SHARD;
-  readonly isVoid = false;
+  readonly isInvalid = false;
   readonly digest = '';
   applied = 0;
 

@@ -93,7 +93,7 @@ export function connectFileSystem(path: string): FileSystem {
     onLockWanted: () => {},
     keepReferenced: () => {},
     isCached: () => false,
-    holdOf: () => undefined,
+    delegationEpochOf: () => undefined,
     resumed: () => {},
     close: async () => socket.destroy(),
   };

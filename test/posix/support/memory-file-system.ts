@@ -438,7 +438,7 @@ export class MemoryFileSystem implements FileSystem {
 
   keepReferenced(): void {}
 
-  holdOf(): undefined {}
+  delegationEpochOf(): undefined {}
 
   readonly readFrozen = (): Promise<never> => Promise.reject(new HoldfastError('ENOTSUP'));
 

@@ -10,7 +10,7 @@ import { storageIdOf } from '../format/ids.ts';
 import { type CredentialSource, credentialChain } from './credentials.ts';
 import { errorCodeOf, parseBucketListing } from './documents.ts';
 import type { HttpAnswer, HttpRequest } from './http.ts';
-import { withRoomAdvice } from './lack-of-room.ts';
+import { withSpaceAdvice } from './lack-of-space.ts';
 import type { PutOptions, Store, StoredObject } from './store.ts';
 import {
   type ConnectionOptions,
@@ -106,7 +106,7 @@ export class S3Store implements Store {
     try {
       return await this.#put(object, !this.#isUnconditional);
     } catch (error) {
-      throw withRoomAdvice(error);
+      throw withSpaceAdvice(error);
     }
   }
 

@@ -2,7 +2,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import type { ByteRange } from '@holdfast/tree';
 import { type HttpAnswer, HttpClient, type HttpOptions, type HttpRequest } from './http.ts';
-import { saysFull } from './lack-of-room.ts';
+import { saysFull } from './lack-of-space.ts';
 import { proxyFromEnvironment } from './proxy.ts';
 import {
   RETRY_POLICY,

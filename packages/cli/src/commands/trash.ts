@@ -9,12 +9,12 @@ import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { EXIT } from '../failures.ts';
 import { table } from '../output.ts';
-import { sinceTurn } from '../since.ts';
+import { sinceRevision } from '../since.ts';
 import { parseCount } from '../sizes.ts';
 
 /** A removed volume as the API shows it. */
 type TrashedVolume = Pick<VolumeRecord, 'number' | 'name' | 'createdAt'> &
-  Omit<TrashRecord, 'turn'>;
+  Omit<TrashRecord, 'revision'>;
 
 type Admin = ReturnType<typeof contextOf>['admin'];
 
@@ -58,7 +58,7 @@ function addRestore(trash: Command): void {
     .action(async (name: string, options: Choice & { as?: string }, command: Command) => {
       const { admin, output } = contextOf(command);
       const [chosen] = chooseFrom(await listTrash(admin), name, options);
-      const path = `/v1/trash/${chosen.number}/restore${await sinceTurn(admin)}`;
+      const path = `/v1/trash/${chosen.number}/restore${await sinceRevision(admin)}`;
       const body = { name: options.as ?? name };
       const { volume } = await admin<{ volume: VolumeRecord }>('POST', path, body);
       output.result(volume, () => [
@@ -130,7 +130,7 @@ async function deleteAll(
   kept: readonly { volume: TrashedVolume; reason: string }[];
 }> {
   const deleted: TrashedVolume[] = [];
-  const since = await sinceTurn(admin);
+  const since = await sinceRevision(admin);
   let left = chosen;
   for (;;) {
     const kept: { volume: TrashedVolume; reason: string }[] = [];

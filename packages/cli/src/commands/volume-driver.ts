@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type ClientIdentity, ClusterClient, loadIdentity } from '@holdfast/client';
-import { voidFilesOf } from '@holdfast/fuse-mount/void-files';
+import { staleFilesOf } from '@holdfast/fuse-mount/stale-files';
 import { requireMember } from '@holdfast/host/data-directory';
 import {
   DRIVER_RUNTIME,
@@ -58,12 +58,12 @@ export function addVolumeDriver(program: Command): void {
         report: (event, fields) => log.warn({ event, ...fields }),
       });
       const fills = new FillProcesses(dataDirectory, options.engine);
-      const voidFiles = (volume: VolumeNumber): number =>
-        voidFilesOf(mountsDirectory(), resolve(dataDirectory), volume);
+      const staleFiles = (volume: VolumeNumber): number =>
+        staleFilesOf(mountsDirectory(), resolve(dataDirectory), volume);
       const isOfRun = options.socket === innerDriverSocket();
       const isForEngine = isOfRun || dirname(options.socket) === dirname(DRIVER_SOCKET);
       const driver = await startVolumeDriver({
-        backend: new ClusterBackend(client, fills, voidFiles),
+        backend: new ClusterBackend(client, fills, staleFiles),
         host: client.cluster.identity.name,
         stateDirectory: driverStateDirectory(dataDirectory),
         log,

@@ -1,7 +1,7 @@
 import type { VolumeRecord } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { sinceTurn } from '../since.ts';
+import { sinceRevision } from '../since.ts';
 
 /** `holdfast volume release` */
 export function addVolumeRelease(volume: Command): void {
@@ -17,7 +17,7 @@ export function addVolumeRelease(volume: Command): void {
     .action(async (name: string, options: { from: string; force?: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
       const host = encodeURIComponent(options.from);
-      const query = `${await sinceTurn(admin)}${options.force === true ? '&force=true' : ''}`;
+      const query = `${await sinceRevision(admin)}${options.force === true ? '&force=true' : ''}`;
       const path = `/v1/volumes/${encodeURIComponent(name)}/attachments/${host}${query}`;
       const { volume: released } = await admin<{ volume: VolumeRecord }>('DELETE', path);
       const users = released.attachedTo.join(', ') || 'no host';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { voidFilesOf, voidFilesText } from '@holdfast/fuse-mount/void-files';
+import { staleFilesOf, staleFilesText } from '@holdfast/fuse-mount/stale-files';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import type { ClusterStatus } from '@holdfast/node';
 import {
@@ -25,7 +25,7 @@ import { contextOf } from '../context.ts';
 import { type Completeness, completenessOf, withCompleteness } from '../incomplete-volume.ts';
 import { table } from '../output.ts';
 import { addPolicyOptions, policyAsked } from '../policy-options.ts';
-import { sinceTurn } from '../since.ts';
+import { sinceRevision } from '../since.ts';
 import { parseCount } from '../sizes.ts';
 import { listSnapshots } from '../snapshots.ts';
 import { tellOfTooFewPeers } from '../too-few-peers.ts';
@@ -82,7 +82,7 @@ export function addVolume(program: Command): void {
     .option('--force', 'also when it has files or snapshots, which are removed too')
     .action(async (name: string, options: { force?: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
-      const query = `${await sinceTurn(admin)}${options.force === true ? '&force=true' : ''}`;
+      const query = `${await sinceRevision(admin)}${options.force === true ? '&force=true' : ''}`;
       const path = `/v1/volumes/${encodeURIComponent(name)}${query}`;
       const removed = await admin<RemovedVolume>('DELETE', path);
       output.result({ removed: name, ...removed }, () => removedLines(name, removed));
@@ -104,7 +104,7 @@ function addInspect(volume: Command): void {
       const { copyChanges } = await admin<ClusterStatus>('GET', '/v1/status');
       const copying = copyChanges.find(({ volume: changed }) => changed === name);
       const { number } = found;
-      const voidFiles = voidFilesOf(mountsDirectory(), resolve(dataDirectory), number);
+      const voidFiles = staleFilesOf(mountsDirectory(), resolve(dataDirectory), number);
       const completeness = await completenessOf(admin, name);
       // A shard that has just not answered is not asked again: the other facts are still wanted.
       const sharedMemory =
@@ -122,7 +122,7 @@ function addInspect(volume: Command): void {
       output.result(all, () => [
         ...describe(found, completeness),
         ...(copying === undefined ? [] : [copyingText(copying)]),
-        ...(voidFiles === 0 ? [] : [`${'void:'.padEnd(FACT_COLUMNS)}${voidFilesText(voidFiles)}`]),
+        ...(voidFiles === 0 ? [] : [`${'void:'.padEnd(FACT_COLUMNS)}${staleFilesText(voidFiles)}`]),
         ...sharedMemory.map(
           (use) => `${'shared memory:'.padEnd(FACT_COLUMNS)}${sharedMemoryText(use)}`,
         ),
@@ -203,7 +203,7 @@ function addCreate(volume: Command): void {
       ...(options.shard !== undefined && { shard: options.shard }),
     };
     const { volume: made } = await askAnew<{ volume: VolumeRecord }>(async () =>
-      startingAdmin('POST', `/v1/volumes${await sinceTurn(startingAdmin)}`, body),
+      startingAdmin('POST', `/v1/volumes${await sinceRevision(startingAdmin)}`, body),
     );
     output.result(made, () => [
       `volume ${made.name} is ready (number ${made.number}, shard ${made.shard})`,

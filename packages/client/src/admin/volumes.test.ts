@@ -39,7 +39,7 @@ it.each([
 ])('asks anew for a volume, or not, when the registry %s', async (_, detail, expected) => {
   const sent: unknown[] = [];
   const callLeader = async (_shard: unknown, method: string, { since }: { since?: number }) => {
-    if (method === 'registry.turn') return { header: { turn: sent.length + 1 } };
+    if (method === 'registry.revision') return { header: { revision: sent.length + 1 } };
     if (sent.push(since) === 1) throw new HoldfastError('CONFLICT', undefined, { detail });
     return { header: { volume: record(FIRST, 'v', 3) } };
   };

@@ -185,7 +185,7 @@ export class Volumes {
 
   async #make(header: object, signal: AbortSignal | undefined): Promise<VolumeRecord> {
     const { volume } = await askAnew(async () => {
-      const asked = { ...header, since: await this.#turn(signal) };
+      const asked = { ...header, since: await this.#revision(signal) };
       return this.#call<{ volume: VolumeRecord }>('registry.volume-create', asked, signal);
     });
     this.#remember(volume);
@@ -195,8 +195,8 @@ export class Volumes {
   /**
    * The revision that all tries of a change carry, so that a delayed one undoes no later change.
    */
-  async #turn(signal: AbortSignal | undefined): Promise<number> {
-    return (await this.#call<{ turn: number }>('registry.turn', {}, signal)).turn;
+  async #revision(signal: AbortSignal | undefined): Promise<number> {
+    return (await this.#call<{ revision: number }>('registry.revision', {}, signal)).revision;
   }
 
   /**
@@ -209,7 +209,7 @@ export class Volumes {
     { force, forGood = false }: { readonly force: boolean; readonly forGood?: boolean },
     signal?: AbortSignal,
   ): Promise<RemovedVolume> {
-    const since = await this.#turn(signal);
+    const since = await this.#revision(signal);
     // All tries carry the same header, so a late one cannot remove a new volume of that name.
     const header = { ...nameAndNumber(volume), force, forGood, request: randomUUID(), since };
     const removed = await this.#call<RemovedVolume>('registry.volume-remove', header, signal);

@@ -152,11 +152,11 @@ export class ExtentCache {
     this.#bytes += more;
     if (this.#bytes > BYTES_MAX)
       file.skips = Math.floor(window.extents.length / EXTENTS_PER_QUESTION);
-    this.#makeRoom();
+    this.#makeSpace();
   }
 
   /** Evicts single windows, or a file that is slightly too large would keep losing all of them. */
-  #makeRoom(): void {
+  #makeSpace(): void {
     while (this.#bytes > BYTES_MAX) {
       const oldest = this.#files.rvalues().next().value as CachedFile;
       for (const [index, window] of oldest.windows) {

@@ -36,11 +36,11 @@ interface Entry {
   readonly held?: DirectoryEntry | undefined;
 }
 
-/** `count` entries after a cookie. See the view 'read-directory' for `leavesHolds`. */
+/** `count` entries after a cookie. See the view 'read-directory' for `leavesDelegations`. */
 export interface EntriesWanted {
   readonly after: number;
   readonly count: number;
-  readonly leavesHolds?: boolean;
+  readonly leavesDelegations?: boolean;
 }
 
 /** Entries that follow the cookie `after`, without a gap. */
@@ -63,7 +63,7 @@ export class ListingCache {
   /** `count` entries after a cookie, fewer only at the end. Undefined when one of them, or its attributes, is not cached. */
   page(
     directory: CachedDirectory,
-    { after, count, leavesHolds }: EntriesWanted,
+    { after, count, leavesDelegations }: EntriesWanted,
     attributesOf: (ino: InodeNumber) => Attributes | undefined,
   ): Page | undefined {
     const run = this.#runWith(directory, after);
@@ -75,7 +75,7 @@ export class ListingCache {
     for (const { name, cookie, ino, held } of run.entries.slice(first, first + count)) {
       const attributes = attributesOf(ino);
       if (attributes !== undefined) entries.push({ name, cookie, attributes });
-      else if (held !== undefined && leavesHolds === true) entries.push(held);
+      else if (held !== undefined && leavesDelegations === true) entries.push(held);
       else return undefined;
     }
     if (run.end && left <= count) return { entries, end: true };
@@ -90,9 +90,9 @@ export class ListingCache {
     const run = this.#runWith(directory, after) ?? empty;
     const last = lastCookie(run);
     for (const entry of page.entries) {
-      const { name, cookie, attributes, isHeld } = entry;
+      const { name, cookie, attributes, isDelegated } = entry;
       if (cookie > last)
-        run.entries.push({ name, cookie, ino: attributes.ino, held: isHeld && entry });
+        run.entries.push({ name, cookie, ino: attributes.ino, held: isDelegated && entry });
     }
     const nextCookie = page.nextCookie ?? lastCookie(run) + 1;
     // Store a new object, or lru-cache would not recompute its size.

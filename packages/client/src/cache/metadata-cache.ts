@@ -20,7 +20,7 @@ const KEPT_MAX = 131_072;
 const BOUND = { maxSize: KEPT_MAX, sizeCalculation: () => 1 };
 
 /** Limit on the inodes that are remembered as lying in no-cache subtrees. */
-const UNCACHED_MAX = 4_096;
+const NO_CACHE_MAX = 4_096;
 
 /** Replaces attributes that have changed. */
 const UNKNOWN = 'unknown';
@@ -55,8 +55,8 @@ export class MetadataCache {
   #names = this.#noNames();
   /** Directories of which every name is known, because they were created or fully listed here. */
   readonly #whole = new Set<InodeNumber>();
-  /** Inodes whose last reply had `isUncached`. They may have become cacheable since. */
-  readonly #uncached = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: UNCACHED_MAX });
+  /** Inodes whose last reply had `isNoCache`. They may have become cacheable since. */
+  readonly #noCache = new LRUCache<InodeNumber, true>({ ...BOUND, maxSize: NO_CACHE_MAX });
   /** For each listing in flight, the inodes that changed meanwhile. */
   readonly #listings = new Set<Set<InodeNumber>>();
   readonly #busy = new Map<string, Busy>();
@@ -111,14 +111,14 @@ export class MetadataCache {
   }
 
   /** Whether the last answer about an inode said that it may not be cached. */
-  wasUncached(ino: InodeNumber): boolean {
-    return this.#uncached.size > 0 && this.#uncached.get(ino) === true;
+  wasNoCache(ino: InodeNumber): boolean {
+    return this.#noCache.size > 0 && this.#noCache.get(ino) === true;
   }
 
   /** Call with the attributes of each reply, whether or not they are cached. */
-  told({ ino, isUncached }: Attributes): void {
-    if (isUncached === true) this.#uncached.set(ino, true);
-    else if (this.#uncached.size > 0) this.#uncached.delete(ino);
+  told({ ino, isNoCache }: Attributes): void {
+    if (isNoCache === true) this.#noCache.set(ino, true);
+    else if (this.#noCache.size > 0) this.#noCache.delete(ino);
   }
 
   /** The inode under a name: 0 if it is known to be absent, undefined if it is not cached. */
@@ -152,7 +152,7 @@ export class MetadataCache {
   ): Promise<Attributes | undefined> {
     const isQuiet = this.#quiet();
     return this.#look(nameKey(name), ask, (found) => {
-      if (!mayKeep(found) || found?.isUncached === true) return;
+      if (!mayKeep(found) || found?.isNoCache === true) return;
       this.#keepName(name, found?.ino ?? 0);
       // The inode was unknown during the query, so any change may have been to it.
       if (found !== undefined && isQuiet()) this.#keepInode(found);
@@ -184,9 +184,9 @@ export class MetadataCache {
       const page = await ask();
       // Each change of a name touches its directory.
       if (era !== this.#era || isTouched(parent) || !mayKeep()) return page;
-      for (const { name, attributes, isHeld } of page.entries) {
-        const { ino, isUncached } = attributes;
-        if (isUncached === true || isHeld || isTouched(ino)) continue;
+      for (const { name, attributes, isDelegated } of page.entries) {
+        const { ino, isNoCache } = attributes;
+        if (isNoCache === true || isDelegated || isTouched(ino)) continue;
         this.#keepName({ parent, name }, ino);
         if (this.attributes(ino) === undefined) this.#keepInode(attributes);
       }
@@ -232,7 +232,7 @@ export class MetadataCache {
   ): Promise<OperationAnswer> {
     // Locks change nothing that is kept here.
     if (OF_LOCKS.has(operation.op)) return await act();
-    if (this.#seemsUncached(operation)) return this.#changeUncached(operation, act);
+    if (this.#seemsNoCache(operation)) return this.#changeNoCache(operation, act);
     this.#changes += 1;
     const writeSet = writeSetOf(operation, (name) => this.inodeAt(name));
     if (writeSet === undefined) return this.#sweep(act);
@@ -265,10 +265,10 @@ export class MetadataCache {
   }
 
   /** Whether nothing that is kept here is expected to change. */
-  #seemsUncached(operation: Operation): boolean {
-    if (this.#uncached.size === 0) return false;
+  #seemsNoCache(operation: Operation): boolean {
+    if (this.#noCache.size === 0) return false;
     const { inos = [] } = writeSetOf(operation, (name) => this.inodeAt(name) ?? 0) ?? {};
-    return inos.length > 0 && inos.every((ino) => this.wasUncached(ino));
+    return inos.length > 0 && inos.every((ino) => this.wasNoCache(ino));
   }
 
   /**
@@ -276,7 +276,7 @@ export class MetadataCache {
    * touched more. No name there is known, so each removal could otherwise touch anything, and a
    * host that keeps changing such a directory would cache nothing.
    */
-  async #changeUncached(
+  async #changeNoCache(
     operation: Operation,
     act: () => Promise<OperationAnswer>,
   ): Promise<OperationAnswer> {
@@ -290,7 +290,7 @@ export class MetadataCache {
       const names = namesAfter(operation, answer).map(([name]) => name);
       isAsExpected =
         attributes !== undefined &&
-        changed.every(({ isUncached }) => isUncached) &&
+        changed.every(({ isNoCache }) => isNoCache) &&
         this.#keepsNoneOf({ inos, names });
       return answer;
     } catch (error) {
@@ -303,7 +303,7 @@ export class MetadataCache {
 
   /**
    * Whether nothing in a write set is cached. Also keeps queries in flight from caching any of it.
-   * A reply under this host's write delegation may still have `isUncached` after the shard has
+   * A reply under this host's write delegation may still have `isNoCache` after the shard has
    * dropped it.
    */
   #keepsNoneOf({ inos, names }: WriteSet): boolean {
@@ -366,7 +366,7 @@ export class MetadataCache {
   #learn(operation: Operation, answer: OperationAnswer, alone: ReadonlySet<string>): void {
     const { attributes, replaced, directories = [] } = answer;
     for (const one of [...directories, attributes, replaced]) {
-      if (one === undefined || one.isUncached === true) continue;
+      if (one === undefined || one.isNoCache === true) continue;
       const isNew =
         operation.op === 'create' &&
         answer.created === true &&
@@ -377,8 +377,8 @@ export class MetadataCache {
       if (isNew && one.kind === 'directory') this.#whole.add(one.ino);
     }
     for (const [name, named] of namesAfter(operation, answer)) {
-      const { isUncached } = named ?? directories.find(({ ino }) => ino === name.parent) ?? {};
-      if (isUncached !== true && alone.has(nameKey(name))) this.#keepName(name, named?.ino ?? 0);
+      const { isNoCache } = named ?? directories.find(({ ino }) => ino === name.parent) ?? {};
+      if (isNoCache !== true && alone.has(nameKey(name))) this.#keepName(name, named?.ino ?? 0);
     }
   }
 
@@ -390,8 +390,8 @@ export class MetadataCache {
   }
 
   #keepInode(attributes: Attributes): void {
-    const { ino, kind, nlink, isUncached } = attributes;
-    if (isUncached === true) return;
+    const { ino, kind, nlink, isNoCache } = attributes;
+    if (isNoCache === true) return;
     if (kind === 'directory' && nlink === 0) this.#whole.delete(ino);
     this.#attributes.set(ino, attributes);
   }
@@ -406,7 +406,7 @@ export class MetadataCache {
     if (this.#attributes.size > 0) this.#attributes = this.#noAttributes();
     if (this.#names.size > 0) this.#names = this.#noNames();
     this.#whole.clear();
-    if (this.#uncached.size > 0) this.#uncached.clear();
+    if (this.#noCache.size > 0) this.#noCache.clear();
     for (const looks of this.#looks.values()) for (const look of looks) look.isStale = true;
     for (const busy of this.#busy.values()) busy.isAlone = false;
     this.#changes += 1;

@@ -29,11 +29,11 @@ export class MetadataCaches {
       this.#count(volume);
       this.#last = volume;
     }
-    if (this.#size > KEPT_MAX) this.#makeRoom();
+    if (this.#size > KEPT_MAX) this.#makeSpace();
     return metadataCache;
   }
 
-  #makeRoom(): void {
+  #makeSpace(): void {
     for (const oldest of this.#sizes.keys()) {
       if (this.#size <= KEPT_MAX || oldest === this.#last) return;
       this.forget(oldest);

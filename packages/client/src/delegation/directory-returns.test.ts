@@ -22,9 +22,9 @@ beforeEach(() => {
   returned = [];
   returns = new DirectoryReturns({
     lastChanges,
-    hold: {
+    delegation: {
       isInUse: (directory) => inUse.has(directory),
-      giveBack: async (directories: readonly InodeNumber[]) => {
+      returnDelegation: async (directories: readonly InodeNumber[]) => {
         await commit();
         returned.push(directories);
         for (const directory of directories) inUse.delete(directory);
@@ -55,7 +55,10 @@ it('returns in the next command what is recalled while one is on its way', async
 });
 
 it('begins another command when one is full, and lets later ones join that', async () => {
-  const many = Array.from({ length: LIMITS.heldDirectoriesMax }, (_, i) => (10 + i) as InodeNumber);
+  const many = Array.from(
+    { length: LIMITS.delegatedDirectoriesMax },
+    (_, i) => (10 + i) as InodeNumber,
+  );
   const sent = Promise.withResolvers<void>();
   send.mockResolvedValueOnce().mockReturnValueOnce(sent.promise);
   const full = many.map((directory) => returns.add(directory));

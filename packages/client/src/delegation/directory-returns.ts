@@ -7,7 +7,7 @@ import type { LastChanges } from './last-changes.ts';
 import type { WriteDelegation } from './write-delegation.ts';
 
 interface DirectoryReturnsOptions {
-  readonly hold: Pick<WriteDelegation, 'isInUse' | 'giveBack'>;
+  readonly delegation: Pick<WriteDelegation, 'isInUse' | 'returnDelegation'>;
   readonly lastChanges: Pick<LastChanges, 'addSteady'>;
   /** Runs `act` once all changes are sent, and blocks new changes meanwhile. */
   readonly afterSending: (act: () => Promise<void>) => Promise<void>;
@@ -33,23 +33,23 @@ export class DirectoryReturns {
     // Late recalls name directories that were already returned, so a group could outgrow a command.
     if (
       this.#open === undefined ||
-      this.#open.directories.size + directories.length > LIMITS.heldDirectoriesMax
+      this.#open.directories.size + directories.length > LIMITS.delegatedDirectoriesMax
     )
       this.#open = { directories: new Set() };
     const group = this.#open;
     for (const directory of directories) group.directories.add(directory);
     group.done ??= this.#options
-      .afterSending(() => this.#giveBack(group))
+      .afterSending(() => this.#returnDelegation(group))
       .finally(() => this.#close(group));
     return group.done;
   }
 
-  async #giveBack(group: Group): Promise<void> {
-    const { hold, lastChanges } = this.#options;
+  async #returnDelegation(group: Group): Promise<void> {
+    const { delegation, lastChanges } = this.#options;
     this.#close(group);
     const directories = [...group.directories];
-    const inUse = directories.filter((directory) => hold.isInUse(directory));
-    await hold.giveBack(directories);
+    const inUse = directories.filter((directory) => delegation.isInUse(directory));
+    await delegation.returnDelegation(directories);
     // Their tasks go on, so request them all again at once. Skip a single one, because another host
     // may have taken over its work.
     if (inUse.length > 1) lastChanges.addSteady(inUse);

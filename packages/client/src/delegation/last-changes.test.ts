@@ -55,7 +55,7 @@ it('takes a link and an unlink of the same file for a move', () => {
 it('requests a place in a no-cache subtree only when it keeps to that place', () => {
   const changes = new LastChanges();
   const unlinkIn = (parent: number): unknown => {
-    const directories = [{ isUncached: true } as Attributes];
+    const directories = [{ isNoCache: true } as Attributes];
     changes.add({ op: 'unlink', parent: parent as InodeNumber, name: 'a' }, { directories });
     return changes.takeWish();
   };
@@ -74,7 +74,7 @@ it('requests steady places until they are granted or old, and for no more than a
   changes.granted();
   expect(changes.takeWish()).toBeUndefined();
   changes.addSteady(Array.from({ length: 1000 }, (_, index) => (index + 2) as InodeNumber));
-  expect(changes.takeWish()?.steady).toHaveLength(LIMITS.heldDirectoriesMax);
+  expect(changes.takeWish()?.steady).toHaveLength(LIMITS.delegatedDirectoriesMax);
   vi.advanceTimersByTime(2_001);
   expect(changes.takeWish()).toBeUndefined();
 });

@@ -20,7 +20,7 @@ const RELEASES_IN_A_ROW = 128;
 const STEADY_KEPT_MS = 2_000;
 
 /** A request for subtree delegations. */
-export interface Wish {
+export interface DelegationRequest {
   /** See 'acquire-delegation'. */
   readonly around: InodeNumber;
   /**
@@ -39,17 +39,21 @@ export type WishedPlaces = Omit<
 >;
 
 /** A request as the shard takes it. A busy place counts as steady, so its grant is not on trial. */
-export function placesIn({ around, isBusy, steady = [] }: Wish): WishedPlaces {
+export function placesIn({ around, isBusy, steady = [] }: DelegationRequest): WishedPlaces {
   if (isBusy !== true) return { around, ...(steady.length > 0 && { steady }) };
-  return { around, orFile: true, steady: [around, ...steady].slice(0, LIMITS.heldDirectoriesMax) };
+  return {
+    around,
+    orFile: true,
+    steady: [around, ...steady].slice(0, LIMITS.delegatedDirectoriesMax),
+  };
 }
 
 /** Knows the place of the last change, and whether this host keeps coming back to it. */
 export class LastChanges {
   readonly #places: InodeNumber[] = [];
   /** When each steady place was last named. */
-  readonly #steady = new LRUCache<InodeNumber, number>({ max: LIMITS.heldDirectoriesMax });
-  #wish: Wish | undefined;
+  readonly #steady = new LRUCache<InodeNumber, number>({ max: LIMITS.delegatedDirectoriesMax });
+  #wish: DelegationRequest | undefined;
   #releases = 0;
   /** The two directories of the last move, and how many changes came after it. */
   #move: { readonly ends: readonly InodeNumber[]; age: number } | undefined;
@@ -75,11 +79,11 @@ export class LastChanges {
     if (this.#places.push(around) > CHANGES_KEPT) this.#places.shift();
     // Others keep changing a no-cache subtree too, so most delegations there would be recalled
     // unused.
-    const isUncached = (directories[0] ?? attributes)?.isUncached === true;
+    const isNoCache = (directories[0] ?? attributes)?.isNoCache === true;
     if (this.#isBusy(around)) this.#wish = { around, isBusy: true };
-    else if (!isLock) this.#wish = isUncached ? undefined : { around };
+    else if (!isLock) this.#wish = isNoCache ? undefined : { around };
     this.addSteady(steady);
-    const isShared = directories.some((directory) => directory.isUncached);
+    const isShared = directories.some((directory) => directory.isNoCache);
     if (operation.op === 'link') this.#link = isShared ? undefined : operation;
     const to = this.#movedTo(operation, attributes?.ino) ?? around;
     if (to !== around && !isShared) this.#move = { ends: [around, to], age: 0 };
@@ -107,7 +111,7 @@ export class LastChanges {
   }
 
   /** The request that is worth making, if any. It is returned once for each change. */
-  takeWish(): Wish | undefined {
+  takeWish(): DelegationRequest | undefined {
     const wish = this.#wish;
     this.#wish = undefined;
     const sinceMs = performance.now() - STEADY_KEPT_MS;

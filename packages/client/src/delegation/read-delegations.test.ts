@@ -14,7 +14,7 @@ function bench() {
     isShared: false,
     fail: false,
     forgotten: 0,
-    silences: 0,
+    leaseLapses: 0,
     givenBack: Promise.resolve(),
     answered: Promise.resolve(),
     unsendable: undefined as HoldfastError | undefined,
@@ -39,12 +39,12 @@ function bench() {
       if (world.unsendable !== undefined) throw world.unsendable;
     },
     leave: async () => false,
-    giveBack: () => {
+    returnDelegation: () => {
       events.push('give back');
       return world.givenBack;
     },
     trustedUntilMs: () => world.trustedUntil,
-    silences: () => world.silences,
+    leaseLapses: () => world.leaseLapses,
     nowMs: () => world.now,
   });
   const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -84,7 +84,7 @@ describe('delegations', () => {
     const { delegations, world, events, settle, forgotten } = bench();
     delegations.used(VOLUME);
     await settle();
-    world.silences += 1;
+    world.leaseLapses += 1;
     expect(delegations.validMs(VOLUME)).toBe(0);
     delegations.used(VOLUME);
     await forgotten();
@@ -246,7 +246,7 @@ describe('delegations', () => {
     for (const _ of ['refused', 'news', 'no news']) {
       delegations.used(VOLUME);
       await settle();
-      delegations.foundUncached(VOLUME);
+      delegations.foundNoCache(VOLUME);
     }
     expect(events).toEqual(['acquire', 'acquire']);
   });
@@ -330,11 +330,11 @@ describe('a delegation that is being returned', () => {
 describe('tickets', () => {
   it('let an answer be cached only when the delegation was held since before the query', async () => {
     const { delegations, settle, forgotten, world } = bench();
-    const early = delegations.ticket(VOLUME);
+    const early = delegations.cacheEpoch(VOLUME);
     delegations.used(VOLUME);
     await settle();
     expect(delegations.validMs(VOLUME, early)).toBe(0);
-    const held = delegations.ticket(VOLUME);
+    const held = delegations.cacheEpoch(VOLUME);
     expect(delegations.validMs(VOLUME, held)).toBe(1_000);
     delegations.recalled(VOLUME);
     await forgotten();

@@ -39,11 +39,11 @@ const IDLE_MS_MAX = 512_000;
 const MISSED_MS = 60_000;
 
 /** The state of one volume's read delegation. */
-interface Hold {
+interface ReadDelegation {
   state: 'none' | 'acquiring' | 'held' | 'returning';
   /** The earliest time for the next request. */
   askAtMs: number;
-  coolMs: number;
+  backoffMs: number;
   heldAtMs: number;
   usedAtMs: number;
   idleMs: number;
@@ -52,7 +52,7 @@ interface Hold {
   /** The cache epoch, which differs for each request. */
   number: number;
   /** The session's count of lease lapses at the time of the request. */
-  silences: number;
+  leaseLapses: number;
   /** A change since the request has an unknown outcome; see {@link ReadDelegations.watch}. */
   isUnsure: boolean;
   /** The shard is being asked whether it takes commands again. */
@@ -60,7 +60,7 @@ interface Hold {
   /** Another session had one first, and may still have it. */
   isShared: boolean;
   /** The volume has no-cache subtrees, so some replies may not be cached. */
-  hasUncached: boolean;
+  hasNoCache: boolean;
   /**
    * A recall came after the last return. The shard may be waiting again, so it is returned again.
    */
@@ -74,7 +74,7 @@ interface Hold {
 /** What {@link ReadDelegations} works with. */
 export interface ReadDelegationsOptions {
   readonly acquire: (volume: VolumeNumber) => Promise<OperationAnswer>;
-  readonly giveBack: (volume: VolumeNumber) => Promise<unknown>;
+  readonly returnDelegation: (volume: VolumeNumber) => Promise<unknown>;
   /**
    * Resolves when the shard has all of this host's changes to the volume. Throws outages and
    * ENOSPC.
@@ -93,7 +93,7 @@ export interface ReadDelegationsOptions {
   /** Until when the session's lease may be trusted, on the clock of `nowMs`. */
   readonly trustedUntilMs: (volume: VolumeNumber) => number;
   /** See Session.silences. */
-  readonly silences: (volume: VolumeNumber) => number;
+  readonly leaseLapses: (volume: VolumeNumber) => number;
   /** Milliseconds of a clock that never goes back. */
   readonly nowMs: () => number;
 }
@@ -106,7 +106,7 @@ export interface ReadDelegationsOptions {
  */
 export class ReadDelegations {
   readonly #options: ReadDelegationsOptions;
-  readonly #holds = new Map<VolumeNumber, Hold>();
+  readonly #holds = new Map<VolumeNumber, ReadDelegation>();
   #asks = 0;
   #isStopped = false;
   /** Until then the kernel may still cache an earlier process's replies. */
@@ -122,60 +122,70 @@ export class ReadDelegations {
    * the scope of this host's write delegation.
    */
   used(volume: VolumeNumber, own: 'nothing' | 'directory' | 'all' = 'nothing'): void {
-    const hold = this.#of(volume);
-    hold.usedAtMs = this.#options.nowMs();
-    if (hold.idleAtMs !== undefined) {
-      const wasMissed = hold.usedAtMs - hold.idleAtMs < MISSED_MS;
-      hold.idleMs = wasMissed ? Math.min(IDLE_MS_MAX, hold.idleMs * IDLE_GROWTH) : IDLE_MS_MIN;
-      hold.idleAtMs = undefined;
+    const readDelegation = this.#of(volume);
+    readDelegation.usedAtMs = this.#options.nowMs();
+    if (readDelegation.idleAtMs !== undefined) {
+      const wasMissed = readDelegation.usedAtMs - readDelegation.idleAtMs < MISSED_MS;
+      readDelegation.idleMs = wasMissed
+        ? Math.min(IDLE_MS_MAX, readDelegation.idleMs * IDLE_GROWTH)
+        : IDLE_MS_MIN;
+      readDelegation.idleAtMs = undefined;
     }
-    if (own === 'all') hold.isShared = false;
-    if (hold.state === 'held' && this.#isDoubtful(volume, hold)) this.recalled(volume);
-    if (hold.state === 'held' && hold.isUnsure && !hold.isProbing) void this.#probe(volume, hold);
-    const sooner = own === 'nothing' ? 0 : hold.coolMs - OWN_DIRECTORY_COOL_MS;
-    if (hold.state !== 'none' || this.#options.nowMs() < hold.askAtMs - sooner) return;
-    void this.#acquire(volume, hold);
+    if (own === 'all') readDelegation.isShared = false;
+    if (readDelegation.state === 'held' && this.#mayBeRevoked(volume, readDelegation))
+      this.recalled(volume);
+    if (readDelegation.state === 'held' && readDelegation.isUnsure && !readDelegation.isProbing)
+      void this.#probe(volume, readDelegation);
+    const sooner = own === 'nothing' ? 0 : readDelegation.backoffMs - OWN_DIRECTORY_COOL_MS;
+    if (readDelegation.state !== 'none' || this.#options.nowMs() < readDelegation.askAtMs - sooner)
+      return;
+    void this.#acquire(volume, readDelegation);
   }
 
   /** Whether programs here seem to have stopped using the volume. If so, the caller has to drop its cache. */
   findIdle(volume: VolumeNumber): boolean {
-    const hold = this.#of(volume);
+    const readDelegation = this.#of(volume);
     const nowMs = this.#options.nowMs();
-    if (nowMs - hold.usedAtMs < hold.idleMs) return false;
-    hold.idleAtMs = nowMs;
+    if (nowMs - readDelegation.usedAtMs < readDelegation.idleMs) return false;
+    readDelegation.idleAtMs = nowMs;
     return true;
   }
 
   /** The cache epoch, or 0 without a delegation. Take it before sending a query. */
-  ticket(volume: VolumeNumber): number {
-    const hold = this.#holds.get(volume);
-    return hold?.state === 'held' ? hold.number : 0;
+  cacheEpoch(volume: VolumeNumber): number {
+    const readDelegation = this.#holds.get(volume);
+    return readDelegation?.state === 'held' ? readDelegation.number : 0;
   }
 
   /**
-   * Milliseconds for which a reply about the volume may be cached, or 0. With `ticket`, the
+   * Milliseconds for which a reply about the volume may be cached, or 0. With `cacheEpoch`, the
    * delegation must have lasted since that was taken, because an earlier reply may be out of date.
    */
-  validMs(volume: VolumeNumber, ticket?: number): number {
-    const hold = this.#holds.get(volume);
-    if (hold?.state !== 'held' || (ticket !== undefined && ticket !== hold.number)) return 0;
-    if (this.#isStopped || hold.isUnsure || this.#isDoubtful(volume, hold)) return 0;
+  validMs(volume: VolumeNumber, cacheEpoch?: number): number {
+    const readDelegation = this.#holds.get(volume);
+    if (
+      readDelegation?.state !== 'held' ||
+      (cacheEpoch !== undefined && cacheEpoch !== readDelegation.number)
+    )
+      return 0;
+    if (this.#isStopped || readDelegation.isUnsure || this.#mayBeRevoked(volume, readDelegation))
+      return 0;
     const leftMs = this.#options.trustedUntilMs(volume) - this.#options.nowMs();
-    return Math.max(0, Math.min(this.#longestMs(hold), leftMs));
+    return Math.max(0, Math.min(this.#longestMs(readDelegation), leftMs));
   }
 
-  /** Whether answers may say `isUncached` under the present delegation. */
-  hasUncached(volume: VolumeNumber): boolean {
-    return this.#holds.get(volume)?.hasUncached === true;
+  /** Whether answers may say `isNoCache` under the present delegation. */
+  hasNoCache(volume: VolumeNumber): boolean {
+    return this.#holds.get(volume)?.hasNoCache === true;
   }
 
-  /** A reply had `isUncached`. If that is new, the recalls that grew the backoff are over. */
-  foundUncached(volume: VolumeNumber): void {
-    const hold = this.#of(volume);
-    if (hold.hasUncached || hold.state !== 'none') return;
-    hold.hasUncached = true;
-    hold.coolMs = COOL_MS_MIN;
-    hold.askAtMs = 0;
+  /** A reply had `isNoCache`. If that is new, the recalls that grew the backoff are over. */
+  foundNoCache(volume: VolumeNumber): void {
+    const readDelegation = this.#of(volume);
+    if (readDelegation.hasNoCache || readDelegation.state !== 'none') return;
+    readDelegation.hasNoCache = true;
+    readDelegation.backoffMs = COOL_MS_MIN;
+    readDelegation.askAtMs = 0;
   }
 
   /**
@@ -196,8 +206,8 @@ export class ReadDelegations {
    * Returns the delegation once the outage is over. Earlier, dropping the kernel's pages would
    * write them back, and all queries would wait until the unsent changes are sent.
    */
-  async #probe(volume: VolumeNumber, hold: Hold): Promise<void> {
-    hold.isProbing = true;
+  async #probe(volume: VolumeNumber, readDelegation: ReadDelegation): Promise<void> {
+    readDelegation.isProbing = true;
     try {
       await this.#options.sync(volume);
       await this.#options.acquire(volume);
@@ -205,52 +215,60 @@ export class ReadDelegations {
       if (!(error instanceof HoldfastError)) throw error;
       if (error.kind !== 'refusal' || error.code === 'ENOSPC') return;
     } finally {
-      hold.isProbing = false;
+      readDelegation.isProbing = false;
     }
-    if (hold.state === 'held' && hold.isUnsure) this.recalled(volume, { hasServed: true });
+    if (readDelegation.state === 'held' && readDelegation.isUnsure)
+      this.recalled(volume, { hasServed: true });
   }
 
   /** Whether the shard may have revoked the delegation during a lease lapse. */
-  #isDoubtful(volume: VolumeNumber, { silences }: Hold): boolean {
-    return silences !== this.#options.silences(volume);
+  #mayBeRevoked(volume: VolumeNumber, { leaseLapses }: ReadDelegation): boolean {
+    return leaseLapses !== this.#options.leaseLapses(volume);
   }
 
   /** Milliseconds for which an answer may be cached at most. */
-  #longestMs({ heldAtMs, isShared }: Hold): number {
+  #longestMs({ heldAtMs, isShared }: ReadDelegation): number {
     const heldMs = this.#options.nowMs() - heldAtMs;
     if (!isShared) return heldMs > CALM_MS ? VALID_MS_MAX : VALID_MS_MIN;
     return Math.min(SHARED_VALID_MS_MAX, SHARED_VALID_MS_MIN + heldMs / SHARED_GROWTH);
   }
 
-  #forget(volume: VolumeNumber, hold: Hold): Promise<void> {
+  #forget(volume: VolumeNumber, readDelegation: ReadDelegation): Promise<void> {
     const inheritedMs = this.#inheritedUntilMs - this.#options.nowMs();
     // A shorter validity of names does not shorten this, since ACLs and pages must be dropped too.
-    return this.#options.forget(volume, Math.max(VALID_MS_MIN, this.#longestMs(hold), inheritedMs));
+    return this.#options.forget(
+      volume,
+      Math.max(VALID_MS_MIN, this.#longestMs(readDelegation), inheritedMs),
+    );
   }
 
   /** Handles a recall. `hasServed` means that the delegation was worth having, however short. */
   recalled(volume: VolumeNumber, { hasServed = false } = {}): void {
-    const hold = this.#of(volume);
-    hold.isWanted = true;
-    if (hold.state === 'returning') return;
-    const hasLasted = hold.state === 'held' && this.#options.nowMs() - hold.heldAtMs > WORTH_IT_MS;
+    const readDelegation = this.#of(volume);
+    readDelegation.isWanted = true;
+    if (readDelegation.state === 'returning') return;
+    const hasLasted =
+      readDelegation.state === 'held' &&
+      this.#options.nowMs() - readDelegation.heldAtMs > WORTH_IT_MS;
     const wasWorthIt = hasServed || hasLasted;
-    hold.state = 'returning';
-    hold.coolMs = wasWorthIt ? COOL_MS_MIN : Math.min(COOL_MS_MAX, hold.coolMs * 2);
-    void this.#giveBack(volume, hold);
+    readDelegation.state = 'returning';
+    readDelegation.backoffMs = wasWorthIt
+      ? COOL_MS_MIN
+      : Math.min(COOL_MS_MAX, readDelegation.backoffMs * 2);
+    void this.#returnDelegation(volume, readDelegation);
   }
 
   /** Another host wants to use the volume alone; see VolumeLeaving. */
   async leave(volume: VolumeNumber, isUsed: () => boolean): Promise<boolean> {
-    const hold = this.#of(volume);
-    hold.state = 'returning';
-    hold.returns += 1;
+    const readDelegation = this.#of(volume);
+    readDelegation.state = 'returning';
+    readDelegation.returns += 1;
     try {
-      await this.#forget(volume, hold);
+      await this.#forget(volume, readDelegation);
       return isUsed() || (await this.#options.leave(volume));
     } finally {
-      if (--hold.returns === 0) hold.state = 'none';
-      hold.askAtMs = 0;
+      if (--readDelegation.returns === 0) readDelegation.state = 'none';
+      readDelegation.askAtMs = 0;
     }
   }
 
@@ -268,69 +286,71 @@ export class ReadDelegations {
     if (this.#holds.get(volume)?.state !== 'returning') this.#holds.delete(volume);
   }
 
-  async #acquire(volume: VolumeNumber, hold: Hold): Promise<void> {
-    hold.state = 'acquiring';
-    hold.silences = this.#options.silences(volume);
-    hold.isUnsure = false;
+  async #acquire(volume: VolumeNumber, readDelegation: ReadDelegation): Promise<void> {
+    readDelegation.state = 'acquiring';
+    readDelegation.leaseLapses = this.#options.leaseLapses(volume);
+    readDelegation.isUnsure = false;
     const number = ++this.#asks;
-    hold.number = number;
+    readDelegation.number = number;
     // It may be recalled before the reply comes, and even be requested again.
-    const isAwaited = (): boolean => hold.state === 'acquiring' && hold.number === number;
+    const isAwaited = (): boolean =>
+      readDelegation.state === 'acquiring' && readDelegation.number === number;
     try {
       const { delegation } = await this.#options.acquire(volume);
       if (!isAwaited()) return;
       const now = this.#options.nowMs();
-      hold.state = delegation?.granted === true ? 'held' : 'none';
-      hold.heldAtMs = now;
-      hold.isShared = delegation?.isShared === true;
-      if (hold.state === 'held') hold.hasUncached = delegation?.hasUncached === true;
-      hold.askAtMs = now + hold.coolMs;
+      readDelegation.state = delegation?.granted === true ? 'held' : 'none';
+      readDelegation.heldAtMs = now;
+      readDelegation.isShared = delegation?.isShared === true;
+      if (readDelegation.state === 'held')
+        readDelegation.hasNoCache = delegation?.hasNoCache === true;
+      readDelegation.askAtMs = now + readDelegation.backoffMs;
     } catch (error) {
-      if (isAwaited()) hold.state = 'none';
-      hold.askAtMs = this.#options.nowMs() + hold.coolMs;
+      if (isAwaited()) readDelegation.state = 'none';
+      readDelegation.askAtMs = this.#options.nowMs() + readDelegation.backoffMs;
       if (!(error instanceof HoldfastError)) throw error;
     }
   }
 
   /** Returns the delegation. An outage is ignored, because the shard repeats the recall. */
-  async #giveBack(volume: VolumeNumber, hold: Hold): Promise<void> {
-    hold.returns += 1;
+  async #returnDelegation(volume: VolumeNumber, readDelegation: ReadDelegation): Promise<void> {
+    readDelegation.returns += 1;
     try {
-      await this.#forget(volume, hold);
+      await this.#forget(volume, readDelegation);
       do {
-        hold.isWanted = false;
-        await this.#options.giveBack(volume);
-      } while (hold.isWanted);
+        readDelegation.isWanted = false;
+        await this.#options.returnDelegation(volume);
+      } while (readDelegation.isWanted);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     } finally {
-      if (--hold.returns === 0) hold.state = 'none';
-      hold.askAtMs = this.#options.nowMs() + hold.coolMs;
+      if (--readDelegation.returns === 0) readDelegation.state = 'none';
+      readDelegation.askAtMs = this.#options.nowMs() + readDelegation.backoffMs;
     }
   }
 
-  #of(volume: VolumeNumber): Hold {
-    let hold = this.#holds.get(volume);
-    if (hold === undefined) {
-      hold = {
+  #of(volume: VolumeNumber): ReadDelegation {
+    let readDelegation = this.#holds.get(volume);
+    if (readDelegation === undefined) {
+      readDelegation = {
         state: 'none',
         askAtMs: 0,
-        coolMs: COOL_MS_MIN,
+        backoffMs: COOL_MS_MIN,
         heldAtMs: 0,
         usedAtMs: Number.NEGATIVE_INFINITY,
         idleMs: IDLE_MS_MIN,
         idleAtMs: undefined,
         number: 0,
-        silences: 0,
+        leaseLapses: 0,
         isUnsure: false,
         isProbing: false,
         isShared: false,
-        hasUncached: false,
+        hasNoCache: false,
         isWanted: false,
         returns: 0,
       };
-      this.#holds.set(volume, hold);
+      this.#holds.set(volume, readDelegation);
     }
-    return hold;
+    return readDelegation;
   }
 }

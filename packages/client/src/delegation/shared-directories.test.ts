@@ -25,9 +25,9 @@ it('names no more of them than a shard takes', () => {
     shared.held([ino as InodeNumber]);
     shared.recalled(ino as InodeNumber);
   }
-  expect(shared.all).toHaveLength(LIMITS.heldDirectoriesMax);
+  expect(shared.all).toHaveLength(LIMITS.delegatedDirectoriesMax);
   expect(shared.all).toContain(999);
   shared.othersAt([1000 as InodeNumber]);
-  expect(shared.all).toHaveLength(LIMITS.heldDirectoriesMax);
+  expect(shared.all).toHaveLength(LIMITS.delegatedDirectoriesMax);
   expect(shared.all).toContain(1000);
 });

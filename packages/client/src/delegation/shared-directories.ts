@@ -20,7 +20,7 @@ export class SharedDirectories {
   readonly #nowMs: () => number;
   #grantedAtMs = new Map<InodeNumber, number>();
   readonly #wantedAtMs = new LRUCache<InodeNumber, number>({
-    maxSize: LIMITS.heldDirectoriesMax,
+    maxSize: LIMITS.delegatedDirectoriesMax,
     sizeCalculation: () => 1,
   });
   #others: readonly InodeNumber[] = [];
@@ -31,13 +31,13 @@ export class SharedDirectories {
     this.#nowMs = nowMs;
   }
 
-  /** The directories to avoid, at most LIMITS.heldDirectoriesMax. */
+  /** The directories to avoid, at most LIMITS.delegatedDirectoriesMax. */
   get all(): readonly InodeNumber[] {
     const sinceMs = this.#nowMs() - AVOIDED_MS;
     const oldestFirst = [...this.#wantedAtMs].reverse();
     const wanted = oldestFirst.flatMap(([ino, atMs]) => (atMs > sinceMs ? [ino] : []));
     const others = this.areOthersAtWork ? this.#others : [];
-    return [...new Set([...wanted, ...others])].slice(-LIMITS.heldDirectoriesMax);
+    return [...new Set([...wanted, ...others])].slice(-LIMITS.delegatedDirectoriesMax);
   }
 
   /** Whether the leader has just reported changes by other hosts. */

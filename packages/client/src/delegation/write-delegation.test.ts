@@ -39,7 +39,7 @@ beforeEach(() => {
       view: () => Promise.reject(new Error('nothing is looked at')),
       idWith: () => 's' as SessionId,
       internalContext: () => ({ uid: 0, gid: 0, pid: 0, requestId: 0 }),
-      silences: () => 0,
+      leaseLapses: () => 0,
     },
   });
 });
@@ -184,7 +184,7 @@ it('asks for the directory of a second task at once, but not again and again for
     hold.wanted(ROOT_INODE);
     expect(hold.isDue).toBe(true);
     hold.wanted(second);
-    await hold.giveBack([second]);
+    await hold.returnDelegation([second]);
     const endedAtMs = performance.now();
     while (!hold.isDue) vi.advanceTimersByTime(50);
     pauses.push(performance.now() - endedAtMs);
@@ -200,8 +200,8 @@ it('asks for a part beside a host that keeps reading, and for all beside one tha
 });
 
 /** Acquires the directories 2, 3 and so on, so many more than are granted on trial. */
-async function holdBeyondTrial(more: number): Promise<void> {
-  const length = LIMITS.heldOnTrialMax + more;
+async function acquireBeyondTrial(more: number): Promise<void> {
+  const length = LIMITS.delegatedOnTrialMax + more;
   directories = Array.from({ length }, (_, index) => (2 + index) as InodeNumber);
   await hold.acquire({ around: 2 as InodeNumber });
   // There is no shard to ask for their records.
@@ -216,31 +216,31 @@ it.each([
   { more: 2, isBusy: false, idleMs: 9_999, surplus: [] },
   { more: 2, isBusy: false, idleMs: 10_001, surplus: [2, 3, 4] },
 ])('gives up idle directories until one more fits on trial: %o', async (row) => {
-  await holdBeyondTrial(row.more);
+  await acquireBeyondTrial(row.more);
   vi.advanceTimersByTime(row.idleMs);
   expect(hold.surplus(row)).toEqual(row.surplus);
 });
 
 it('gives its surplus back in one command, and keeps what was changed', async () => {
-  await holdBeyondTrial(1);
+  await acquireBeyondTrial(1);
   vi.advanceTimersByTime(2_001);
-  await holdBeyondTrial(2);
+  await acquireBeyondTrial(2);
   hold.served({ op: 'unlink', parent: 3 as InodeNumber, name: 'a' });
-  await hold.giveBack(hold.surplus({ isBusy: true }));
+  await hold.returnDelegation(hold.surplus({ isBusy: true }));
   expect(asked.at(-1)).toEqual({ op: 'return-delegation', directory: 2, also: [4, 5] });
   expect(hold.surplus({ isBusy: true })).toEqual([]);
   expect(hold.isInUse(3 as InodeNumber)).toBe(true);
 });
 
 it('counts on no directory when giving some back fails', async () => {
-  await holdBeyondTrial(0);
+  await acquireBeyondTrial(0);
   outage = new Error('no leader');
-  await expect(hold.giveBack([2 as InodeNumber])).rejects.toBe(outage);
+  await expect(hold.returnDelegation([2 as InodeNumber])).rejects.toBe(outage);
   expect(hold.known).toBeUndefined();
 });
 
 it('keeps a directory while programs read it', async () => {
-  await holdBeyondTrial(1);
+  await acquireBeyondTrial(1);
   vi.advanceTimersByTime(2_001);
   hold.seen({ view: 'attributes', ino: 2 as InodeNumber });
   expect(hold.surplus({ isBusy: true })).toEqual([3, 4]);

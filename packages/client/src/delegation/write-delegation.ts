@@ -17,7 +17,12 @@ import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { leaveRefusal } from '../write-back/outcomes.ts';
 import { AwaitedLocks } from './awaited-locks.ts';
-import { type LastChanges, placesIn, type Wish, type WishedPlaces } from './last-changes.ts';
+import {
+  type DelegationRequest,
+  type LastChanges,
+  placesIn,
+  type WishedPlaces,
+} from './last-changes.ts';
 import { SharedDirectories } from './shared-directories.ts';
 
 /** Milliseconds between requests. */
@@ -65,7 +70,10 @@ const BESIDE_OTHERS_MS = 1_000;
 /** What {@link WriteDelegation} works with. */
 export interface WriteDelegationOptions {
   readonly address: VolumeAddress;
-  readonly session: Pick<Session, 'execute' | 'view' | 'idWith' | 'internalContext' | 'silences'>;
+  readonly session: Pick<
+    Session,
+    'execute' | 'view' | 'idWith' | 'internalContext' | 'leaseLapses'
+  >;
   /** Whether this session has the volume's read delegation, and so gets its recalls. */
   readonly isCached: () => boolean;
 }
@@ -118,9 +126,9 @@ export class WriteDelegation {
   /** Since when this host has been changing the volume without a read delegation. */
   #besideOthersSinceMs: number | undefined;
   /** The epoch, which grows whenever the delegation's scope changes. */
-  #turn = 0;
+  #epoch = 0;
   /** The session's count of lease lapses at the time of the request. */
-  #silences = 0;
+  #leaseLapses = 0;
   #madeWayFor: Operation | undefined;
 
   constructor(options: WriteDelegationOptions) {
@@ -133,8 +141,8 @@ export class WriteDelegation {
   }
 
   /** The epoch. Once it has changed, what a query was reading may belong to other hosts. */
-  get turn(): number {
-    return this.#turn;
+  get epoch(): number {
+    return this.#epoch;
   }
 
   /** The number of subtree delegations. 0 while the whole volume is delegated. */
@@ -148,9 +156,9 @@ export class WriteDelegation {
   }
 
   /** Whether the shard may have revoked the delegation during a lease lapse. */
-  get isDoubtful(): boolean {
+  get mayBeRevoked(): boolean {
     const { session, address } = this.#options;
-    return this.#known !== undefined && session.silences(address.shard) !== this.#silences;
+    return this.#known !== undefined && session.leaseLapses(address.shard) !== this.#leaseLapses;
   }
 
   /** Whether it is worth asking for more. */
@@ -167,19 +175,19 @@ export class WriteDelegation {
    * Requests the whole volume, or the subtrees of `wish`. Returns whether anything was granted.
    * Throws outages, after which the state is unknown and no delegation is relied on.
    */
-  async acquire(wish: Wish | undefined): Promise<boolean> {
+  async acquire(wish: DelegationRequest | undefined): Promise<boolean> {
     this.#askAtMs = performance.now() + ASK_AGAIN_MS;
-    const turn = this.#turn;
+    const epoch = this.#epoch;
     const before = this.#directories.size;
     await this.#ask(wish, { mayBeWhole: true });
     // Other tasks on this host may be waiting for theirs.
     if (this.#directories.size > before) this.#askAtMs = 0;
-    if (turn !== this.#turn) this.#refusals = 0;
+    if (epoch !== this.#epoch) this.#refusals = 0;
     else {
       const soonMs = ASK_AGAIN_MS_FIRST * 2 ** this.#refusals++;
       this.#askAtMs = Math.min(this.#askAtMs, performance.now() + soonMs);
     }
-    return turn !== this.#turn;
+    return epoch !== this.#epoch;
   }
 
   /** Requests all that the last changes make worthwhile. Throws as {@link acquire} does. */
@@ -194,9 +202,9 @@ export class WriteDelegation {
     for (const around of directories) {
       if (this.#directories.size === 0 || this.#shared.all.includes(around)) return;
       if (this.#directories.has(around)) continue;
-      const turn = this.#turn;
+      const epoch = this.#epoch;
       await this.#ask({ around }, { mayBeWhole: false });
-      if (turn === this.#turn) return;
+      if (epoch === this.#epoch) return;
     }
   }
 
@@ -204,8 +212,8 @@ export class WriteDelegation {
    * The subtrees to return so that others can be requested. Never one that is in use, because each
    * new delegation costs the other hosts their caches.
    */
-  surplus({ isBusy }: Pick<Wish, 'isBusy'>): readonly InodeNumber[] {
-    const count = this.#directories.size + 1 - LIMITS.heldOnTrialMax;
+  surplus({ isBusy }: Pick<DelegationRequest, 'isBusy'>): readonly InodeNumber[] {
+    const count = this.#directories.size + 1 - LIMITS.delegatedOnTrialMax;
     if (count <= 0) return [];
     const sinceMs = performance.now() - (isBusy ? IDLE_MS : LONG_IDLE_MS);
     const idle = [...this.#directories].filter(
@@ -215,7 +223,7 @@ export class WriteDelegation {
   }
 
   async #ask(
-    wish: Wish | undefined,
+    wish: DelegationRequest | undefined,
     { mayBeWhole }: { readonly mayBeWhole: boolean },
   ): Promise<void> {
     const { session, address, isCached } = this.#options;
@@ -225,7 +233,7 @@ export class WriteDelegation {
       const { delegation } = await session.execute(address, operation, context);
       return delegation?.granted === true ? delegation : undefined;
     };
-    const [silences, turn] = [session.silences(address.shard), this.#turn];
+    const [leaseLapses, epoch] = [session.leaseLapses(address.shard), this.#epoch];
     const askedAtMs = performance.now();
     let granted: Granted | undefined;
     try {
@@ -242,7 +250,7 @@ export class WriteDelegation {
     }
     // It was revoked meanwhile, and the grant may be for an ended session. If not, the shard
     // recalls it.
-    if (granted === undefined || turn !== this.#turn) return;
+    if (granted === undefined || epoch !== this.#epoch) return;
     const now = performance.now();
     const before = new Map(this.#directories);
     this.lose();
@@ -265,7 +273,7 @@ export class WriteDelegation {
     this.#wasWanted = false;
     this.#hasPaid = false;
     this.#grantMs = now - askedAtMs;
-    this.#silences = silences;
+    this.#leaseLapses = leaseLapses;
     this.awaitedLocks.granted(granted.awaited);
     this.#known = new DelegatedVolume({
       session: session.idWith(address.shard),
@@ -291,7 +299,7 @@ export class WriteDelegation {
     const spent = this.#known;
     if (directory === undefined || spent?.isSpent !== true) return;
     await this.#ask({ around: directory }, { mayBeWhole: false });
-    if (this.#known === spent) await this.giveBack();
+    if (this.#known === spent) await this.returnDelegation();
   }
 
   /** See OperationAnswer.othersAt. If that is new, the backoff is reset for a subtree request. */
@@ -400,13 +408,13 @@ export class WriteDelegation {
    * Returns some subtree delegations, or all. Throws outages, after which no delegation is relied
    * on, and the recalls are repeated.
    */
-  async giveBack(
+  async returnDelegation(
     directories: readonly InodeNumber[] = [...this.#directories.keys()],
   ): Promise<void> {
     const { session, address } = this.#options;
     const [first, ...also] = directories;
     if (first === undefined) return;
-    this.#turn += 1;
+    this.#epoch += 1;
     const operation = {
       op: 'return-delegation',
       directory: first,
@@ -418,7 +426,7 @@ export class WriteDelegation {
       this.end();
       throw error;
     }
-    this.#turn += 1;
+    this.#epoch += 1;
     for (const directory of directories)
       if (this.#directories.delete(directory) && this.#directories.size === 0) this.end();
     // Only now: records fetched earlier would say that they are still delegated.
@@ -428,7 +436,7 @@ export class WriteDelegation {
   /**
    * Returns the subtrees that an operation for the shard touches, or all if none can be identified.
    * Those that paid may be requested again at once, since the operation costs other hosts their
-   * caches anyway. Throws as {@link giveBack} does.
+   * caches anyway. Throws as {@link returnDelegation} does.
    */
   async makeWayFor(operation: Operation): Promise<void> {
     if (this.#directories.size === 0) return;
@@ -439,7 +447,7 @@ export class WriteDelegation {
     const all = [...this.#directories];
     const some = all.filter(([directory]) => touched?.includes(directory));
     const inTheWay = some.length > 0 ? some : all;
-    await this.giveBack(inTheWay.map(([directory]) => directory));
+    await this.returnDelegation(inTheWay.map(([directory]) => directory));
     this.#madeWayFor = operation;
     const hasServed = inTheWay.some(([, { changes }]) => changes >= WORTH_IT_CHANGES);
     if (hasServed && !this.#wasWanted) this.#askAtMs = 0;
@@ -456,18 +464,18 @@ export class WriteDelegation {
 
   /**
    * Sends a query outside the delegated subtrees to the shard. If it finds a delegated directory,
-   * the attributes come from `lookHere`, since the shard's may be older.
+   * the attributes come from `queryHere`, since the shard's may be older.
    */
   async lookOutside<V extends View>(
     view: V,
     signal: AbortSignal | undefined,
-    lookHere: (view: AttributesView) => Promise<ViewAnswers['attributes']>,
+    queryHere: (view: AttributesView) => Promise<ViewAnswers['attributes']>,
   ): Promise<ViewAnswers[V['view']]> {
     const { session, address } = this.#options;
     const answer = await session.view(address, view, signal);
     const ino = 'attributes' in answer ? answer.attributes.ino : undefined;
     if (ino === undefined || !this.#directories.has(ino)) return answer;
-    return { ...answer, ...(await lookHere({ view: 'attributes', ino })) };
+    return { ...answer, ...(await queryHere({ view: 'attributes', ino })) };
   }
 
   /** Drops the local records. Call only when all changes are sent. */
@@ -512,7 +520,7 @@ export class WriteDelegation {
 
   /** Drops the delegation without a backoff, as when the session has ended. */
   lose(): void {
-    this.#turn += 1;
+    this.#epoch += 1;
     this.#known = undefined;
     this.#directories.clear();
   }

@@ -54,10 +54,10 @@ function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}
         : { attributes: { ino, ...known }, value: new Uint8Array(1) };
     },
     internalContext: () => CONTEXT,
-    moment: 0,
+    generation: 0,
     requests: () => [],
     giveUp: () => {},
-    silences: () => 0,
+    leaseLapses: () => 0,
     trustedUntilMs: () => Number.POSITIVE_INFINITY,
   };
   const record = { number: V, name: 'v', shard: 1 as ShardId } as VolumeRecord;

@@ -24,7 +24,7 @@ import {
   type SessionNotice,
   type SpaceAnswer,
   type VolumeNumber,
-  type WhyVoid,
+  type WhyStale,
   type XattrOptions,
 } from '@holdfast/protocol';
 import type { Volumes } from '../admin/volumes.ts';
@@ -86,7 +86,7 @@ export class ClusterFileSystem implements FileSystem {
     this.#locks = new Locks({
       session: options.session,
       volumeOf: (node, context) => this.#metadata.volumeBeside(node, context),
-      isHeld: (volume) => options.session.isBehind(volume),
+      isDelegated: (volume) => options.session.isWriteBack(volume),
       use: (node, context) => this.#metadata.volume(node, context),
       confirm: (node) => this.lockWanted(node),
       change: (...how) => this.#change(...how),
@@ -94,7 +94,7 @@ export class ClusterFileSystem implements FileSystem {
     });
     this.#list = new VolumeList(
       options.volumes,
-      (volume, context) => this.#metadata.lookAtRoot(volume, context),
+      (volume, context) => this.#metadata.queryRoot(volume, context),
       options.listAccess,
     );
   }
@@ -118,11 +118,11 @@ export class ClusterFileSystem implements FileSystem {
     change: AttributeChange,
     context: RequestContext,
   ): Promise<NodeAnswer> {
-    const ticket = this.#metadata.ticket(node.volume);
+    const cacheEpoch = this.#metadata.cacheEpoch(node.volume);
     if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes has fixed attributes');
     const operation = { op: 'set-attributes', ino: node.ino, ...change } as const;
     const answer = await this.#change(node, operation, context);
-    return this.#metadata.answer(node.volume, attributesOf(answer), ticket);
+    return this.#metadata.answer(node.volume, attributesOf(answer), cacheEpoch);
   }
 
   async readDirectory(
@@ -155,7 +155,7 @@ export class ClusterFileSystem implements FileSystem {
     options: CreateOptions,
     context: RequestContext,
   ): Promise<NodeAnswer & { created: boolean }> {
-    const ticket = this.#metadata.ticket(parent.volume);
+    const cacheEpoch = this.#metadata.cacheEpoch(parent.volume);
     if (isRoot(parent)) {
       if (options.kind !== 'directory')
         throw new HoldfastError('EPERM', 'the list of volumes holds only volumes');
@@ -165,7 +165,7 @@ export class ClusterFileSystem implements FileSystem {
     const operation: Operation = { op: 'create', parent: parent.ino, name, uid, gid, ...options };
     return this.#inUse.finding(context, async () => {
       const answer = await this.#change(parent, operation, context);
-      const made = this.#metadata.answer(parent.volume, attributesOf(answer), ticket);
+      const made = this.#metadata.answer(parent.volume, attributesOf(answer), cacheEpoch);
       if (options.unnamed === true)
         this.#orphaned(parent.volume, { ...answer, orphan: made.node.ino });
       return { ...made, created: answer.created ?? true };
@@ -178,13 +178,13 @@ export class ClusterFileSystem implements FileSystem {
     name: string,
     context: RequestContext,
   ): Promise<NodeAnswer> {
-    const ticket = this.#metadata.ticket(parent.volume);
+    const cacheEpoch = this.#metadata.cacheEpoch(parent.volume);
     refuseAcross(node.volume, parent.volume);
     const operation = { op: 'link', ino: node.ino, parent: parent.ino, name } as const;
     return this.#inUse.finding(context, async () => {
       const answer = await this.#change(parent, operation, context);
       this.#inUse.linked(node);
-      return this.#metadata.answer(parent.volume, attributesOf(answer), ticket);
+      return this.#metadata.answer(parent.volume, attributesOf(answer), cacheEpoch);
     });
   }
 
@@ -235,7 +235,7 @@ export class ClusterFileSystem implements FileSystem {
     await this.leaving.over(node.volume);
     try {
       const { truncate, killPrivileges = false } = options;
-      const isThere = this.#metadata.wasUncached(node) && this.#inUse.isFound(node);
+      const isThere = this.#metadata.wasNoCache(node) && this.#inUse.isFound(node);
       if (truncate) await this.setAttributes(node, { size: 0, killPrivileges }, context);
       else if (!isThere) await this.getAttributes(node, context);
       return { isAlone: !options.write && (await this.#metadata.isAlone(node, context)) };
@@ -294,9 +294,9 @@ export class ClusterFileSystem implements FileSystem {
     node: NodeReference,
     pieces: readonly PlacedBytes[],
     context: RequestContext,
-    hold?: number,
+    delegationEpoch?: number,
   ): Promise<void> {
-    const how = { append: false, keepSize: true, killPrivileges: false, hold };
+    const how = { append: false, keepSize: true, killPrivileges: false, delegationEpoch };
     await this.#write(node, pieces, how, context);
   }
 
@@ -306,12 +306,16 @@ export class ClusterFileSystem implements FileSystem {
     options: WriteOptions,
     context: RequestContext,
   ): Promise<OperationAnswer> {
-    const { moment, hasRepeats } = this.#session;
+    const { generation, hasRepeats } = this.#session;
     this.#inUse.changing(node.volume, 'write-extents');
     const volume = await this.#metadata.volume(node, context);
-    return this.#metadata.withRoom(volume, context, (index) => {
+    return this.#metadata.withSpace(volume, context, (index) => {
       const commit = (operation: Operation, by: RequestContext): Promise<OperationAnswer> =>
-        this.#metadata.execute(volume, operation, by, { moment, index, hold: options.hold });
+        this.#metadata.execute(volume, operation, by, {
+          generation,
+          index,
+          delegationEpoch: options.delegationEpoch,
+        });
       return this.#data.write(volume, node, pieces, { commit, hasRepeats, ...options }, context);
     });
   }
@@ -325,14 +329,14 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   async allocate(node: NodeReference, options: Allocation, context: RequestContext): Promise<void> {
-    const { moment } = this.#session;
-    const room = async (): Promise<number> =>
+    const { generation } = this.#session;
+    const availableBytes = async (): Promise<number> =>
       (await this.space(node, context)).freeBytes +
       (await this.getAttributes(node, context)).attributes.allocatedBytes;
     const step = (part: Allocation, by = this.#session.internalContext()): Promise<unknown> =>
-      this.#change(node, { op: 'fallocate', ino: node.ino, ...part }, by, moment);
+      this.#change(node, { op: 'fallocate', ino: node.ino, ...part }, by, generation);
     if (isOneStep(options)) await step(options, context);
-    else await allocateInSteps(options, { room, step }, context);
+    else await allocateInSteps(options, { availableBytes, step }, context);
   }
 
   readonly seek: FileSystem['seek'] = async (node, offset, whence, context) => {
@@ -418,8 +422,8 @@ export class ClusterFileSystem implements FileSystem {
     return this.#metadata.isCached(node);
   }
 
-  holdOf(node: NodeReference, mustLast = false): number | undefined {
-    return this.#session.holdOf(node, mustLast);
+  delegationEpochOf(node: NodeReference, mustLast = false): number | undefined {
+    return this.#session.delegationEpochOf(node, mustLast);
   }
 
   /** The state of the cache, for code that works beside the file system or monitors it. */
@@ -484,15 +488,15 @@ export class ClusterFileSystem implements FileSystem {
     operation: Operation,
     context: RequestContext,
     // The file may become stale while the change is in flight.
-    moment: number = this.#session.moment,
+    generation: number = this.#session.generation,
   ): Promise<OperationAnswer> {
     if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes holds only volumes');
     this.#inUse.changing(node.volume, operation.op);
     const volume = await this.#metadata.volumeFor(operation, node, context);
     const ino = contentsChangedBy(operation);
     const act = (): Promise<OperationAnswer> =>
-      this.#metadata.withRoom(volume, context, (index) =>
-        this.#metadata.execute(volume, operation, context, { moment, index }),
+      this.#metadata.withSpace(volume, context, (index) =>
+        this.#metadata.execute(volume, operation, context, { generation, index }),
       );
     if (ino === undefined) return act();
     return this.#data.changing({ volume: node.volume, ino }, act);
@@ -503,8 +507,8 @@ export class ClusterFileSystem implements FileSystem {
     this.#metadata.recalled(volume, directory, { ifIdle });
   }
 
-  /** Makes a volume's open files stale, and drops all that is cached of it. See {@link WhyVoid}. */
-  async voided(volume: VolumeNumber, why: WhyVoid): Promise<void> {
+  /** Makes a volume's open files stale, and drops all that is cached of it. See {@link WhyStale}. */
+  async voided(volume: VolumeNumber, why: WhyStale): Promise<void> {
     if (why !== 'taken') this.#inUse.forgetOrphans(volume);
     // Do this before any wait: from now on no earlier handle may be used.
     void this.#invalidations.tell({ what: 'handles', volume, why });

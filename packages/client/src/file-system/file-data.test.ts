@@ -64,7 +64,7 @@ describe('small files under a write delegation', () => {
     const ahead = vi.fn<() => void>();
     const { read, data } = fileIn(OLD, {
       source: { read: async () => [Buffer.from('bytes')], ahead },
-      isHeld: () => true,
+      isDelegated: () => true,
       cachedAttributes: ({ ino }) => ({ ino, kind: 'file', size: 5 }) as never,
     });
     for (let turn = 0; turn < 2; turn++) {
@@ -157,7 +157,7 @@ describe('reading while other hosts change the volume', () => {
 
 describe('writing', () => {
   /** A file system whose shard refuses chunks by their ids; gives what was committed and told. */
-  async function write(length: number, refusals: readonly HoldfastError[], isBehind = false) {
+  async function write(length: number, refusals: readonly HoldfastError[], isWriteBack = false) {
     const left = [...refusals];
     const chunks: [ChunkId, string][] = [];
     const told: number[] = [];
@@ -174,7 +174,7 @@ describe('writing', () => {
       },
       source: { read: () => Promise.reject(new RangeError('not used')), ahead: () => {} },
       isCached: () => false,
-      isWrittenBehind: () => isBehind,
+      usesWriteBack: () => isWriteBack,
     });
     const commit = (operation: Operation) => {
       const refusal = left.shift();
@@ -189,9 +189,9 @@ describe('writing', () => {
     for (const { bytes } of pieces) bytes.fill('used again');
     return { chunks, told, commits };
   }
-  const freed = (fencedBefore?: number) =>
+  const freed = (gcWatermark?: number) =>
     new HoldfastError('CHUNK_FREED', undefined, {
-      detail: fencedBefore === undefined ? {} : { fencedBefore },
+      detail: gcWatermark === undefined ? {} : { gcWatermark },
     });
 
   it('keeps a small write as it was when the caller uses its buffer again: it may be sent later', async () => {
@@ -349,7 +349,7 @@ it('prefetches the next large files, but not when they are reread under a write 
   };
   const { read, data } = fileIn(OLD, {
     session: { view: view as never },
-    isHeld: () => true,
+    isDelegated: () => true,
     cachedAttributes: ({ ino }) => ({ ino, ...attributes }) as never,
   });
   const round = async (): Promise<number> => {
@@ -391,7 +391,7 @@ it('fetches no window for a few neighbouring pages of a delegated file, but one 
     if (length === WINDOW_BYTES) windows += 1;
     return { attributes: { size: WINDOW_BYTES }, extents: [{ offset, length, source }] };
   };
-  const { data } = fileIn(OLD, { session: { view: view as never }, isHeld: () => true });
+  const { data } = fileIn(OLD, { session: { view: view as never }, isDelegated: () => true });
   const read = (page: number) => data.read(VOLUME, NODE, page * 8192, 8192, CONTEXT);
   for (let page = 1; page <= 8; page++) await read(page);
   expect(windows).toBe(0);
@@ -418,10 +418,10 @@ it.each([
       chunkLength: length,
     }));
     const { data } = fileIn(OLD, { session: { view }, sink: { write, fenced: () => {} } });
-    const writeBack = (hold?: number) => {
+    const writeBack = (delegationEpoch?: number) => {
       const commit = () =>
-        Promise.reject(new HoldfastError(hold === undefined ? 'EDQUOT' : 'EAGAIN'));
-      const how = { append: false, killPrivileges: false, keepSize: true, hold, commit };
+        Promise.reject(new HoldfastError(delegationEpoch === undefined ? 'EDQUOT' : 'EAGAIN'));
+      const how = { append: false, killPrivileges: false, keepSize: true, delegationEpoch, commit };
       return data.write(VOLUME, NODE, [{ offset: 0, bytes: Buffer.alloc(2 ** 20) }], how, CONTEXT);
     };
     await expect(writeBack()).rejects.toMatchObject({ code: 'EDQUOT' });

@@ -4,7 +4,7 @@ import {
   type ChunkId,
   type ExtentWrite,
   type FrozenBytes,
-  fenceOf,
+  gcWatermarkOf,
   HoldfastError,
   LIMITS,
   type NodeReference,
@@ -69,7 +69,7 @@ export interface WriteOptions {
   readonly mayKeep?: boolean;
   readonly keepSize?: boolean;
   /** See FileSystem.writeBack. */
-  readonly hold?: number | undefined;
+  readonly delegationEpoch?: number | undefined;
 }
 
 /** How a write is committed to the shard. */
@@ -93,9 +93,9 @@ export interface FileDataOptions {
    */
   readonly cachedAttributes?: (node: NodeReference) => Attributes | undefined;
   /** Whether `session` answers queries about a file locally, under a write delegation. */
-  readonly isHeld?: (node: NodeReference) => boolean;
+  readonly isDelegated?: (node: NodeReference) => boolean;
   /** Whether a write to the file would use write-back now, and the peers have free space for it. */
-  readonly isWrittenBehind?: (volume: VolumeRecord, node: NodeReference) => boolean;
+  readonly usesWriteBack?: (volume: VolumeRecord, node: NodeReference) => boolean;
   /** Drops a volume's extents from other caches, so that the next query goes to the shard. */
   readonly refresh?: (volume: VolumeNumber) => Promise<void>;
 }
@@ -109,8 +109,8 @@ export class FileData {
   readonly #sink: ChunkSink;
   readonly #source: ChunkSource;
   readonly #isCached: (node: NodeReference) => boolean;
-  readonly #isHeld: FileDataOptions['isHeld'];
-  readonly #isWrittenBehind: FileDataOptions['isWrittenBehind'];
+  readonly #isDelegated: FileDataOptions['isDelegated'];
+  readonly #usesWriteBack: FileDataOptions['usesWriteBack'];
   readonly #refresh: FileDataOptions['refresh'];
   readonly #extents = new ExtentCache();
   readonly #readers: Readers;
@@ -126,8 +126,8 @@ export class FileData {
     this.#source = options.source;
     this.#readers = new Readers(options.cacheBytes);
     this.#isCached = options.isCached;
-    this.#isHeld = options.isHeld;
-    this.#isWrittenBehind = options.isWrittenBehind;
+    this.#isDelegated = options.isDelegated;
+    this.#usesWriteBack = options.usesWriteBack;
     this.#refresh = options.refresh;
     this.#nextFiles = new NextFiles((node) => options.cachedAttributes?.(node));
   }
@@ -195,7 +195,7 @@ export class FileData {
     if (ahead === undefined) return;
     void this.#bringAhead(volume, node, ahead);
     // Under a write delegation, extents arrive in bulk anyway, and writes drop the windows.
-    if (ahead.to - ahead.from >= WINDOW_BYTES && this.#isCached(node) && !this.#isHeld?.(node))
+    if (ahead.to - ahead.from >= WINDOW_BYTES && this.#isCached(node) && !this.#isDelegated?.(node))
       this.#fetchWindowsAhead(volume, node, ahead, this.#extents.get(node, offset)?.size ?? 0);
   }
 
@@ -223,7 +223,7 @@ export class FileData {
   #readNextFiles(volume: VolumeRecord, node: NodeReference): void {
     // A write delegation has the extents, but not the chunks. Skip repeated reads under one,
     // because databases keep rereading their headers.
-    if (!this.#nextFiles.read(node) && this.#isHeld?.(node) === true) return;
+    if (!this.#nextFiles.read(node) && this.#isDelegated?.(node) === true) return;
     if (this.#extents.has(node)) return;
     const to = this.#readers.wantOnlyHeaders ? HEADER_BYTES : SMALL_FILE_BYTES_MAX;
     // Large files that are read again and again may be databases, whose writes drop their windows.
@@ -260,7 +260,10 @@ export class FileData {
   ): Promise<readonly Uint8Array[]> {
     const known = this.#extents.get(node, offset);
     // A database reads a page and writes another, and each write would cost a whole window.
-    if (known === undefined && (this.#isHeld?.(node) === true || this.#extents.skipsWindow(node)))
+    if (
+      known === undefined &&
+      (this.#isDelegated?.(node) === true || this.#extents.skipsWindow(node))
+    )
       return this.#readOnce(volume, node, offset, length, context);
     const found = known ?? (await this.#fetchWindow(volume, node, offset, context.signal));
     return this.#bytesOf(volume, node, found, { from: offset, to: offset + length }, context);
@@ -361,8 +364,8 @@ export class FileData {
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
       if (extents === undefined) {
-        if (options.hold !== undefined && this.#refused.isAtQuota(node.volume))
-          await this.#refused.checkRoom(addressOf(volume), node, pieces, context);
+        if (options.delegationEpoch !== undefined && this.#refused.isAtQuota(node.volume))
+          await this.#refused.checkSpace(addressOf(volume), node, pieces, context);
         // Small stores leave no chunks, and a full disk takes them while it refuses an empty write.
         const needsChunks = pieces.some(({ bytes }) => bytes.length > LIMITS.inlineBytesMax);
         if (needsChunks && options.hasRepeats !== true && this.#refused.isRefusing(node.volume))
@@ -386,7 +389,7 @@ export class FileData {
         this.#refused.note(node.volume, error.code, { isMapped: keepSize });
         if (error.code !== 'CHUNK_FREED') throw error;
         // The commit came so late that peers may have deleted the chunks. It had no effect.
-        const before = fenceOf(error.detail);
+        const before = gcWatermarkOf(error.detail);
         if (before === 0 && anew >= ANEW_MAX) throw error;
         this.#sink.fenced(before);
       }
@@ -405,7 +408,7 @@ export class FileData {
     const { length } = piece.bytes;
     const isSmall =
       length <= LIMITS.inlineBytesMax ||
-      (length <= GATHERED_BYTES_MAX && this.#isWrittenBehind?.(volume, node) === true);
+      (length <= GATHERED_BYTES_MAX && this.#usesWriteBack?.(volume, node) === true);
     return isSmall ? inlineExtents(piece, mayKeep) : undefined;
   }
 

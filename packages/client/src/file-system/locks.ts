@@ -48,9 +48,9 @@ const VOLUMES_MAX = 256;
 
 /** What {@link Locks} works with. */
 export interface LocksOptions {
-  readonly session: Pick<Session, 'internalContext' | 'moment' | 'view'>;
+  readonly session: Pick<Session, 'internalContext' | 'generation' | 'view'>;
   /** Whether this host manages a volume's locks locally now, under a write delegation. */
-  readonly isHeld: (volume: VolumeNumber) => boolean;
+  readonly isDelegated: (volume: VolumeNumber) => boolean;
   /** Resolves when the locks of all files that were closed here earlier are released. */
   readonly confirm: (node: NodeReference) => Promise<void>;
   /** The volume of a node. Throws ESTALE when it is gone. */
@@ -60,12 +60,12 @@ export interface LocksOptions {
    * never get a write delegation.
    */
   readonly use?: (node: NodeReference, context: RequestContext) => Promise<unknown>;
-  /** Applies an operation, unless the files of generation `moment` have become stale. */
+  /** Applies an operation, unless the files of generation `generation` have become stale. */
   readonly change: (
     node: NodeReference,
     operation: Operation,
     context: RequestContext,
-    moment?: number,
+    generation?: number,
   ) => Promise<OperationAnswer>;
   /** Called when a program is refused a shared memory file, at most once a minute for each file. */
   readonly onRefused?: ((volume: string, use: SharedMemoryUse) => void) | undefined;
@@ -102,11 +102,11 @@ export class Locks {
     lock: LockRequest,
     context: RequestContext,
   ): Promise<ViewAnswers['test-lock']> {
-    const { session, volumeOf, isHeld, confirm } = this.#options;
+    const { session, volumeOf, isDelegated, confirm } = this.#options;
     const volume = await volumeOf(node, context);
     const address = addressOf(volume);
     const view = { view: 'test-lock', ino: node.ino, lock } as const;
-    if (isHeld(node.volume) && (await isConfirmedSoon(() => confirm(node)))) {
+    if (isDelegated(node.volume) && (await isConfirmedSoon(() => confirm(node)))) {
       const answer = await session.view(address, view, context.signal);
       if (answer.conflict === undefined || answer.isOwn === true) return answer;
     }
@@ -138,19 +138,20 @@ export class Locks {
     { wait }: { readonly wait: boolean },
     context: RequestContext,
   ): Promise<LockAnswer> {
-    const { session, volumeOf, isHeld } = this.#options;
+    const { session, volumeOf, isDelegated } = this.#options;
     const operation = { op: 'set-lock', ino: node.ino, lock } as const;
     if (lock.type === 'unlock') {
       await this.#change(node, operation, context);
-      if (!isHeld(node.volume) && this.#countUnlock(node)) await this.#options.use?.(node, context);
+      if (!isDelegated(node.volume) && this.#countUnlock(node))
+        await this.#options.use?.(node, context);
       return {};
     }
-    const { moment } = session;
+    const { generation } = session;
     // Each try is a new request, because the shard would repeat its reply to the first. None uses
     // the caller's number, or the shard would keep the replies to all later requests during the
     // wait.
     const tryLock = (): Promise<LockAnswer> =>
-      this.#change(node, operation, session.internalContext(), moment);
+      this.#change(node, operation, session.internalContext(), generation);
     if (!wait) return this.#takeNow(node, tryLock, () => this.test(node, lock, context));
     // The other host may have closed a shared memory file, or died, so it is asked before the refusal counts.
     const tryConfirmed = (): Promise<LockAnswer> =>
@@ -167,11 +168,11 @@ export class Locks {
         const test = { view: 'test-lock', ino: node.ino, lock } as const;
         return (await session.view(address, test, signal)).conflict;
       };
-      const isFree = isHeld(node.volume)
+      const isFree = isDelegated(node.volume)
         ? await this.#waitHere(node, lock, { askShard, conflictNow }, context)
         : await askShard(context.signal);
       // The file may have become stale meanwhile, which only another try reveals.
-      return { isFree: isFree || session.moment !== moment };
+      return { isFree: isFree || session.generation !== generation };
     };
     return waitForLock(tryConfirmed, look, context);
   }
@@ -216,11 +217,11 @@ export class Locks {
   async release(node: NodeReference, family: LockRequest['family'], owner: string): Promise<void> {
     const operation = { op: 'release-locks', ino: node.ino, family, owner } as const;
     const { session } = this.#options;
-    const { moment } = session;
+    const { generation } = session;
     try {
       await this.#change(node, operation, session.internalContext());
     } catch (error) {
-      if (session.moment === moment || isOutage(error)) throw error;
+      if (session.generation === generation || isOutage(error)) throw error;
       // The release was queued after changes that are lost. The locks may have survived that, and
       // nobody else would release them.
       await this.#change(node, operation, session.internalContext());
@@ -324,17 +325,17 @@ export async function confirmedConflict(
 }
 
 /**
- * Takes a lock, or throws EAGAIN on a conflict. `isHeld` checks with the holder, and if the
+ * Takes a lock, or throws EAGAIN on a conflict. `isDelegated` checks with the holder, and if the
  * conflicting lock is gone there is one more try.
  */
 export async function takeLock<Answer>(
   tryLock: () => Promise<Answer>,
-  isHeld: (refusal: unknown) => Promise<boolean>,
+  isDelegated: (refusal: unknown) => Promise<boolean>,
 ): Promise<Answer> {
   try {
     return await tryLock();
   } catch (error) {
-    if (codeOf(error) !== 'EAGAIN' || (await isHeld(error))) throw error;
+    if (codeOf(error) !== 'EAGAIN' || (await isDelegated(error))) throw error;
     return tryLock();
   }
 }

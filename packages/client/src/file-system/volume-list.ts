@@ -19,7 +19,7 @@ import {
 import type { Volumes } from '../admin/volumes.ts';
 
 /** Reads the attributes of a volume's root. Throws ENOENT or ESTALE if it is gone or renamed. */
-export type LookAtRoot = (volume: VolumeRecord, context: RequestContext) => Promise<NodeAnswer>;
+export type QueryRoot = (volume: VolumeRecord, context: RequestContext) => Promise<NodeAnswer>;
 
 /** Who may enter the list of volumes, by mode and group; its owner is root. */
 export interface ListAccess {
@@ -40,13 +40,13 @@ export function isRoot(node: NodeReference): boolean {
 /** Directory operations of the list of volumes, as the mount's root shows them. */
 export class VolumeList {
   readonly #volumes: Volumes;
-  readonly #lookAtRoot: LookAtRoot;
+  readonly #queryRoot: QueryRoot;
   readonly #access: ListAccess;
 
-  constructor(volumes: Volumes, lookAtRoot: LookAtRoot, access = FOR_EVERYBODY) {
+  constructor(volumes: Volumes, queryRoot: QueryRoot, access = FOR_EVERYBODY) {
     this.#volumes = volumes;
     this.#access = access;
-    this.#lookAtRoot = lookAtRoot;
+    this.#queryRoot = queryRoot;
   }
 
   /** Attributes of the list itself, which never change: it has no times of its own. */
@@ -73,12 +73,12 @@ export class VolumeList {
   async lookup(name: string, context: RequestContext): Promise<NodeAnswer> {
     const volume = await this.#volumes.byName(fileNameToText(name), context.signal);
     try {
-      return await this.#lookAtRoot(volume, context);
+      return await this.#queryRoot(volume, context);
     } catch (error) {
       if (!isGoneError(error)) throw error;
       // The cached volume was removed or renamed. Another one may have the name now.
       this.#volumes.forget(volume);
-      return this.#lookAtRoot(
+      return this.#queryRoot(
         await this.#volumes.byName(fileNameToText(name), context.signal),
         context,
       );
@@ -95,7 +95,7 @@ export class VolumeList {
     const rest = all.filter((volume) => volume.number > cookie);
     // Reading a volume's root waits for the host with its write delegation, and one such host must
     // not stall the listing.
-    if (context.leavesHolds === true)
+    if (context.leavesDelegations === true)
       return {
         entries: rest.slice(0, count).map((one) => this.#name(one)),
         end: rest.length <= count,
@@ -120,7 +120,7 @@ export class VolumeList {
     const volume = await this.#volumes.create(text, policy).catch((error: unknown) => {
       throw isThere && codeOf(error) === 'CONFLICT' ? new HoldfastError('EEXIST') : error;
     });
-    return this.#lookAtRoot(volume, context);
+    return this.#queryRoot(volume, context);
   }
 
   /** rmdir: removes an empty volume that no engine has attached. `around` wraps the removal. */
@@ -153,12 +153,19 @@ export class VolumeList {
   #name({ number, name }: VolumeRecord): ListedEntry {
     const { attributes } = this.answer();
     const node = { volume: number, ino: ROOT_INODE };
-    return { node, attributes, validMs: 0, name: nameBytes(name), cookie: number, isHeld: true };
+    return {
+      node,
+      attributes,
+      validMs: 0,
+      name: nameBytes(name),
+      cookie: number,
+      isDelegated: true,
+    };
   }
 
   async #entry(volume: VolumeRecord, context: RequestContext): Promise<ListedEntry | undefined> {
     try {
-      const answer = await this.#lookAtRoot(volume, context);
+      const answer = await this.#queryRoot(volume, context);
       return { ...answer, name: nameBytes(volume.name), cookie: volume.number };
     } catch (error) {
       if (isGoneError(error)) return undefined; // removed between the list and the query

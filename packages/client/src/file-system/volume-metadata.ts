@@ -42,7 +42,7 @@ import { isRoot } from './volume-list.ts';
 const KERNEL_MS = 1_000;
 
 /** What ClusterFileSystem.caching offers. */
-export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'uncachedAnswers';
+export type CachingMember = 'hasDelegation' | 'known' | 'stop' | 'noCacheAnswers';
 
 /**
  * Names and attributes of all volumes. They come from memory under a read delegation, and otherwise
@@ -60,20 +60,20 @@ export class VolumeMetadata {
   readonly #removing = new Set<VolumeNumber>();
   readonly #reopened: ReopenedVolumes;
   /** The name that the shard last confirmed, and the cache epoch of that query. */
-  readonly #confirmed = new Map<VolumeNumber, { name: string; ticket: number }>();
+  readonly #confirmed = new Map<VolumeNumber, { name: string; cacheEpoch: number }>();
   readonly alone: VolumesAlone;
   /** Counts the replies about inodes in no-cache subtrees. */
-  uncachedAnswers = 0;
+  noCacheAnswers = 0;
 
   constructor(session: WriteBack, volumes: Volumes, invalidations: Invalidations) {
     this.#session = session;
     this.#volumes = volumes;
     this.#invalidations = invalidations;
     this.#reopened = new ReopenedVolumes(session, volumes);
-    session.beforeOthersLook = (volume) => invalidations.tell({ what: 'hold', volume });
+    session.beforeOthersRead = (volume) => invalidations.tell({ what: 'delegation-ends', volume });
     this.#delegations = new ReadDelegations({
       acquire: (volume) => this.#delegation(volume, { op: 'acquire-delegation' }),
-      giveBack: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
+      returnDelegation: (volume) => this.#delegation(volume, { op: 'return-delegation' }),
       sync: (volume) => session.sync(volume),
       leave: async (volume) => {
         this.alone.lost(volume);
@@ -85,9 +85,9 @@ export class VolumeMetadata {
           await invalidations.overdue(volume);
       },
       trustedUntilMs: (volume) => this.#trustedUntilMs(volume),
-      silences: (volume) => {
+      leaseLapses: (volume) => {
         const record = volumes.knownByNumber(volume);
-        return record === undefined ? 0 : session.silences(record.shard);
+        return record === undefined ? 0 : session.leaseLapses(record.shard);
       },
       nowMs: () => performance.now(),
     });
@@ -123,7 +123,7 @@ export class VolumeMetadata {
   volume(node: NodeReference, context: RequestContext): Promise<VolumeRecord> {
     const session = this.#session;
     if (session.hasRepeats) return this.volumeBeside(node, context);
-    if (!session.isBehind(node.volume)) this.#delegations.used(node.volume);
+    if (!session.isWriteBack(node.volume)) this.#delegations.used(node.volume);
     else this.#delegations.used(node.volume, session.isWhole(node.volume) ? 'all' : 'directory');
     return this.volumeBeside(node, context);
   }
@@ -153,8 +153,8 @@ export class VolumeMetadata {
       await this.#listings.missed(this.#pagesOf(volume, context), name);
       cached = this.#held(number)?.inodeAt(name);
     }
-    const ticket = this.ticket(number);
-    if (cached === 0) throw this.#noSuchName(number, ticket);
+    const cacheEpoch = this.cacheEpoch(number);
+    if (cached === 0) throw this.#noSuchName(number, cacheEpoch);
     const known = cached === undefined ? undefined : this.#held(number)?.attributes(cached);
     const ask = async (): Promise<Attributes | undefined> => {
       try {
@@ -167,15 +167,15 @@ export class VolumeMetadata {
     };
     const ofAbsence = this.#ticketIn(number, name.parent);
     const mayKeep = (found: Attributes | undefined): boolean =>
-      this.#delegations.validMs(number, found === undefined ? ofAbsence : ticket) > 0;
-    if (known !== undefined) return this.answer(number, known, ticket);
+      this.#delegations.validMs(number, found === undefined ? ofAbsence : cacheEpoch) > 0;
+    if (known !== undefined) return this.answer(number, known, cacheEpoch);
     const found = await this.#metadataCache.of(number).lookUp(name, ask, mayKeep);
     if (found === undefined) throw this.#noSuchName(number, ofAbsence);
-    return this.answer(number, found, ticket);
+    return this.answer(number, found, cacheEpoch);
   }
 
-  #noSuchName(volume: VolumeNumber, ticket: number): HoldfastError {
-    const validMs = this.#delegations.validMs(volume, ticket);
+  #noSuchName(volume: VolumeNumber, cacheEpoch: number): HoldfastError {
+    const validMs = this.#delegations.validMs(volume, cacheEpoch);
     return new HoldfastError('ENOENT', undefined, { detail: { validMs } });
   }
 
@@ -186,14 +186,14 @@ export class VolumeMetadata {
     context: RequestContext,
   ): Promise<NodeAnswer> {
     const { number } = volume;
-    const ticket = this.ticket(number);
+    const cacheEpoch = this.cacheEpoch(number);
     const ask = async (): Promise<Attributes> =>
       (await this.#session.view(addressOf(volume), { view: 'attributes', ino }, context.signal))
         .attributes;
     const attributes =
       this.#held(number)?.attributes(ino) ??
       (await this.#metadataCache.of(number).lookAt(ino, ask, this.#mayKeep(number)));
-    return this.answer(number, attributes, ticket);
+    return this.answer(number, attributes, cacheEpoch);
   }
 
   /**
@@ -201,19 +201,19 @@ export class VolumeMetadata {
    * only get a new name by going through the trash, which ends all delegations. So one query to the
    * shard is enough for each delegation.
    */
-  async lookAtRoot(volume: VolumeRecord, context: RequestContext): Promise<NodeAnswer> {
+  async queryRoot(volume: VolumeRecord, context: RequestContext): Promise<NodeAnswer> {
     const { number, name } = volume;
     const confirmed = this.#confirmed.get(number);
-    if (confirmed?.name === name && this.#delegations.validMs(number, confirmed.ticket) > 0)
+    if (confirmed?.name === name && this.#delegations.validMs(number, confirmed.cacheEpoch) > 0)
       return this.lookAt(volume, ROOT_INODE, context);
-    const ticket = this.ticket(number);
+    const cacheEpoch = this.cacheEpoch(number);
     const view = { view: 'attributes', ino: ROOT_INODE, volumeName: name } as const;
     const ask = async (): Promise<Attributes> =>
       (await this.#session.view(addressOf(volume), view, context.signal)).attributes;
     const cache = this.#metadataCache.of(number);
     const attributes = await cache.lookAt(ROOT_INODE, ask, this.#mayKeep(number));
-    this.#confirmed.set(number, { name, ticket });
-    return this.answer(number, attributes, ticket);
+    this.#confirmed.set(number, { name, cacheEpoch });
+    return this.answer(number, attributes, cacheEpoch);
   }
 
   /**
@@ -221,16 +221,16 @@ export class VolumeMetadata {
    * host. The root stands for all volumes.
    */
   async sync(node: NodeReference, { signal }: RequestContext): Promise<void> {
-    await interruptible(isRoot(node) ? this.#session.syncAll() : this.#secure(node), signal);
+    await interruptible(isRoot(node) ? this.#session.syncAll() : this.#makeDurable(node), signal);
     // The file may have been closed and reopened since its changes were lost. Report the loss only
     // after the wait, so that a caller that is being killed does not consume the error.
     this.#session.tellLoss(node);
   }
 
-  async #secure({ volume, ino }: NodeReference): Promise<void> {
+  async #makeDurable({ volume, ino }: NodeReference): Promise<void> {
     // If the inode is cached here, no other host has unsent changes to it.
     const isCached = this.known(volume, ino) !== undefined;
-    await this.#session.secure(volume);
+    await this.#session.makeDurable(volume);
     if (!isCached)
       await this.#session.syncOthers(addressOf(await this.#volumes.byNumber(volume)), ino);
   }
@@ -259,15 +259,19 @@ export class VolumeMetadata {
     context: RequestContext,
   ): Promise<ListedPage> {
     const { number } = volume;
-    const ticket = this.ticket(number);
+    const cacheEpoch = this.cacheEpoch(number);
     const count = Math.min(page.count, LIMITS.directoryEntriesMax);
-    const wanted = { ...page, count, leavesHolds: context.leavesHolds === true };
+    const wanted = { ...page, count, leavesDelegations: context.leavesDelegations === true };
     const { entries, ...rest } = await this.#listings.page(this.#pagesOf(volume, context), wanted);
     this.#details.foundIn(page.ino, entries);
-    const cachedMs = this.#delegations.validMs(number, ticket);
-    const listed = entries.map(({ name, cookie, attributes: told, isHeld }) => {
-      const { node, attributes, validMs } = this.#answerFor(number, told, isHeld ? 0 : cachedMs);
-      return { node, attributes, validMs, name, cookie, isHeld };
+    const cachedMs = this.#delegations.validMs(number, cacheEpoch);
+    const listed = entries.map(({ name, cookie, attributes: told, isDelegated }) => {
+      const { node, attributes, validMs } = this.#answerFor(
+        number,
+        told,
+        isDelegated ? 0 : cachedMs,
+      );
+      return { node, attributes, validMs, name, cookie, isDelegated };
     });
     return { entries: listed, ...rest };
   }
@@ -318,7 +322,7 @@ export class VolumeMetadata {
   }
 
   /** Runs a change, and retries it if it needs the space of files that were just removed. */
-  withRoom<T>(
+  withSpace<T>(
     volume: VolumeRecord,
     context: RequestContext,
     attempt: (index: number) => Promise<T>,
@@ -328,29 +332,29 @@ export class VolumeMetadata {
   }
 
   /** The cache epoch. Take it before sending a query; see {@link ReadDelegations}. */
-  ticket(volume: VolumeNumber): number {
-    return this.#delegations.ticket(volume);
+  cacheEpoch(volume: VolumeNumber): number {
+    return this.#delegations.cacheEpoch(volume);
   }
 
   /** The cache epoch for replies that do not say whether the inode is in a no-cache subtree. */
   #ticketIn(volume: VolumeNumber, ino: InodeNumber): number {
-    return this.isCached({ volume, ino }) ? this.ticket(volume) : 0;
+    return this.isCached({ volume, ino }) ? this.cacheEpoch(volume) : 0;
   }
 
   /**
    * A reply that may be cached while the read delegation lasts, unless its attributes forbid it.
    */
-  answer(volume: VolumeNumber, attributes: Attributes, ticket: number): NodeAnswer {
-    return this.#answerFor(volume, attributes, this.#delegations.validMs(volume, ticket));
+  answer(volume: VolumeNumber, attributes: Attributes, cacheEpoch: number): NodeAnswer {
+    return this.#answerFor(volume, attributes, this.#delegations.validMs(volume, cacheEpoch));
   }
 
   #answerFor(volume: VolumeNumber, attributes: Attributes, cachedMs: number): NodeAnswer {
-    if (attributes.isUncached) {
-      this.uncachedAnswers += 1;
-      this.#delegations.foundUncached(volume);
+    if (attributes.isNoCache) {
+      this.noCacheAnswers += 1;
+      this.#delegations.foundNoCache(volume);
     }
-    if (this.#delegations.hasUncached(volume)) this.#held(volume)?.told(attributes);
-    const validMs = attributes.isUncached && !attributes.isNameCached ? 0 : cachedMs;
+    if (this.#delegations.hasNoCache(volume)) this.#held(volume)?.told(attributes);
+    const validMs = attributes.isNoCache && !attributes.isNameCached ? 0 : cachedMs;
     const node = { volume, ino: attributes.ino };
     return { node, attributes: this.#accessTimes.shown(volume, attributes), validMs };
   }
@@ -370,15 +374,15 @@ export class VolumeMetadata {
    * attributes show that.
    */
   isCached({ volume, ino }: NodeReference): boolean {
-    if (!this.#delegations.hasUncached(volume)) return this.hasDelegation(volume);
+    if (!this.#delegations.hasNoCache(volume)) return this.hasDelegation(volume);
     return this.known(volume, ino) !== undefined;
   }
 
   /**
    * Whether an inode was last seen in a no-cache subtree, under a delegation that is still valid.
    */
-  wasUncached({ volume, ino }: NodeReference): boolean {
-    return this.#held(volume)?.wasUncached(ino) === true;
+  wasNoCache({ volume, ino }: NodeReference): boolean {
+    return this.#held(volume)?.wasNoCache(ino) === true;
   }
 
   /**
@@ -392,7 +396,7 @@ export class VolumeMetadata {
     const cache = this.#held(volume.number);
     // The kernel does not query an open file's attributes, so we would never learn that it may be
     // cached.
-    if (this.#delegations.hasUncached(volume.number) && cache?.wasUncached(ino) === false)
+    if (this.#delegations.hasNoCache(volume.number) && cache?.wasNoCache(ino) === false)
       await this.lookAt(volume, ino, context);
     return offset >= (this.known(volume.number, ino)?.size ?? Infinity);
   }
@@ -400,7 +404,7 @@ export class VolumeMetadata {
   /** Another session wants a volume or a subtree that is delegated to this one. */
   recalled(volume: VolumeNumber, directory?: InodeNumber, { ifIdle = false } = {}): void {
     if (ifIdle && !this.#delegations.findIdle(volume)) return;
-    if (directory !== undefined) void this.#giveBack(volume, directory);
+    if (directory !== undefined) void this.#returnDelegation(volume, directory);
     else if (!this.#session.share(volume, () => this.recalled(volume)))
       this.#delegations.recalled(volume);
   }
@@ -443,8 +447,8 @@ export class VolumeMetadata {
   }
 
   /** Call before a query. The returned function says whether the reply may be cached. */
-  #mayKeep(volume: VolumeNumber, ticket = this.ticket(volume)): () => boolean {
-    return () => this.#delegations.validMs(volume, ticket) > 0;
+  #mayKeep(volume: VolumeNumber, cacheEpoch = this.cacheEpoch(volume)): () => boolean {
+    return () => this.#delegations.validMs(volume, cacheEpoch) > 0;
   }
 
   /** Sends access times, except those that are known to change nothing. */
@@ -457,15 +461,17 @@ export class VolumeMetadata {
     const record = await this.#volumes.byNumber(volume);
     const operation = { op: 'note-accesses', accesses: moving } as const;
     const session = this.#session;
-    await this.execute(record, operation, session.internalContext(), { moment: session.moment });
+    await this.execute(record, operation, session.internalContext(), {
+      generation: session.generation,
+    });
   }
 
   /** Returns a subtree delegation. An outage is ignored, because the recall will be repeated. */
-  async #giveBack(volume: VolumeNumber, directory: InodeNumber): Promise<void> {
+  async #returnDelegation(volume: VolumeNumber, directory: InodeNumber): Promise<void> {
     try {
       // The delegation may stem from an earlier process, and the volume may not be known here yet.
       const record = await this.#volumes.byNumber(volume);
-      await this.#session.giveBack(addressOf(record), directory);
+      await this.#session.returnDelegation(addressOf(record), directory);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
     }

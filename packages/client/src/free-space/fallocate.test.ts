@@ -7,11 +7,14 @@ const WHOLE: Allocation = { mode: 'allocate', keepSize: false, offset: 5, length
 
 async function steps(
   whole: Allocation,
-  { room = Number.POSITIVE_INFINITY, signal }: { room?: number; signal?: AbortSignal } = {},
+  {
+    availableBytes = Number.POSITIVE_INFINITY,
+    signal,
+  }: { availableBytes?: number; signal?: AbortSignal } = {},
 ): Promise<{ done: Allocation[]; refusal: unknown }> {
   const done: Allocation[] = [];
   const options = {
-    room: async () => room,
+    availableBytes: async () => availableBytes,
     step: async (part: Allocation) => void done.push(part),
   };
   const refusal = await allocateInSteps(
@@ -39,14 +42,14 @@ describe('a long range of a file', () => {
   it('is refused as a whole when the volume has no space for it', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    const outcome = steps(WHOLE, { room: 2 * STEP });
+    const outcome = steps(WHOLE, { availableBytes: 2 * STEP });
     await vi.runAllTimersAsync();
     expect(await outcome).toEqual({ done: [], refusal: 'EDQUOT' });
   });
 
   it('waits for the space of a file that was just removed', async () => {
     const rooms = [0, 0, WHOLE.length];
-    const parts = { room: async () => rooms.shift() ?? 0, step: async () => {} };
+    const parts = { availableBytes: async () => rooms.shift() ?? 0, step: async () => {} };
     await expect(allocateInSteps(WHOLE, parts, {})).resolves.toBeUndefined();
   });
 

@@ -20,7 +20,7 @@ export interface AllocationSteps {
    * The volume's free bytes plus those that the file already has. It is polled before the first
    * step, because it grows while removed files are freed.
    */
-  readonly room: () => Promise<number>;
+  readonly availableBytes: () => Promise<number>;
   /** Applies one part, of at most LIMITS.allocateBytesMax bytes. */
   readonly step: (part: Allocation) => Promise<unknown>;
 }
@@ -47,12 +47,12 @@ export function isOneStep({ mode, length }: Allocation): boolean {
  */
 export async function allocateInSteps(
   whole: Allocation,
-  { room, step }: AllocationSteps,
+  { availableBytes, step }: AllocationSteps,
   { signal }: Pick<RequestContext, 'signal'>,
 ): Promise<void> {
   const end = whole.offset + whole.length;
   if (end > LIMITS.fileBytesMax) throw new HoldfastError('EFBIG');
-  if (!(await fitsSoon(async () => whole.length <= (await room()), signal)))
+  if (!(await fitsSoon(async () => whole.length <= (await availableBytes()), signal)))
     throw new HoldfastError('EDQUOT');
   for (let offset = whole.offset; offset < end; offset += LIMITS.allocateBytesMax) {
     if (signal?.aborted === true) throw new HoldfastError('EINTR');

@@ -47,7 +47,7 @@ export class RefusedWrites {
     this.#refusing.delete(volume);
   }
 
-  /** Whether mapped pages need {@link checkRoom} under a write delegation. */
+  /** Whether mapped pages need {@link checkSpace} under a write delegation. */
   isAtQuota(volume: VolumeNumber): boolean {
     return performance.now() < (this.#atQuotaUntilMs.get(volume) ?? 0);
   }
@@ -57,7 +57,7 @@ export class RefusedWrites {
    * after being stored, the shard would never learn of their chunks. Pages that fit must pass,
    * because without a write delegation each changed range is written separately.
    */
-  async checkRoom(
+  async checkSpace(
     address: VolumeAddress,
     { ino }: NodeReference,
     pieces: readonly PlacedBytes[],

@@ -22,7 +22,7 @@ class Syncing {
     shard: 1 as never,
     voters: () => [1, 2, 3] as PeerNumber[],
     settle: async () => {},
-    newTurn: () => ++this.turns,
+    newEpoch: () => ++this.turns,
     call: async (peer) => {
       const ms = this.callMs[peer - 1];
       if (ms === DOWN) throw new HoldfastError('UNREACHABLE');
@@ -89,7 +89,7 @@ it('gives logs on other peers another number, when the shard may have heard of t
   syncing.isShardSilent = false;
   syncing.callMs = [1, DOWN, 1];
   expect(await syncing.goOn(3)).toEqual(['12', '12', '13']);
-  expect(syncing.told.map(({ turn }) => turn)).toEqual([1, 1, 2]);
+  expect(syncing.told.map(({ epoch }) => epoch)).toEqual([1, 1, 2]);
 });
 
 it('writes to no logs that the shard would forget when the registration of earlier ones arrives late', async () => {
@@ -104,13 +104,13 @@ it('writes to no logs that the shard would forget when the registration of earli
     onRolledBack: async () => {},
     nowNs: () => 1n,
   });
-  let [turn, down] = [0, 3];
+  let [epoch, down] = [0, 3];
   const log = new IntentLog({
     shard: SHARD,
     session,
     voters: () => [1, 2, 3] as PeerNumber[],
     settle: async () => {},
-    newTurn: () => ++turn,
+    newEpoch: () => ++epoch,
     call: async (peer) => {
       if (peer === down) throw new HoldfastError('UNREACHABLE');
     },
@@ -133,7 +133,7 @@ it('writes to no logs that the shard would forget when the registration of earli
   expect(await isReadySoon()).toBe(true);
 
   const late = shard.commands[0]!;
-  expect(late.operation).toMatchObject({ op: 'keep-intents', turn: 1 });
+  expect(late.operation).toMatchObject({ op: 'keep-intents', epoch: 1 });
   apply(shard.state, late);
-  expect(intentLogsOf(shard.state, late.session)).toEqual({ peers: [1, 3], turn: 2 });
+  expect(intentLogsOf(shard.state, late.session)).toEqual({ peers: [1, 3], epoch: 2 });
 });

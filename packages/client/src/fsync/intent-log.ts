@@ -28,7 +28,7 @@ export interface IntentLogOptions {
   /** Resolves when the shard has all of this session's changes. Throws outages. */
   readonly settle: () => Promise<void>;
   /** Returns an epoch that none of the session's logs has had. */
-  readonly newTurn: () => number;
+  readonly newEpoch: () => number;
 }
 
 /** Milliseconds of backoff after a failure. */
@@ -68,7 +68,7 @@ export class IntentLog {
   #opening: Promise<void> | undefined;
   #retryAtMs = 0;
   /** The epoch of an unfinished attempt to open logs, and its peers if the shard may know them. */
-  #begun: { readonly turn: number; readonly toldPeers?: readonly PeerNumber[] } | undefined;
+  #begun: { readonly epoch: number; readonly toldPeers?: readonly PeerNumber[] } | undefined;
   /**
    * Requests that were in flight when registering the logs failed. While any of them still is, the
    * shard would accept a late copy of that command, and forget newer logs with their synced
@@ -84,7 +84,7 @@ export class IntentLog {
   /** Whether an entry can be added now. If no valid log is open, this starts to open one. */
   get isReady(): boolean {
     if (this.#open !== undefined) {
-      if (this.#isValid(this.#open)) return this.#hasRoom(this.#open);
+      if (this.#isValid(this.#open)) return this.#hasSpace(this.#open);
       this.#open = undefined;
     }
     this.#prepare();
@@ -120,7 +120,7 @@ export class IntentLog {
     return peers.length > voters.length / 2 && peers.every((peer) => voters.includes(peer));
   }
 
-  #hasRoom({ bytes, volumes }: OpenLog): boolean {
+  #hasSpace({ bytes, volumes }: OpenLog): boolean {
     return bytes < UNSETTLED_BYTES_MAX && volumes.size < UNSETTLED_BATCHES_MAX;
   }
 
@@ -133,11 +133,11 @@ export class IntentLog {
     try {
       // Flush what the earlier logs contain, because the shard will no longer replay them.
       await settle();
-      const turn = this.#turnFor(peers);
-      const id = { shard, session: session.idWith(shard), turn };
+      const epoch = this.#epochFor(peers);
+      const id = { shard, session: session.idWith(shard), epoch };
       await Promise.all(peers.map((peer) => this.#beginOn(peer, id)));
-      this.#begun = { turn, toldPeers: peers };
-      const operation = { op: 'keep-intents', peers, turn } as const;
+      this.#begun = { epoch, toldPeers: peers };
+      const operation = { op: 'keep-intents', peers, epoch } as const;
       const address = { shard, volume: ROOT_VOLUME };
       await session
         .execute(address, operation, session.internalContext())
@@ -158,10 +158,10 @@ export class IntentLog {
    * stands for one set of peers: a leader that has read the log on one of them relies on nothing
    * more being acknowledged in that epoch.
    */
-  #turnFor(peers: readonly PeerNumber[]): number {
+  #epochFor(peers: readonly PeerNumber[]): number {
     if (this.#begun === undefined || !areSame(this.#begun.toldPeers ?? peers, peers))
-      this.#begun = { turn: this.#options.newTurn() };
-    return this.#begun.turn;
+      this.#begun = { epoch: this.#options.newEpoch() };
+    return this.#begun.epoch;
   }
 
   #beginOn(peer: PeerNumber, id: IntentLogId): Promise<unknown> {

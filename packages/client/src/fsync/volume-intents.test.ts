@@ -25,7 +25,7 @@ import { FileJournal } from '../session/request-journal.ts';
 import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { RETRY_MS } from '../write-back/batches/send-all.ts';
-import { BEHIND_MS } from '../write-back/batches/sending-limits.ts';
+import { WRITE_BACK_DELAY_MS } from '../write-back/batches/sending-limits.ts';
 import { ChangeLog } from '../write-back/journal/change-log.ts';
 import { WriteBack } from '../write-back/write-back.ts';
 
@@ -43,7 +43,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   let room: number;
   let onLost: () => void;
   /** The chunk stores, and the second in which this host makes chunks. */
-  let stores: { haveRoom: boolean; second: number };
+  let stores: { haveSpace: boolean; second: number };
   let behind: WriteBack;
 
   beforeEach(async () => {
@@ -56,13 +56,13 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     voters = VOTERS;
     room = Number.POSITIVE_INFINITY;
     onLost = () => {};
-    stores = { haveRoom: true, second: 1_000 };
+    stores = { haveSpace: true, second: 1_000 };
     behind = start((descriptor, bytes) => (bytes.length > room ? 0 : writeSync(descriptor, bytes)));
     await behind.execute(ADDRESS, create('first'), request(2));
     await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
     await change('second', 4);
     // The shard has it: the logs are only being prepared.
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     await vi.waitUntil(() => operations().includes('keep-intents'));
     shard.commands.length = 0;
   });
@@ -95,7 +95,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
         forget: () => {},
         isShort: false,
         store: async () => {
-          if (!stores.haveRoom) throw new HoldfastError('ENOSPC');
+          if (!stores.haveSpace) throw new HoldfastError('ENOSPC');
           return makeChunkId(1 as PartitionId, 'a'.repeat(12), 0, stores.second);
         },
         fenced: (before) => {
@@ -135,7 +135,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   it('is written by a majority of the voters, and reaches the shard later, all together', async () => {
     for (const id of [6, 8, 10]) {
       await change(`f${id}`, id);
-      await behind.secure(volume);
+      await behind.makeDurable(volume);
     }
     expect([1, 2, 3].map(namesAt)).toEqual([['f6', 'f8', 'f10'], ['f6', 'f8', 'f10'], []]);
     expect(operations()).toEqual([]);
@@ -148,7 +148,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('is sent under the same number by the next mount daemon, with what was not synced', async () => {
     await change('synced', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     const sequence = written.get(VOTERS[0] as PeerNumber)?.[0]?.sequence;
     behind.abandon();
     behind = start();
@@ -159,7 +159,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('makes no other shard keep answers while the next mount daemon cannot send it', async () => {
     await change('synced', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     behind.abandon();
     const other = new SessionShard();
     shard.callLeader = (of, method, header) =>
@@ -174,7 +174,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   it('goes to the shard while one of these peers does not answer', async () => {
     isDown = (peer) => peer === 2;
     await change('f6', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     expect(operations()).toEqual(['batch']);
     // It was written where it could be: under the number that the shard knows by now.
     expect(namesAt(1)).toEqual(['f6']);
@@ -183,11 +183,11 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   it('goes to the shard when a majority is more than these peers, until others are found', async () => {
     voters = [1, 2, 3, 4, 5] as PeerNumber[];
     await change('f6', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     expect(operations()).toContain('batch');
     await vi.waitFor(() => expect(operations()).toContain('keep-intents'));
     await change('f8', 8);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     expect([1, 2, 3].map(namesAt)).toEqual([['f8'], ['f8'], ['f8']]);
   });
 
@@ -205,7 +205,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('is left to the intent logs when the next mount daemon cannot be told of it', async () => {
     await change('synced', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     const [before] = shard.sessions;
     await killWithFullLog(100);
     expect(shard.sessions.size).toBe(2);
@@ -236,7 +236,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('is sent by the third mount daemon when the second one had no space', async () => {
     await change('synced', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     behind.abandon();
     new ChangeLog(directory, () => 0).close();
     behind = start();
@@ -248,7 +248,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     const chunk = { chunk: '1'.repeat(32) as ChunkId, chunkOffset: 0, chunkLength: 4 };
     await behind.execute(ADDRESS, write({ kind: 'chunk', ...chunk }), request(6));
     await change('small', 8);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     expect(operations()).toEqual(['batch']);
     expect(namesAt(1)).toEqual([]);
   });
@@ -256,13 +256,13 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   it('goes to the shard when there is no space to note that it is in intent logs', async () => {
     await change('synced', 6);
     room = 0;
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     expect(operations()).toEqual(['batch']);
   });
 
   it.each([
-    ['its chunk seems too old', () => shard.internal({ op: 'fence-chunks', before: 2_000 })],
-    ['the chunk stores are full', () => Object.assign(stores, { haveRoom: false })],
+    ['its chunk seems too old', () => shard.internal({ op: 'raise-gc-watermark', before: 2_000 })],
+    ['the chunk stores are full', () => Object.assign(stores, { haveSpace: false })],
   ])('reaches the shard when %s', async (_, fault) => {
     const ino = 2 as InodeNumber;
     const source = { kind: 'inline', bytes: new Uint8Array(32_768) } as const;
@@ -273,7 +273,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
         { op: 'write-extents', ino, extents, append: true, killPrivileges: false },
         request(id),
       );
-      await behind.secure(volume);
+      await behind.makeDurable(volume);
     }
     expect(operations()).toEqual([]);
     fault();
@@ -297,7 +297,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('leaves no number open when it is lost after an outage', async () => {
     await change('synced', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     shard.before = () => Promise.reject(new HoldfastError('NO_QUORUM'));
     await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'NO_QUORUM' });
     const chunk = { chunk: '1'.repeat(32) as ChunkId, chunkOffset: 0, chunkLength: 4 };
@@ -321,7 +321,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     'is sent again unasked when the try that a program waited for has ended with %s',
     async (code) => {
       await change('synced', 6);
-      await behind.secure(volume);
+      await behind.makeDurable(volume);
       shard.before = () => Promise.reject(new HoldfastError(code));
       await expect(behind.sync(volume)).rejects.toMatchObject({ code });
       shard.before = async () => {};
@@ -335,7 +335,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     shard.before = () => outcome.promise;
     for (const id of [6, 8]) {
       await change(`f${id}`, id);
-      await vi.advanceTimersByTimeAsync(BEHIND_MS);
+      await vi.advanceTimersByTimeAsync(WRITE_BACK_DELAY_MS);
     }
     shard.before = async () => {};
     outcome.reject(new HoldfastError('NO_QUORUM'));
@@ -371,11 +371,11 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     const [parent, newParent] = [ROOT_INODE, ROOT_INODE];
     const both = { parent, name: 'first', newParent, newName: 'second' };
     await behind.execute(ADDRESS, { op: 'rename', ...both, flag: 'exchange' }, request(6));
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     const [of] = [...shard.sessions] as [SessionId];
-    const { turn } = intentLogsOf(shard.state, of);
+    const { epoch } = intentLogsOf(shard.state, of);
     const [{ sequence, steps, nextInode }] = written.get(VOTERS[0] as PeerNumber) as [Intent];
-    const replay = { of, turn, batches: [{ sequence, steps, nextInode }], keepsHold: true };
+    const replay = { of, epoch, batches: [{ sequence, steps, nextInode }], keepsDelegation: true };
     shard.internal({ op: 'replay-intents', ...replay }, volume);
     const atKill = mkdtempSync(join(tmpdir(), 'holdfast-intents-'));
     onLost = () => cpSync(directory, atKill, { recursive: true });
@@ -393,7 +393,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('keeps its number when the mount daemon is killed just before it notes a loss', async () => {
     await change('synced', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     const [{ sequence }] = written.get(VOTERS[0] as PeerNumber) as [Intent];
     const atKill = mkdtempSync(join(tmpdir(), 'holdfast-intents-'));
     vi.spyOn(ChangeLog.prototype, 'lost').mockImplementationOnce(() => {
@@ -439,20 +439,20 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     arrival.resolve();
     await new Promise((resolve) => setImmediate(resolve));
     await change('synced', 8);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     await behind.end(volume);
     await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
 
   it('is in the shard when that took the volume back during a long silence', async () => {
     const [of] = [...shard.sessions] as [SessionId];
-    const { turn } = intentLogsOf(shard.state, of);
-    shard.internal({ op: 'replay-intents', of, turn, batches: [] }, volume);
+    const { epoch } = intentLogsOf(shard.state, of);
+    shard.internal({ op: 'replay-intents', of, epoch, batches: [] }, volume);
     // The peers take entries, as they do once an fsync in another volume has had new logs begun.
     vi.spyOn(performance, 'now').mockReturnValue(performance.now() + LIMITS.exclusiveReturnMs);
     await vi.advanceTimersByTimeAsync(LIMITS.sessionKeepaliveMs);
     await change('synced', 6);
-    await behind.secure(volume);
+    await behind.makeDurable(volume);
     await behind.end(volume);
     await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
@@ -464,7 +464,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     const sent = behind.sync(volume);
     await change('synced', 8);
     let isSafe = false;
-    const secured = behind.secure(volume).then(() => {
+    const secured = behind.makeDurable(volume).then(() => {
       isSafe = true;
     });
     await new Promise((resolve) => setImmediate(resolve));

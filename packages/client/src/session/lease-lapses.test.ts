@@ -29,12 +29,12 @@ it('trusts no delegation after a silence, though it was asked for while a sessio
   const delegations: ReadDelegations = new ReadDelegations({
     acquire: () =>
       session.execute(ADDRESS, { op: 'acquire-delegation' }, session.internalContext()),
-    giveBack: async () => {},
+    returnDelegation: async () => {},
     leave: async () => false,
     forget: async () => {},
     sync: async () => {},
     trustedUntilMs: () => session.trustedUntilMs(SHARD),
-    silences: () => session.silences(SHARD),
+    leaseLapses: () => session.leaseLapses(SHARD),
     nowMs: () => performance.now(),
   });
   const silence = async (): Promise<void> => {
@@ -49,6 +49,6 @@ it('trusts no delegation after a silence, though it was asked for while a sessio
   shard.expire(session.idWith(SHARD));
   await session.execute(ADDRESS, create('b'), request(4));
   await silence();
-  expect(delegations.ticket(volume)).toBeGreaterThan(0);
+  expect(delegations.cacheEpoch(volume)).toBeGreaterThan(0);
   expect(delegations.validMs(volume)).toBe(0);
 });

@@ -207,8 +207,8 @@ describe('Session', () => {
 
   it('makes open files stale before another one begins, and refuses what was begun before', async () => {
     const session = begin(new FileJournal(directory));
-    const { moment } = session;
-    await session.execute(ADDRESS, create('f'), request(2), { moment });
+    const { generation } = session;
+    await session.execute(ADDRESS, create('f'), request(2), { generation });
     session.answered(2);
     const old = session.idWith(SHARD);
     shard.expire(old);
@@ -221,9 +221,9 @@ describe('Session', () => {
     await expect(session.view(ADDRESS, look)).rejects.toMatchObject(isOutage);
     await session.view(ADDRESS, look);
     expect([expired, session.idWith(SHARD) === old]).toEqual([2, false]);
-    const late = session.execute(ADDRESS, create('late'), request(4), { moment });
+    const late = session.execute(ADDRESS, create('late'), request(4), { generation });
     await expect(late).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
-    const now = { moment: session.moment };
+    const now = { generation: session.generation };
     await session.execute(ADDRESS, create('now'), request(6), now);
     expect(shard.commands.map(({ operation }) => 'name' in operation && operation.name)).toEqual([
       'f',
@@ -250,13 +250,13 @@ describe('Session', () => {
     const session = begin(new MemoryJournal());
     const other = { shard: 2 as ShardId, volume: ADDRESS.volume };
     await session.execute(ADDRESS, create('f'), request(2));
-    const { moment } = session;
+    const { generation } = session;
     const id = session.idWith(other.shard);
     const old = session.idWith(SHARD);
     session.notice({ shard: SHARD, session: old, notice: { notice: 'expired' } });
     await vi.waitFor(() => expect(session.idWith(SHARD)).not.toBe(old));
     expect(session.idWith(other.shard)).toBe(id);
-    await session.execute(other, create('g'), request(4), { moment });
+    await session.execute(other, create('g'), request(4), { generation });
   });
 
   it('is not begun again for each use when it has ended for good', async () => {
@@ -295,17 +295,17 @@ describe('Session', () => {
       await session.view(ADDRESS, look);
       shard.internal(back('k'), ADDRESS.volume);
       expect((await session.view(ADDRESS, look)).attributes.ino).toBe(ROOT_INODE);
-      expect([acknowledged(), session.moment]).toEqual([1, 1]);
+      expect([acknowledged(), session.generation]).toEqual([1, 1]);
     });
 
     it('sends nothing any more that was begun before', async () => {
       const session = begin(new MemoryJournal());
-      const { moment } = session;
-      await session.execute(ADDRESS, touch, request(8), { moment });
+      const { generation } = session;
+      await session.execute(ADDRESS, touch, request(8), { generation });
       shard.internal(back('k'), ADDRESS.volume);
       await session.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
       const sent = shard.commands.length;
-      const late = session.execute(ADDRESS, touch, request(16), { moment });
+      const late = session.execute(ADDRESS, touch, request(16), { generation });
       await expect(late).rejects.toMatchObject({ code: 'ROLLED_BACK' });
       expect(shard.commands.length).toBe(sent);
     });
@@ -322,7 +322,7 @@ describe('Session', () => {
       await session.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
       held.resolve();
       await expect(late).rejects.toMatchObject({ code: 'ROLLED_BACK' });
-      expect([acknowledged(), session.moment]).toEqual([1, 1]);
+      expect([acknowledged(), session.generation]).toEqual([1, 1]);
     });
 
     it('is still one of before when its session has been replaced', async () => {

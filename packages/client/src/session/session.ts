@@ -72,10 +72,10 @@ export interface SessionOptions {
 export interface ExecuteOptions {
   /** Numbers the operations of one request (0 … 7); the same when the request is repeated. */
   readonly index?: number;
-  /** The generation in which the work began. Stale work is not sent; see {@link Session.moment}. */
-  readonly moment?: number;
+  /** The generation in which the work began. Stale work is not sent; see {@link Session.generation}. */
+  readonly generation?: number;
   /** The epoch of the write delegation that it must run under. A session refuses it with EAGAIN. */
-  readonly hold?: number | undefined;
+  readonly delegationEpoch?: number | undefined;
 }
 
 /**
@@ -91,8 +91,8 @@ export class Session {
   beforeTaken: (volume: VolumeNumber) => void = () => {};
   readonly #options: SessionOptions;
   readonly #sessions = new Map<ShardId, ShardSession>();
-  readonly #silences = new Map<ShardId, number>();
-  readonly #voids = new StaleFiles();
+  readonly #leaseLapses = new Map<ShardId, number>();
+  readonly #staleFiles = new StaleFiles();
   readonly #rollbacks: Rollbacks;
   readonly #numbers: RequestNumbers;
   /** The shard of each volume that was rolled back. */
@@ -110,7 +110,7 @@ export class Session {
     if (options.journal.session === undefined) options.journal.begin(this.#first);
     this.#rollbacks = new Rollbacks({
       forget: async (volume, isTaken) => {
-        this.#voids.voidVolume(volume, 'ROLLED_BACK');
+        this.#staleFiles.markVolumeStale(volume, 'ROLLED_BACK');
         if (!isTaken) return options.onRolledBack(volume);
         this.beforeTaken(volume);
         options.onTaken?.(volume);
@@ -145,7 +145,7 @@ export class Session {
    * The shard has refused a volume's unsent changes. Changes queued after them must fail too (P2).
    */
   changesLost(volume: VolumeNumber): void {
-    this.#voids.voidVolume(volume, 'SESSION_EXPIRED');
+    this.#staleFiles.markVolumeStale(volume, 'SESSION_EXPIRED');
   }
 
   /** A context for the client's own requests, which do not come from the kernel. */
@@ -154,13 +154,13 @@ export class Session {
   }
 
   /** The current generation. Read it when work begins, for {@link ExecuteOptions}. */
-  get moment(): number {
-    return this.#voids.moment;
+  get generation(): number {
+    return this.#staleFiles.generation;
   }
 
-  /** Throws ROLLED_BACK or SESSION_EXPIRED if work begun in generation `moment` is stale. */
-  refuseVoid(moment: number, address: VolumeAddress): void {
-    const reason = this.#voids.since(moment, address);
+  /** Throws ROLLED_BACK or SESSION_EXPIRED if work begun in generation `generation` is stale. */
+  refuseStale(generation: number, address: VolumeAddress): void {
+    const reason = this.#staleFiles.since(generation, address);
     if (reason !== undefined) throw new HoldfastError(reason);
   }
 
@@ -172,9 +172,9 @@ export class Session {
     address: VolumeAddress,
     operation: Operation,
     context: RequestContext,
-    { index = 0, moment, hold }: ExecuteOptions = {},
+    { index = 0, generation, delegationEpoch }: ExecuteOptions = {},
   ): Promise<OperationAnswer> {
-    if (hold !== undefined) throw new HoldfastError('EAGAIN', 'the hold has ended');
+    if (delegationEpoch !== undefined) throw new HoldfastError('EAGAIN', 'the hold has ended');
     if (index >= SEQUENCES_PER_REQUEST)
       throw new HoldfastError('INTERNAL', 'too many operations in one request');
     const request = context.requestId === 0 ? this.internalContext().requestId : context.requestId;
@@ -187,7 +187,7 @@ export class Session {
           ...context,
           request,
           index,
-          moment,
+          generation,
         });
         if ('answer' in outcome) {
           if (request > 0 && operation.op !== 'batch') this.onExecuted(request, outcome.answer);
@@ -240,12 +240,12 @@ export class Session {
     {
       request,
       index,
-      moment,
+      generation,
       signal,
     }: {
       request: number;
       index: number;
-      moment: number | undefined;
+      generation: number | undefined;
       signal?: AbortSignal | undefined;
     },
   ): Promise<{ answer: OperationAnswer } | { isUnknown: boolean }> {
@@ -268,7 +268,7 @@ export class Session {
     };
     if (signal?.aborted === true) throw new HoldfastError('EINTR');
     // The command has its number now, so the shard refuses it after any later acknowledgement.
-    if (moment !== undefined) this.refuseVoid(moment, address);
+    if (generation !== undefined) this.refuseStale(generation, address);
     const acknowledged = this.#rollbacks.acknowledged(address.volume);
     // Once sent, a command is followed to its end, because an interrupt could not undo it.
     const { header, retried } = await sendCommand(cluster, this.#numbers, address.shard, command);
@@ -421,12 +421,13 @@ export class Session {
     try {
       const header = { shard, session: id, hasSuccessor: this.#options.journal.hasSuccessor };
       const answer = await this.#options.cluster.callLeader<{
-        hasAmpleRoom?: boolean;
+        hasAmpleSpace?: boolean;
         intentPeers?: readonly PeerNumber[];
       }>(shard, 'meta.keepalive', header, signal);
-      session.hasAmpleRoom = answer.header.hasAmpleRoom === true;
+      session.hasAmpleSpace = answer.header.hasAmpleSpace === true;
       const silentMs = performance.now() - Math.max(session.confirmedAtMs, session.begunAtMs);
-      if (silentMs > LIMITS.sessionLeaseMs) this.#silences.set(shard, this.silences(shard) + 1);
+      if (silentMs > LIMITS.sessionLeaseMs)
+        this.#leaseLapses.set(shard, this.leaseLapses(shard) + 1);
       // Count from before the first try, since the shard got the heartbeat then or later.
       if (!session.hasEnded) session.confirmedAtMs = sentAtMs;
       const { intentPeers = [] } = answer.header;
@@ -448,13 +449,13 @@ export class Session {
    * Counts lease lapses: gaps between heartbeats so long that the shard may have revoked this
    * process's delegations. Never decreases.
    */
-  silences(shard: ShardId): number {
-    return this.#silences.get(shard) ?? 0;
+  leaseLapses(shard: ShardId): number {
+    return this.#leaseLapses.get(shard) ?? 0;
   }
 
   /** Whether the last heartbeat reported enough free space in the shard for write-back. */
-  hasAmpleRoom(shard: ShardId): boolean {
-    return this.#sessions.get(shard)?.hasAmpleRoom === true;
+  hasAmpleSpace(shard: ShardId): boolean {
+    return this.#sessions.get(shard)?.hasAmpleSpace === true;
   }
 
   /** The shard has ended a session. Resolves when nothing that it had open can be used any more. */
@@ -474,7 +475,7 @@ export class Session {
     const { shard } = session;
     const volumes = await this.#options.volumesOf(shard);
     // No wait between these two, or a request on a file that is about to be stale could be sent.
-    this.#voids.sessionEnded(shard);
+    this.#staleFiles.sessionEnded(shard);
     await this.#options.onEnded(volumes);
     if (this.#closed) return;
     // Do this last, so that if this process is killed earlier, the next finds the same ended

@@ -14,7 +14,7 @@ export interface ShardSession {
   confirmedAtMs: number;
   readonly begunAtMs: number;
   /** The shard's disk is far from full. */
-  hasAmpleRoom: boolean;
+  hasAmpleSpace: boolean;
   /** The shard has ended it. Its open files may not be stale yet. */
   hasEnded: boolean;
   ending: Promise<void> | undefined;
@@ -30,7 +30,7 @@ export function newShardSession(shard: ShardId, id: SessionId, from: number): Sh
     timer: undefined,
     confirmedAtMs: Number.NEGATIVE_INFINITY,
     begunAtMs: performance.now(),
-    hasAmpleRoom: false,
+    hasAmpleSpace: false,
     hasEnded: false,
     ending: undefined,
   };

@@ -56,7 +56,7 @@ export class SessionShard {
       const answer = await view(this.state, header as ViewRequest);
       return { header: answer as T, retried: false };
     }
-    if (method !== 'meta.execute') return { header: { hasAmpleRoom: true } as T, retried: false };
+    if (method !== 'meta.execute') return { header: { hasAmpleSpace: true } as T, retried: false };
     const { command } = header as { command: Command };
     // As the decoder of commands does.
     if (command.sequence < 1) throw new HoldfastError('BAD_REQUEST', "'sequence' is from 1");

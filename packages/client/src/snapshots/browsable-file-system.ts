@@ -235,9 +235,9 @@ export class BrowsableFileSystem implements FileSystem {
     node: NodeReference,
     pieces: readonly PlacedBytes[],
     context: RequestContext,
-    hold?: number,
+    delegationEpoch?: number,
   ): Promise<void> {
-    await this.#changeable(node).writeBack(node, pieces, context, hold);
+    await this.#changeable(node).writeBack(node, pieces, context, delegationEpoch);
   }
 
   accessed(node: NodeReference): void {
@@ -348,8 +348,10 @@ export class BrowsableFileSystem implements FileSystem {
     return node.volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(node);
   }
 
-  holdOf(node: NodeReference, mustLast = false): number | undefined {
-    return this.#past(node) === undefined ? this.#live.holdOf(node, mustLast) : undefined;
+  delegationEpochOf(node: NodeReference, mustLast = false): number | undefined {
+    return this.#past(node) === undefined
+      ? this.#live.delegationEpochOf(node, mustLast)
+      : undefined;
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {

@@ -50,9 +50,9 @@ describe('what a mount keeps of a snapshot', () => {
 
   it('is not for long that a name is absent which was looked up while the volume was in the trash', async () => {
     for (const of of world.session.ids) world.say({ op: 'return-delegation', of });
-    world.say({ op: 'trash-volume', force: true, turn: 1 });
+    world.say({ op: 'trash-volume', force: true, revision: 1 });
     await expect(find('f1')).rejects.toMatchObject({ code: 'ENOENT' });
-    world.say({ op: 'untrash-volume', name: 'v', turn: 2 });
+    world.say({ op: 'untrash-volume', name: 'v', revision: 2 });
     world.nowMs += LIMITS.sessionTrustMs;
     expect((await find('f1')).attributes.size).toBe(2);
   });

@@ -25,7 +25,7 @@ const UNDER_WAY = 100;
 let directory: string;
 let shard: SessionShard;
 /** What peers were given, with the epoch of its log. */
-let written: { readonly turn: number; readonly intent: Intent }[];
+let written: { readonly epoch: number; readonly intent: Intent }[];
 let nowNs: bigint;
 let session: Session;
 let behind: WriteBack;
@@ -57,8 +57,8 @@ function start(): void {
     nowNs: () => nowNs,
   });
   const call = async (_: PeerNumber, method: string, header: object): Promise<void> => {
-    const { turn, intent } = header as IntentLogId & { intent: Uint8Array };
-    if (method === 'intents.append') written.push({ turn, intent: decode(intent) });
+    const { epoch, intent } = header as IntentLogId & { intent: Uint8Array };
+    if (method === 'intents.append') written.push({ epoch, intent: decode(intent) });
   };
   behind = new WriteBack({
     session,
@@ -102,21 +102,21 @@ it('keeps what the next mount daemon syncs when the registration of older intent
   const late = await killWhile(beginLogs);
   expect(late.operation.op).toBe('keep-intents');
   beginLogs();
-  await vi.waitUntil(() => intentLogsOf(shard.state, late.session).turn > 0);
+  await vi.waitUntil(() => intentLogsOf(shard.state, late.session).epoch > 0);
   apply(shard.state, late);
   behind.answered(UNDER_WAY);
   await behind.execute(ADDRESS, create('first'), request(2));
   await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
   await behind.execute(ADDRESS, create('synced'), request(4));
-  await behind.secure(volume);
+  await behind.makeDurable(volume);
   expect(behind.hasUnsent(volume)).toBe(true);
 
   // The host dies, and the leader replays the logs that the shard knows.
-  const { turn } = intentLogsOf(shard.state, late.session);
+  const { epoch } = intentLogsOf(shard.state, late.session);
   const batches = written
-    .filter((one) => one.turn === turn)
+    .filter((one) => one.epoch === epoch)
     .map(({ intent: { sequence, steps, nextInode } }) => ({ sequence, steps, nextInode }));
-  shard.internal({ op: 'replay-intents', of: late.session, turn, batches }, volume);
+  shard.internal({ op: 'replay-intents', of: late.session, epoch, batches }, volume);
   const found = session.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   await expect(found).resolves.toMatchObject({ attributes: { kind: 'file' } });
 });

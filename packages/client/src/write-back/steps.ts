@@ -36,7 +36,7 @@ export function isStep(operation: Operation): boolean {
 }
 
 /**
- * A content change that ends a write delegation must not wait for `beforeOthersLook`, because the
+ * A content change that ends a write delegation must not wait for `beforeOthersRead`, because the
  * write-back of mapped pages may be waiting for that change.
  */
 export function endingFor({ op }: Operation): { readonly mayWait: boolean } {

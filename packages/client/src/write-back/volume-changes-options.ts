@@ -17,11 +17,11 @@ export interface VolumeChangesOptions {
     | 'internalContext'
     | 'answered'
     | 'trustedUntilMs'
-    | 'silences'
-    | 'moment'
-    | 'refuseVoid'
+    | 'leaseLapses'
+    | 'generation'
+    | 'refuseStale'
     | 'changesLost'
-    | 'hasAmpleRoom'
+    | 'hasAmpleSpace'
     | 'sequenceOf'
   >;
   readonly log: ChangeLog;
@@ -39,7 +39,7 @@ export interface VolumeChangesOptions {
   /** Called when acknowledged changes are lost. All open files of the volume become stale. */
   readonly onLost: (reason: unknown) => void;
   /** Called before a write delegation ends, while changes are still accepted. Never rejects. */
-  readonly beforeOthersLook?: (() => Promise<void>) | undefined;
+  readonly beforeOthersRead?: (() => Promise<void>) | undefined;
   /** See WriteBack.hasRepeats. */
   readonly hasRepeats?: () => boolean;
   /**

@@ -183,7 +183,7 @@ describe('changes of a volume', () => {
     await session.execute(ADDRESS, written(2, inline), request(4));
     await changes.execute(create('other'), request(6));
     await changes.execute(written(3, chunk('1')), request(8)); // so that all chunks are known
-    expect(changes.isHeld).toBe(true);
+    expect(changes.isDelegated).toBe(true);
     const moved = chunk('2');
     const extents = [{ offset: 0, length: 5, source: moved }];
     const ino = 2 as InodeNumber;
@@ -354,7 +354,7 @@ describe('changes of a volume', () => {
     await Promise.all([daemon.changes.share(), daemon.changes.share()]);
     expect(operations().slice(2)).toEqual(['batch', 'acquire-delegation']);
     expect(shard.commands.at(-1)?.operation).toMatchObject({ exclusive: false });
-    expect(daemon.changes.isHeld).toBe(false);
+    expect(daemon.changes.isDelegated).toBe(false);
   });
 
   it('are written through for longer when others read at once, however many there were', async () => {
@@ -366,7 +366,7 @@ describe('changes of a volume', () => {
     now.mockReturnValue(performance.now() + 300);
     await changes.execute(create('last'), request(40));
     await changes.view({ view: 'attributes', ino: ROOT_INODE });
-    expect(changes.isHeld).toBe(false);
+    expect(changes.isDelegated).toBe(false);
   });
 
   it('are lost with the session, and whoever waits for them is told', async () => {
@@ -461,7 +461,7 @@ describe('changes of a volume', () => {
     const other = await besideOther(daemon, { op: 'acquire-delegation', exclusive: true, around });
     const inside = (name: string) => ({ ...create(name), parent: 2 }) as Operation;
     for (const id of [6, 8]) await changes.execute(inside(`f${id}`), request(id));
-    expect([changes.isHeld, changes.isWhole]).toEqual([true, false]);
+    expect([changes.isDelegated, changes.isWhole]).toEqual([true, false]);
     shard.expire(other);
 
     const [sent, arrival] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -1,6 +1,6 @@
 /** The changes of one volume: write-back under a write delegation, and write-through otherwise. */
 
-import { type DelegatedVolume, isLookHere } from '@holdfast/metadata';
+import { type DelegatedVolume, isLocalQuery } from '@holdfast/metadata';
 import {
   type AwaitedLock,
   type CommandResult,
@@ -39,7 +39,7 @@ const WAITING = { mayWait: true };
  */
 export class VolumeChanges {
   readonly #options: VolumeChangesOptions;
-  readonly #hold: WriteDelegation;
+  readonly #delegation: WriteDelegation;
   readonly #sender: VolumeSender;
   readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
@@ -54,9 +54,9 @@ export class VolumeChanges {
 
   constructor(options: VolumeChangesOptions) {
     this.#options = options;
-    this.#hold = new WriteDelegation(options);
+    this.#delegation = new WriteDelegation(options);
     this.#returns = new DirectoryReturns({
-      hold: this.#hold,
+      delegation: this.#delegation,
       lastChanges: this.#lastChanges,
       afterSending: (act) => this.#afterSending(true, act),
     });
@@ -76,27 +76,28 @@ export class VolumeChanges {
   }
 
   /** Whether this session has a write delegation of the volume or of a subtree. */
-  get isHeld(): boolean {
-    return this.#hold.known !== undefined;
+  get isDelegated(): boolean {
+    return this.#delegation.known !== undefined;
   }
 
   /** Whether the write delegation covers the whole volume, or is just being downgraded. */
   get isWhole(): boolean {
-    return this.#hold.isWhole || this.#sharing !== undefined;
+    return this.#delegation.isWhole || this.#sharing !== undefined;
   }
 
   /** Whether a change made now will most likely use write-back. */
-  get isBehind(): boolean {
-    return this.#hold.known !== undefined && this.#isTrusted;
+  get isWriteBack(): boolean {
+    return this.#delegation.known !== undefined && this.#isTrusted;
   }
 
   /**
-   * Whether `beforeOthersLook` will be called before an inode leaves the write delegation, unless
+   * Whether `beforeOthersRead` will be called before an inode leaves the write delegation, unless
    * it gains or loses a name first.
    */
   announcesEndOf(ino: InodeNumber): boolean {
     return (
-      this.#endings === 0 && (this.#hold.isWhole || this.#hold.known?.hasOneName(ino) === true)
+      this.#endings === 0 &&
+      (this.#delegation.isWhole || this.#delegation.known?.hasOneName(ino) === true)
     );
   }
 
@@ -108,23 +109,26 @@ export class VolumeChanges {
   /**
    * See DelegatedVolume.bytes and WriteDelegation.directoryCount. Both are 0 without a delegation.
    */
-  get holdSize(): { readonly knownBytes: number; readonly directories: number } {
-    return { knownBytes: this.#hold.known?.bytes ?? 0, directories: this.#hold.directoryCount };
+  get delegationSize(): { readonly knownBytes: number; readonly directories: number } {
+    return {
+      knownBytes: this.#delegation.known?.bytes ?? 0,
+      directories: this.#delegation.directoryCount,
+    };
   }
 
-  /** See WriteDelegation.turn. */
-  get turn(): number {
-    return this.#hold.turn;
+  /** See WriteDelegation.epoch. */
+  get epoch(): number {
+    return this.#delegation.epoch;
   }
 
   /** Whether an inode is known to be under the write delegation. */
   holds(ino: InodeNumber): boolean {
-    return this.#hold.isWhole || this.#hold.known?.isInDirectories(ino) === true;
+    return this.#delegation.isWhole || this.#delegation.known?.isInDirectories(ino) === true;
   }
 
   /** The volume's local state, if all of it is delegated and queries may be answered locally. */
   get whole(): DelegatedVolume | undefined {
-    return this.#hold.isWhole && this.#isTrusted ? this.#hold.known : undefined;
+    return this.#delegation.isWhole && this.#isTrusted ? this.#delegation.known : undefined;
   }
 
   /** As Session.execute. */
@@ -138,12 +142,12 @@ export class VolumeChanges {
     const { lostFiles } = this.#sender;
     if (lostFiles.mayRefuse(operation))
       await lostFiles.refuseNewName(operation, (view) => this.#view(view, context.signal));
-    if (this.#hold.known !== undefined) await this.#room(operation, context);
-    if (this.#writes.needsChunk(operation) && this.isBehind)
+    if (this.#delegation.known !== undefined) await this.#room(operation, context);
+    if (this.#writes.needsChunk(operation) && this.isWriteBack)
       await this.#writes.begin(operation.ino, context.signal);
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     const result =
-      this.isBehind && isStep(operation)
+      this.isWriteBack && isStep(operation)
         ? await this.#gate.run('here', () => this.#here(operation, context, options))
         : undefined;
     if (result === 'outside') return this.#outside(operation, context, options);
@@ -173,18 +177,19 @@ export class VolumeChanges {
   async #here(
     operation: Operation,
     { requestId }: RequestContext,
-    { moment, hold }: ExecuteOptions,
+    { generation, delegationEpoch }: ExecuteOptions,
   ): Promise<CommandResult | 'outside' | undefined> {
     const { session, address, contents, nowNs } = this.#options;
-    const held = this.#hold.known as DelegatedVolume;
+    const held = this.#delegation.known as DelegatedVolume;
     const timeNs = nowNs();
     let isSafe = true;
     let logged = operation;
     const how = {
       prepare: () => {
-        if (moment !== undefined) session.refuseVoid(moment, address);
-        if (held !== this.#hold.known) throw new HoldfastError('SESSION_EXPIRED');
-        if ((hold ?? this.turn) !== this.turn) throw new HoldfastError('EAGAIN', 'another hold');
+        if (generation !== undefined) session.refuseStale(generation, address);
+        if (held !== this.#delegation.known) throw new HoldfastError('SESSION_EXPIRED');
+        if ((delegationEpoch ?? this.epoch) !== this.epoch)
+          throw new HoldfastError('EAGAIN', 'another hold');
         logged = this.#writes.inChunk(operation);
         return logged;
       },
@@ -192,7 +197,7 @@ export class VolumeChanges {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
         isSafe = this.#sender.add({ timeNs, operation: logged, answer, request, nextInode });
-        this.#hold.served(logged);
+        this.#delegation.served(logged);
         if (touchesAny(logged, this.#lockWaits)) this.#sender.sendUnasked();
         this.#writes.done(operation, logged, answer);
       },
@@ -205,7 +210,7 @@ export class VolumeChanges {
       return result;
     } catch (error) {
       // A new session tried to fetch more records under the old session's delegation.
-      if (held === this.#hold.known || !isConflict(error)) throw error;
+      if (held === this.#delegation.known || !isConflict(error)) throw error;
       throw new HoldfastError('SESSION_EXPIRED', undefined, { cause: error });
     } finally {
       if (isRefused) contents.forget(operation);
@@ -220,17 +225,17 @@ export class VolumeChanges {
   ): Promise<OperationAnswer> {
     this.#writes.end();
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
-    if (this.#hold.known === undefined) return this.#inShard(operation, context, options);
-    if (!this.#hold.isWhole) {
+    if (this.#delegation.known === undefined) return this.#inShard(operation, context, options);
+    if (!this.#delegation.isWhole) {
       // Other hosts may have delegations that the change needs, and be waiting for ours.
       await this.#before(operation, context, this.sync());
       await this.#before(operation, context, this.#makeWayFor(operation));
-      if (this.isHeld) return this.execute(operation, context, options);
+      if (this.isDelegated) return this.execute(operation, context, options);
       return this.#elsewhere(operation, context, options);
     }
     return this.#gate.alone(async () => {
       await this.#before(operation, context, this.sync());
-      return this.#hold.forgetAfter(this.#tell(operation, context, options));
+      return this.#delegation.forgetAfter(this.#tell(operation, context, options));
     });
   }
 
@@ -240,11 +245,11 @@ export class VolumeChanges {
     context: RequestContext,
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
-    const { turn } = this.#hold;
+    const { epoch } = this.#delegation;
     await this.#before(operation, context, this.sync());
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     // A delegation acquired meanwhile may cover it.
-    if (turn !== this.#hold.turn) return this.execute(operation, context, options);
+    if (epoch !== this.#delegation.epoch) return this.execute(operation, context, options);
     return this.#inShard(operation, context, options);
   }
 
@@ -268,7 +273,7 @@ export class VolumeChanges {
     try {
       const told = await contents.durable(operation);
       const answer = await session.execute(address, told, context, options);
-      const isCachedAgain = answer.uncached && this.#hold.known?.hasEndedPart(answer.uncached);
+      const isCachedAgain = answer.noCache && this.#delegation.known?.hasEndedPart(answer.noCache);
       // The local records refer to other chunks than were sent, or still forbid caching.
       if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);
       return answer;
@@ -294,23 +299,23 @@ export class VolumeChanges {
     const { session, address } = this.#options;
     if (view.at === undefined) {
       while (this.#gate.isClosed) await interruptible(this.#gate.opened(), signal);
-      const held = this.#hold.known;
-      if (held !== undefined && this.#isTrusted && isLookHere(view)) {
-        const { turn } = this.#hold;
+      const held = this.#delegation.known;
+      if (held !== undefined && this.#isTrusted && isLocalQuery(view)) {
+        const { epoch } = this.#delegation;
         try {
           const answer = await held.view(view);
-          if (turn !== this.#hold.turn) return await this.#view(view, signal);
+          if (epoch !== this.#delegation.epoch) return await this.#view(view, signal);
           if (answer === 'outside') {
-            const lookHere = (own: AttributesView) => this.#view(own, signal);
-            const found = await this.#hold.lookOutside(view, signal, lookHere);
-            return turn === this.#hold.turn ? found : await this.#view(view, signal);
+            const queryHere = (own: AttributesView) => this.#view(own, signal);
+            const found = await this.#delegation.lookOutside(view, signal, queryHere);
+            return epoch === this.#delegation.epoch ? found : await this.#view(view, signal);
           }
-          this.#hold.seen(view);
+          this.#delegation.seen(view);
           if (answer === undefined) await interruptible(this.refresh(), signal);
           else if (answer !== 'across') return answer;
         } catch (error) {
           // The delegation was returned while more of its records were being fetched.
-          if (turn === this.#hold.turn || !isConflict(error)) throw error;
+          if (epoch === this.#delegation.epoch || !isConflict(error)) throw error;
         }
       }
       await interruptible(this.sync(), signal);
@@ -322,9 +327,9 @@ export class VolumeChanges {
    * fsync: resolves when all earlier changes would survive the loss of this host. The shard has
    * applied them, or will apply them from the intent logs. Throws as {@link sync} does.
    */
-  secure(): Promise<void> {
+  makeDurable(): Promise<void> {
     this.#writes.end();
-    return this.isBehind ? this.#sender.secure() : this.sync();
+    return this.isWriteBack ? this.#sender.makeDurable() : this.sync();
   }
 
   /** See VolumeSender.sync. */
@@ -337,7 +342,7 @@ export class VolumeChanges {
    * host with its write delegation flush.
    */
   async syncOthers(ino: InodeNumber): Promise<void> {
-    if (!this.#hold.isWhole) await this.#view({ view: 'attributes', ino });
+    if (!this.#delegation.isWhole) await this.#view({ view: 'attributes', ino });
   }
 
   /**
@@ -345,43 +350,45 @@ export class VolumeChanges {
    * idle. From then on everything goes to the shard. Subtree delegations are recalled separately.
    */
   async end({ mayWait } = WAITING): Promise<void> {
-    if (!this.#hold.isWhole && !this.#gate.isClosed) return;
+    if (!this.#delegation.isWhole && !this.#gate.isClosed) return;
     await this.#ending(mayWait, async () => {
-      if (!this.#hold.isWhole) return;
+      if (!this.#delegation.isWhole) return;
       await this.#sendAll();
-      this.#hold.end();
+      this.#delegation.end();
     });
   }
 
   /** Handles a recall of the volume's delegation. Resolves as {@link end} does. */
   async recalled(): Promise<void> {
-    this.#hold.wanted(ROOT_INODE);
+    this.#delegation.wanted(ROOT_INODE);
     await this.end();
   }
 
   /** Returns one subtree delegation, or all of them without `directory`. Throws outages. */
-  async giveBack(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
-    if (directory === undefined) return this.#afterSending(mayWait, () => this.#hold.giveBack());
-    this.#hold.wanted(directory);
+  async returnDelegation(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
+    if (directory === undefined)
+      return this.#afterSending(mayWait, () => this.#delegation.returnDelegation());
+    this.#delegation.wanted(directory);
     await this.#returns.add(directory);
   }
 
-  /** As {@link giveBack}, unless programs here use the directory. */
-  async giveBackIfIdle(directory: InodeNumber): Promise<void> {
-    if (!this.#hold.isInUse(directory)) await this.#returns.add(directory);
+  /** As {@link returnDelegation}, unless programs here use the directory. */
+  async returnIfIdle(directory: InodeNumber): Promise<void> {
+    if (!this.#delegation.isInUse(directory)) await this.#returns.add(directory);
   }
 
-  #afterSending(mayWait: boolean, giveBack: () => Promise<void>): Promise<void> {
+  #afterSending(mayWait: boolean, returnDelegation: () => Promise<void>): Promise<void> {
     return this.#ending(mayWait, async () => {
       await this.#sendAll();
-      await giveBack();
+      await returnDelegation();
     });
   }
 
   #makeWayFor(operation: Operation): Promise<void> {
     const isOfNames = 'parent' in operation;
-    if (!this.isBehind || !isOfNames) return this.giveBack(undefined, endingFor(operation));
-    return this.#afterSending(true, () => this.#hold.makeWayFor(operation));
+    if (!this.isWriteBack || !isOfNames)
+      return this.returnDelegation(undefined, endingFor(operation));
+    return this.#afterSending(true, () => this.#delegation.makeWayFor(operation));
   }
 
   /**
@@ -390,7 +397,7 @@ export class VolumeChanges {
   async #ending(mayWait: boolean, end: () => Promise<void>): Promise<void> {
     this.#endings += 1;
     try {
-      const lastChanges = this.#options.beforeOthersLook?.();
+      const lastChanges = this.#options.beforeOthersRead?.();
       if (mayWait && lastChanges !== undefined) await lastChanges;
       await this.#gate.alone(end);
     } finally {
@@ -403,9 +410,9 @@ export class VolumeChanges {
    * stays valid. See WriteDelegation.share.
    */
   share(): Promise<boolean> {
-    this.#hold.lookedAt();
+    this.#delegation.lookedAt();
     this.#sharing ??= this.end()
-      .then(() => this.#hold.share())
+      .then(() => this.#delegation.share())
       .finally(() => {
         this.#sharing = undefined;
       });
@@ -416,10 +423,10 @@ export class VolumeChanges {
    * Flushes and drops the local records, which may be old: the shard moves bytes without notice.
    */
   async refresh(): Promise<void> {
-    if (this.#hold.known === undefined) return;
+    if (this.#delegation.known === undefined) return;
     await this.#gate.alone(async () => {
       await this.sync();
-      this.#hold.forget();
+      this.#delegation.forget();
     });
   }
 
@@ -434,7 +441,7 @@ export class VolumeChanges {
 
   /** Discards the unsent changes, because the session has ended or the volume was rolled back. */
   lost(): void {
-    this.#hold.lose();
+    this.#delegation.lose();
     this.#writes.end();
     this.#sender.lost();
   }
@@ -447,13 +454,15 @@ export class VolumeChanges {
   /** Stops without sending. The next process to open the log sends the rest. */
   abandon(): void {
     this.#sender.abandon();
-    this.#hold.lose();
+    this.#delegation.lose();
     this.#writes.end();
   }
 
   get #isTrusted(): boolean {
     const { session, address } = this.#options;
-    return session.trustedUntilMs(address.shard) > performance.now() && !this.#hold.isDoubtful;
+    return (
+      session.trustedUntilMs(address.shard) > performance.now() && !this.#delegation.mayBeRevoked
+    );
   }
 
   /**
@@ -464,41 +473,41 @@ export class VolumeChanges {
   async #room(operation: Operation, context: RequestContext): Promise<void> {
     const { session, log, address } = this.#options;
     const wait = (work: Promise<unknown>) => this.#before(operation, context, work);
-    const isAwaited = this.#hold.awaitedLocks.areTouchedBy(operation);
-    if (isAwaited || !session.hasAmpleRoom(address.shard) || this.#hold.isDoubtful) {
+    const isAwaited = this.#delegation.awaitedLocks.areTouchedBy(operation);
+    if (isAwaited || !session.hasAmpleSpace(address.shard) || this.#delegation.mayBeRevoked) {
       await wait(this.sync()); // this gives up in an outage
       const how = endingFor(operation);
-      if (!this.#hold.isWhole) return wait(this.giveBack(undefined, how));
+      if (!this.#delegation.isWhole) return wait(this.returnDelegation(undefined, how));
       return wait(isAwaited ? this.share() : this.end(how));
     }
-    const { known } = this.#hold;
+    const { known } = this.#delegation;
     if (known?.isFull === true) await wait(this.refresh());
     else if (known?.isSpent === true)
-      await wait(this.#ending(false, () => this.sync().then(() => this.#hold.renew())));
+      await wait(this.#ending(false, () => this.sync().then(() => this.#delegation.renew())));
     else if (known?.isCostly === true) await wait(this.sync().then(() => known.caughtUp()));
     else if (log.isFull(address.volume) || this.#sender.isStuck) await wait(this.sync());
     else this.#sender.sendWhenMuch();
     // Do not wait until all is sent, or the shard would be idle while the next changes are made.
-    while (this.isHeld && this.#sender.isLate) await wait(this.#sender.sendOne());
+    while (this.isDelegated && this.#sender.isLate) await wait(this.#sender.sendOne());
   }
 
   /** Records a change that went to the shard, and requests a write delegation if one is due. */
   #wish(operation: Operation, answer: OperationAnswer): void {
     const place = placeOf(operation);
     // While other subtrees are delegated, each lock in the shard costs a batch too.
-    const withLocks = this.isHeld && place !== undefined && !this.#hold.wasShared(place);
+    const withLocks = this.isDelegated && place !== undefined && !this.#delegation.wasShared(place);
     this.#lastChanges.add(operation, answer, { withLocks });
-    this.#hold.othersAt(answer.othersAt ?? []);
-    if (place !== undefined && !this.#hold.hasMadeWayFor(operation)) this.#askIfDue();
+    this.#delegation.othersAt(answer.othersAt ?? []);
+    if (place !== undefined && !this.#delegation.hasMadeWayFor(operation)) this.#askIfDue();
   }
 
   #askIfDue(): void {
     const { session, address, hasRepeats } = this.#options;
-    if (this.#gate.isClosed || !this.#hold.isDue || hasRepeats?.() === true) return;
+    if (this.#gate.isClosed || !this.#delegation.isDue || hasRepeats?.() === true) return;
     // A downgrade in flight could reach the leader after a new request, and cancel the new grant.
-    if (this.#sharing !== undefined || !session.hasAmpleRoom(address.shard)) return;
-    const surplus = this.#hold.surplus(this.#lastChanges);
-    const acquire = () => this.sync().then(() => this.#hold.acquireFor(this.#lastChanges));
+    if (this.#sharing !== undefined || !session.hasAmpleSpace(address.shard)) return;
+    const surplus = this.#delegation.surplus(this.#lastChanges);
+    const acquire = () => this.sync().then(() => this.#delegation.acquireFor(this.#lastChanges));
     if (surplus.length === 0) this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
     else if (this.#endings === 0)
       this.#returns.add(...surplus).then(() => this.#askIfDue(), leaveRefusal);

@@ -90,7 +90,7 @@ async function makeThreeFiles(behind: WriteBack): Promise<void> {
 it('takes no write delegation for a process without a successor', async () => {
   const behind = begin(true);
   await makeThreeFiles(behind);
-  expect(behind.holdings).toMatchObject({ heldVolumes: 0, unsentChanges: 0 });
+  expect(behind.holdings).toMatchObject({ delegatedVolumes: 0, unsentChanges: 0 });
 });
 
 it('continues past a request whose answer is slow to leave, and does not execute that twice', async () => {
@@ -150,23 +150,26 @@ it('asks the shard at an fsync, even when that is the first use of the volume', 
 it('lets no change of contents wait for the last changes of a write delegation that it ends', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);
-  behind.beforeOthersLook = () => new Promise(() => {});
-  const room = vi.spyOn(Session.prototype, 'hasAmpleRoom').mockReturnValue(false);
+  behind.beforeOthersRead = () => new Promise(() => {});
+  const room = vi.spyOn(Session.prototype, 'hasAmpleSpace').mockReturnValue(false);
   onTestFinished(() => room.mockRestore());
   await behind.execute(ADDRESS, { op: 'set-attributes', ino: 2 as never, size: 1 }, request(8));
-  expect(behind.holdings.heldVolumes).toBe(0);
+  expect(behind.holdings.delegatedVolumes).toBe(0);
 });
 
 it('applies a change that relies on a write delegation only in that epoch', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);
-  const hold = behind.holdOf({ volume: ADDRESS.volume, ino: ROOT_INODE }) as number;
+  const delegationEpoch = behind.delegationEpochOf({
+    volume: ADDRESS.volume,
+    ino: ROOT_INODE,
+  }) as number;
   const under = (id: number, one: number) =>
-    behind.execute(ADDRESS, create(`f${id}`), request(id), { hold: one });
-  await under(8, hold);
-  await expect(under(10, hold - 1)).rejects.toMatchObject({ code: 'EAGAIN' });
+    behind.execute(ADDRESS, create(`f${id}`), request(id), { delegationEpoch: one });
+  await under(8, delegationEpoch);
+  await expect(under(10, delegationEpoch - 1)).rejects.toMatchObject({ code: 'EAGAIN' });
   await behind.end(ADDRESS.volume);
-  await expect(under(12, hold)).rejects.toMatchObject({ code: 'EAGAIN' });
+  await expect(under(12, delegationEpoch)).rejects.toMatchObject({ code: 'EAGAIN' });
 });
 
 it.each(['volume', 'directory'])(
@@ -175,12 +178,17 @@ it.each(['volume', 'directory'])(
     const behind = begin(false);
     await makeThreeFiles(behind);
     const seen: unknown[] = [];
-    behind.beforeOthersLook = async (volume) => {
+    behind.beforeOthersRead = async (volume) => {
       await behind.execute(ADDRESS, create('last'), request(8));
-      expect(behind.holdOf({ volume, ino: ROOT_INODE })).toBeDefined();
-      seen.push(behind.holdOf({ volume, ino: ROOT_INODE }, true), behind.holdings.unsentChanges);
+      expect(behind.delegationEpochOf({ volume, ino: ROOT_INODE })).toBeDefined();
+      seen.push(
+        behind.delegationEpochOf({ volume, ino: ROOT_INODE }, true),
+        behind.holdings.unsentChanges,
+      );
     };
-    await (what === 'volume' ? behind.end(ADDRESS.volume) : behind.giveBack(ADDRESS, ROOT_INODE));
+    await (what === 'volume'
+      ? behind.end(ADDRESS.volume)
+      : behind.returnDelegation(ADDRESS, ROOT_INODE));
     expect(seen).toEqual([undefined, 3]);
     expect(behind.holdings.unsentChanges).toBe(0);
   },
@@ -269,13 +277,13 @@ it('tells the use of space while unsent changes have no space', async () => {
 it('tells what only this host has', async () => {
   const behind = begin(false);
   await makeThreeFiles(behind);
-  const { heldVolumes, unsentChanges, dirtyBytes } = behind.holdings;
-  expect({ heldVolumes, unsentChanges }).toEqual({ heldVolumes: 1, unsentChanges: 2 });
+  const { delegatedVolumes, unsentChanges, dirtyBytes } = behind.holdings;
+  expect({ delegatedVolumes, unsentChanges }).toEqual({ delegatedVolumes: 1, unsentChanges: 2 });
   expect(dirtyBytes).toBeGreaterThan(CONTENT_BYTES);
   await behind.sync(ADDRESS.volume);
   expect(behind.holdings).toEqual({
-    heldVolumes: 1,
-    heldDirectories: 0,
+    delegatedVolumes: 1,
+    delegatedDirectories: 0,
     unsentChanges: 0,
     dirtyBytes: CONTENT_BYTES,
   });

@@ -67,11 +67,11 @@ export interface WriteBackOptions {
 }
 
 /** This host's write delegations and unsent changes, for monitoring. */
-export interface WriteBehindStatus {
+export interface WriteBackStatus {
   /** Volumes with a write delegation of the whole or of a subtree. */
-  readonly heldVolumes: number;
+  readonly delegatedVolumes: number;
   /** Subtree delegations, of directories and of files. */
-  readonly heldDirectories: number;
+  readonly delegatedDirectories: number;
   /** Changes that were acknowledged to programs but not yet sent to the shards. */
   readonly unsentChanges: number;
   /** Bytes of those changes, and of contents that are not stored yet. */
@@ -80,7 +80,7 @@ export interface WriteBehindStatus {
 
 interface Bulk {
   /** The generation in which the work began; see Session.moment. */
-  readonly moment: number;
+  readonly generation: number;
   /** The reason why a part of the work is lost. */
   loss?: unknown;
 }
@@ -101,8 +101,8 @@ export class WriteBack {
   readonly #bulks = new Map<VolumeNumber, Bulk>();
   /** See {@link hasRepeats}. */
   readonly #repeats: Set<number>;
-  /** See VolumeChangesOptions.beforeOthersLook. */
-  beforeOthersLook: (volume: VolumeNumber) => Promise<void> = async () => {};
+  /** See VolumeChangesOptions.beforeOthersRead. */
+  beforeOthersRead: (volume: VolumeNumber) => Promise<void> = async () => {};
 
   constructor(options: WriteBackOptions) {
     this.#options = options;
@@ -142,7 +142,7 @@ export class WriteBack {
         isCached: () => isCached(volume),
         isForBulkOnly,
         hasRepeats: () => this.hasRepeats,
-        beforeOthersLook: () => this.beforeOthersLook(volume),
+        beforeOthersRead: () => this.beforeOthersRead(volume),
         onLost: (reason) => {
           this.#loseBulk(volume, reason);
           onLost(volume, reason);
@@ -151,7 +151,7 @@ export class WriteBack {
       });
       this.#volumes.set(volume, changes);
     }
-    if (changes !== undefined) this.#heldBytes.used(volume, changes.holdSize.knownBytes);
+    if (changes !== undefined) this.#heldBytes.used(volume, changes.delegationSize.knownBytes);
     return changes;
   }
 
@@ -171,7 +171,7 @@ export class WriteBack {
         );
         await Promise.all(volumes.map((changes) => changes.sync()));
       },
-      newTurn: () => Number(nowNs() / 1_000_000n),
+      newEpoch: () => Number(nowNs() / 1_000_000n),
     });
     this.#intents.set(shard, log);
     return log;
@@ -192,25 +192,25 @@ export class WriteBack {
   }
 
   /** The current delegations and unsent changes. */
-  get holdings(): WriteBehindStatus {
+  get holdings(): WriteBackStatus {
     const { log, contents } = this.#options;
-    let heldVolumes = 0;
-    let heldDirectories = 0;
+    let delegatedVolumes = 0;
+    let delegatedDirectories = 0;
     let unsentChanges = 0;
     let dirtyBytes = contents?.dirtyBytes ?? 0;
-    for (const [volume, { isHeld, holdSize }] of this.#volumes) {
+    for (const [volume, { isDelegated, delegationSize }] of this.#volumes) {
       const { count, bytes } = log?.unsent(volume) ?? { count: 0, bytes: 0 };
-      if (isHeld) heldVolumes += 1;
-      heldDirectories += holdSize.directories;
+      if (isDelegated) delegatedVolumes += 1;
+      delegatedDirectories += delegationSize.directories;
       unsentChanges += count;
       dirtyBytes += bytes;
     }
-    return { heldVolumes, heldDirectories, unsentChanges, dirtyBytes };
+    return { delegatedVolumes, delegatedDirectories, unsentChanges, dirtyBytes };
   }
 
-  /** As {@link Session.moment}. */
-  get moment(): number {
-    return this.#options.session.moment;
+  /** As {@link Session.generation}. */
+  get generation(): number {
+    return this.#options.session.generation;
   }
 
   /** As {@link Session.internalContext}. */
@@ -223,9 +223,9 @@ export class WriteBack {
     return this.#options.session.trustedUntilMs(shard);
   }
 
-  /** As {@link Session.silences}. */
-  silences(shard: ShardId): number {
-    return this.#options.session.silences(shard);
+  /** As {@link Session.leaseLapses}. */
+  leaseLapses(shard: ShardId): number {
+    return this.#options.session.leaseLapses(shard);
   }
 
   /** As {@link Session.execute}. */
@@ -241,8 +241,11 @@ export class WriteBack {
     const bulk = this.#bulks.get(address.volume);
     // Its inode numbers may belong to other files now.
     if (bulk?.loss !== undefined) return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
-    const how = bulk && { ...options, moment: Math.min(bulk.moment, options.moment ?? Infinity) };
-    if (to.isHeld) this.#heldBytes.count(address.volume, operation);
+    const how = bulk && {
+      ...options,
+      generation: Math.min(bulk.generation, options.generation ?? Infinity),
+    };
+    if (to.isDelegated) this.#heldBytes.count(address.volume, operation);
     const done = to.execute(operation, context, how ?? options);
     if (!this.#isWaitedFor(address.volume)) return done;
     return done.then((answer) => to.sync().then(() => answer));
@@ -250,7 +253,7 @@ export class WriteBack {
 
   /** See ClusterClient.inBulk. */
   async inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
-    const bulk: Bulk = { moment: this.moment };
+    const bulk: Bulk = { generation: this.generation };
     this.#bulks.set(volume, bulk);
     try {
       const result = await work();
@@ -275,8 +278,8 @@ export class WriteBack {
   }
 
   /** Whether a change made to the volume now will most likely use write-back. */
-  isBehind(volume: VolumeNumber): boolean {
-    return this.#volumes.get(volume)?.isBehind === true;
+  isWriteBack(volume: VolumeNumber): boolean {
+    return this.#volumes.get(volume)?.isWriteBack === true;
   }
 
   /**
@@ -298,11 +301,11 @@ export class WriteBack {
     return this.#volumes.get(volume)?.holds(ino) === true;
   }
 
-  /** See FileSystem.holdOf. */
-  holdOf({ volume, ino }: NodeReference, mustLast = false): number | undefined {
+  /** See FileSystem.delegationEpochOf. */
+  delegationEpochOf({ volume, ino }: NodeReference, mustLast = false): number | undefined {
     const changes = this.#volumes.get(volume);
     if (changes === undefined || (mustLast && !changes.announcesEndOf(ino))) return undefined;
-    return changes.isBehind && changes.holds(ino) ? changes.turn : undefined;
+    return changes.isWriteBack && changes.holds(ino) ? changes.epoch : undefined;
   }
 
   /** Whether a write delegation covers the whole volume. */
@@ -361,8 +364,8 @@ export class WriteBack {
   }
 
   /** Like {@link sync}, but it is enough that this host's changes are durable in intent logs. */
-  async secure(volume: VolumeNumber): Promise<void> {
-    await this.#volumes.get(volume)?.secure();
+  async makeDurable(volume: VolumeNumber): Promise<void> {
+    await this.#volumes.get(volume)?.makeDurable();
   }
 
   /**
@@ -410,13 +413,13 @@ export class WriteBack {
   }
 
   /** Returns the subtree delegation of a directory, if there is one. Throws outages. */
-  async giveBack(address: VolumeAddress, directory: InodeNumber): Promise<void> {
-    await this.#of(address)?.giveBack(directory);
+  async returnDelegation(address: VolumeAddress, directory: InodeNumber): Promise<void> {
+    await this.#of(address)?.returnDelegation(directory);
   }
 
   /** See the notice 'recall-if-idle'. After an outage, the shard asks again. */
-  giveBackIfIdle(address: VolumeAddress, directory: InodeNumber): void {
-    this.#of(address)?.giveBackIfIdle(directory).catch(leaveRefusal);
+  returnIfIdle(address: VolumeAddress, directory: InodeNumber): void {
+    this.#of(address)?.returnIfIdle(directory).catch(leaveRefusal);
   }
 
   /** Drops a volume's local records, so that its extents are fetched from the shard again. */
@@ -476,11 +479,11 @@ export class WriteBack {
    */
   async release(isOpen: (volume: VolumeNumber) => boolean): Promise<void> {
     const { session } = this.#options;
-    const held = [...this.#volumes.values()].filter(({ isHeld }) => isHeld);
+    const held = [...this.#volumes.values()].filter(({ isDelegated }) => isDelegated);
     await Promise.all(
       held.map(async (changes) => {
         await changes.end();
-        await changes.giveBack();
+        await changes.returnDelegation();
         const { address } = changes;
         const op = isOpen(address.volume) ? 'return-delegation' : 'leave-volume';
         await session.execute(address, { op }, session.internalContext());

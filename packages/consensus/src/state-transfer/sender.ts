@@ -7,7 +7,7 @@ import type { ShardReplica } from '../replica.ts';
 /** States on their way at once; each reads the whole state of a shard. */
 const SENDING_MAX = 2;
 /** Milliseconds until a follower that had no room gets the state again. */
-export const NO_ROOM_RETRY_MS = 5000;
+export const NO_SPACE_RETRY_MS = 5000;
 
 interface Job {
   readonly replica: ShardReplica;
@@ -51,7 +51,7 @@ export class StateSender {
       await this.#stream(replica, message);
       report(true);
     } catch (error) {
-      if (codeOf(error) === 'ENOSPC') setTimeout(() => report(false), NO_ROOM_RETRY_MS).unref();
+      if (codeOf(error) === 'ENOSPC') setTimeout(() => report(false), NO_SPACE_RETRY_MS).unref();
       else report(false);
     }
     this.#sending -= 1;

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { StateSpool } from './spool.ts';
 
 const META = { index: 7, term: 1, membership: EMPTY_MEMBERSHIP };
-const NO_ROOM = { code: 'ENOSPC' };
+const NO_SPACE = { code: 'ENOSPC' };
 let directory: string;
 let spool: StateSpool;
 
@@ -26,14 +26,14 @@ async function* mebibytes(count: number): AsyncGenerator<Uint8Array> {
 }
 
 it('refuses a state that has no room to be installed, and keeps nothing of it', async () => {
-  await expect(spool.store(1, META, mebibytes(24))).rejects.toMatchObject(NO_ROOM);
+  await expect(spool.store(1, META, mebibytes(24))).rejects.toMatchObject(NO_SPACE);
   expect(readdirSync(directory)).toEqual([]);
   await spool.store(2, META, mebibytes(8));
 });
 
 it('does not give the same room to two groups', async () => {
   await spool.store(1, META, mebibytes(7));
-  await expect(spool.store(2, META, mebibytes(7))).rejects.toMatchObject(NO_ROOM);
+  await expect(spool.store(2, META, mebibytes(7))).rejects.toMatchObject(NO_SPACE);
   await spool.remove(1);
   await spool.store(2, META, mebibytes(7));
 });

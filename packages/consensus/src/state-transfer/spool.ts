@@ -80,7 +80,7 @@ export class StateSpool {
       for await (const piece of stream) {
         bytes += piece.length;
         this.#bytes.set(group, bytes);
-        await this.#checkRoom();
+        await this.#checkSpace();
         await handle.writeFile(piece);
       }
       await handle.sync();
@@ -89,7 +89,7 @@ export class StateSpool {
     }
   }
 
-  async #checkRoom(): Promise<void> {
+  async #checkSpace(): Promise<void> {
     const { freeBytes } = await diskReserve(this.#directory);
     const bytes = [...this.#bytes.values()].reduce((sum, one) => sum + one, 0);
     if (freeBytes < FLOOR_BYTES + bytes + Math.min(bytes, REWRITTEN_BYTES_MAX))

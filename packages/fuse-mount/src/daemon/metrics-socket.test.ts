@@ -10,12 +10,12 @@ const metricsOf = (openFiles: number): MountMetrics =>
   new MountMetrics(() => {
     return {
       openFiles,
-      heldVolumes: 0,
-      heldDirectories: 0,
+      delegatedVolumes: 0,
+      delegatedDirectories: 0,
       unsentChanges: 0,
       dirtyBytes: 0,
       recalls: 0,
-      uncachedAnswers: 0,
+      noCacheAnswers: 0,
       inFlight: [],
     };
   });

@@ -4,12 +4,12 @@ import { MountMetrics } from './metrics.ts';
 
 const FACTS = {
   openFiles: 7,
-  heldVolumes: 2,
-  heldDirectories: 9,
+  delegatedVolumes: 2,
+  delegatedDirectories: 9,
   unsentChanges: 30,
   dirtyBytes: 4096,
   recalls: 5,
-  uncachedAnswers: 6,
+  noCacheAnswers: 6,
   inFlight: [],
 };
 

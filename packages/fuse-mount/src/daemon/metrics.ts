@@ -12,12 +12,12 @@ const UNOBSERVED_MAX = 256;
 /** Values that are counted elsewhere, and read at each scrape. */
 export interface MountFacts {
   readonly openFiles: number;
-  readonly heldVolumes: number;
-  readonly heldDirectories: number;
+  readonly delegatedVolumes: number;
+  readonly delegatedDirectories: number;
   readonly unsentChanges: number;
   readonly dirtyBytes: number;
   readonly recalls: number;
-  readonly uncachedAnswers: number;
+  readonly noCacheAnswers: number;
   /** Requests without an answer, the oldest first; times are those of `performance.now()`. */
   readonly inFlight: Iterable<{ readonly op: string; readonly readAtMs: number }>;
 }
@@ -93,12 +93,12 @@ export class MountMetrics implements MountObserver {
     gauge(
       'holdfast_mount_held_volumes',
       'Volumes that this host holds exclusively, wholly or in part, so that their changes are sent later.',
-      () => facts().heldVolumes,
+      () => facts().delegatedVolumes,
     );
     gauge(
       'holdfast_mount_held_directories',
       'Directories and files that this host holds in volumes which other hosts use too.',
-      () => facts().heldDirectories,
+      () => facts().delegatedDirectories,
     );
     gauge(
       'holdfast_mount_unsent_changes',
@@ -118,7 +118,7 @@ export class MountMetrics implements MountObserver {
     counter(
       'holdfast_mount_uncached_answers_total',
       'Answers about files and directories that this host may not cache, because other hosts keep changing them.',
-      () => facts().uncachedAnswers,
+      () => facts().noCacheAnswers,
     );
     counter(
       'holdfast_mount_read_bytes_total',

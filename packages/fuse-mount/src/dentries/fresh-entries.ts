@@ -24,7 +24,7 @@ export class FreshEntries {
   told(parent: NodeReference, entry: ListedEntry, nowMs: number): void {
     const { node, name, attributes, validMs } = entry;
     // The kernel drops the attributes of a directory or a link whenever it is read.
-    if (attributes.kind !== 'file' || attributes.isUncached || validMs === 0) {
+    if (attributes.kind !== 'file' || attributes.isNoCache || validMs === 0) {
       this.forget(node);
       return;
     }

@@ -234,7 +234,7 @@ export class Invalidator {
    * daemon must answer meanwhile, so no reply may wait for it.
    */
   async invalidate(
-    what: Exclude<Invalidation, { what: 'handles' | 'overdue' | 'hold' }>,
+    what: Exclude<Invalidation, { what: 'handles' | 'overdue' | 'delegation-ends' }>,
   ): Promise<void> {
     if (what.what === 'inode') return this.#channel.notify(encodeInvalidateInode(what.node, 0));
     if (what.what === 'orphans') return this.#prune(what.nodes);

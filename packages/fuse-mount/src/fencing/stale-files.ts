@@ -11,12 +11,12 @@ interface Content {
 }
 
 /** Records how many stale files are open in each volume. The file exists only while there are any. */
-export function noteVoidFiles(
+export function noteStaleFiles(
   stateDirectory: string,
   dataDirectory: string,
   files: ReadonlyMap<VolumeNumber, number>,
 ): void {
-  const path = join(stateDirectory, STATE_FILE.voidFiles);
+  const path = join(stateDirectory, STATE_FILE.staleFiles);
   if (files.size === 0) {
     rmSync(path, { force: true });
     return;
@@ -30,13 +30,13 @@ export function noteVoidFiles(
  * How many stale files of a volume are open through a host's mounts, whose state is in `mountsDirectory`. Also 0 if the caller
  * may not read that.
  */
-export function voidFilesOf(
+export function staleFilesOf(
   mountsDirectory: string,
   dataDirectory: string,
   volume: VolumeNumber,
 ): number {
   const counts = unlessMissing(() => readdirSync(mountsDirectory), []).map((mount) => {
-    const path = join(mountsDirectory, mount, STATE_FILE.voidFiles);
+    const path = join(mountsDirectory, mount, STATE_FILE.staleFiles);
     const text = unlessMissing(() => readFileSync(path, 'utf8'), undefined);
     if (text === undefined) return 0;
     const content = JSON.parse(text) as Content;
@@ -56,7 +56,7 @@ function unlessMissing<T, U>(read: () => T, otherwise: U): T | U {
 }
 
 /** The message for operators: how many files are stale, why, and what to do. */
-export function voidFilesText(files: number): string {
+export function staleFilesText(files: number): string {
   const what = files === 1 ? '1 open file is' : `${files} open files are`;
   return `${what} void on this host, which was cut off from the cluster, or the volume was rolled back or given to another host: restart the containers that use it here`;
 }

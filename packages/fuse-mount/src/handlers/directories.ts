@@ -61,7 +61,7 @@ async function list(
   // Entries that do not fit are fetched again for the next page.
   const count = entriesThatFit(body.length, plus, listedNameBytes.get(body.handle));
   // The program may only want names. If it wants more, the kernel looks the entry up.
-  request.leavesHolds = true;
+  request.leavesDelegations = true;
   // The page may wait for the lookup of the parent, and in the list of volumes one entry may wait for the others.
   const unlessDropped = invalidator.watchDrops();
   const [parent, page] = await Promise.all([
@@ -78,7 +78,7 @@ async function list(
   const firstOfMore = page.end ? undefined : entries[0];
   for (const entry of entries) {
     const isFresh = entry !== firstOfMore && freshEntries.has(request.node, entry, nowMs);
-    if (!plus || entry.isHeld || isFresh) {
+    if (!plus || entry.isDelegated || isFresh) {
       if (listing.addName(entry)) continue;
       break;
     }

@@ -44,13 +44,13 @@ it('leaves nothing open when an open fails because stored pages cannot be writte
 });
 
 /** Begins an open during which the volume becomes stale. */
-function openWhileVoided(op: 'open' | 'create', openFlags: number) {
+function openWhileRevoked(op: 'open' | 'create', openFlags: number) {
   const handles = new OpenHandles();
   const mappedPages = new MappedPages({ inodes: handles.inodes } as never);
   const openedForPages = vi.spyOn(mappedPages, 'openedForPages');
   const release = vi.fn<() => Promise<void>>();
   const open = async () => {
-    handles.voidAll(node.volume, 'rollback');
+    handles.markAllStale(node.volume, 'rollback');
     return { isAlone: true };
   };
   const times = { atimeNs: 0n, mtimeNs: 0n, ctimeNs: 0n };
@@ -75,7 +75,7 @@ function openWhileVoided(op: 'open' | 'create', openFlags: number) {
 it.each(['open', 'create'] as const)(
   'refuses %s during which the volume becomes stale, so that the kernel tries again',
   async (op) => {
-    const { reply, handles, release } = openWhileVoided(op, 0);
+    const { reply, handles, release } = openWhileRevoked(op, 0);
     await expect(reply).rejects.toMatchObject({ code: 'ESTALE' });
     expect(handles.inodes.get(node)).toBeUndefined();
     expect(release).toHaveBeenCalledOnce();
@@ -83,9 +83,9 @@ it.each(['open', 'create'] as const)(
 );
 
 it('tells a program that it has made a file with O_EXCL, though the volume became stale meanwhile', async () => {
-  const { reply, handles, openedForPages } = openWhileVoided('create', OPEN_FLAG.exclusive);
+  const { reply, handles, openedForPages } = openWhileRevoked('create', OPEN_FLAG.exclusive);
   await expect(reply).resolves.toBeDefined();
-  expect(handles.isVoid(2)).toBe(true);
+  expect(handles.isStale(2)).toBe(true);
   expect(openedForPages).not.toHaveBeenCalled();
 });
 

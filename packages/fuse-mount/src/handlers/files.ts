@@ -58,7 +58,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       await close(handle, state);
       throw error;
     }
-    if (handles.isVoid(handle)) return refuseVoidOpen(handle, state);
+    if (handles.isStale(handle)) return refuseStaleOpen(handle, state);
     return encodeOpen(handle, replyFlagsOf(handle, state));
   },
 
@@ -85,7 +85,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       });
     }
     // With O_EXCL a second try would find this very file, and a lock file would stay with nobody to remove it.
-    if (handles.isVoid(handle) && !exclusive) return refuseVoidOpen(handle, state);
+    if (handles.isStale(handle) && !exclusive) return refuseStaleOpen(handle, state);
     answer = unlessDropped(answer);
     if (answer.created) state.ownerRights.settled(answer, request);
     if (isMadeByServer(name))
@@ -114,7 +114,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const way = wayOf(isPaged, openFlags, request, state);
       handles.opened(handle, { node, write: true, age, ...way });
     }
-    if (handles.isVoid(handle)) return refuseVoidOpen(handle, state);
+    if (handles.isStale(handle)) return refuseStaleOpen(handle, state);
     const answer = unlessDropped(created);
     ownerRights.settled(answer, request);
     invalidator.attributesAnswered(answer);
@@ -148,7 +148,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const append = (openFlags & OPEN_FLAG.append) !== 0;
     const killPrivileges = (writeFlags & WRITE_FLAG.killPrivileges) !== 0;
     const write = (): Promise<number> => {
-      handles.refuseVoid(handle);
+      handles.refuseStale(handle);
       const how = { append, killPrivileges, mayKeep: !isBodyBuffer(bytes) };
       return fileSystem.write(request.node, offset, bytes, how, request);
     };
@@ -282,7 +282,7 @@ export function forgetOpen(handle: number, { handles, mappedPages }: MountState)
 }
 
 /** Fails an open whose handle became stale meanwhile. On ESTALE the kernel looks the name up again, and opens what it finds. */
-async function refuseVoidOpen(handle: number, state: MountState): Promise<never> {
+async function refuseStaleOpen(handle: number, state: MountState): Promise<never> {
   await close(handle, state);
   throw new HoldfastError('ESTALE', 'the file has to be opened again');
 }
@@ -313,7 +313,7 @@ function wayOf(
 
 /** The flags of the open reply, which decide whether the kernel uses its page cache for the file. */
 function replyFlagsOf(handle: number, { handles, mappedPages }: MountState): number {
-  if (handles.isVoid(handle)) return OPEN_REPLY.directIo;
+  if (handles.isStale(handle)) return OPEN_REPLY.directIo;
   const file = handles.get(handle);
   if (file?.isBuffered) return 0;
   if (file?.isPaged !== true) return OPEN_REPLY.directIo;
@@ -329,14 +329,14 @@ async function writeBack(
   slowDrops.writingBack(request.node, offset, bytes.length);
   handles.refuseUnknown(handle);
   const { node } = request;
-  const refuseVoid = (): void => handles.refuseVoid(handle);
+  const refuseStale = (): void => handles.refuseStale(handle);
   await writeOrder.writeBack(node, (written) =>
     writePagesBack({ offset, bytes }, written, {
       fileSystem,
       mappedPages,
       node,
       request,
-      refuseVoid,
+      refuseStale,
     }),
   );
   return encodeLength(bytes.length);

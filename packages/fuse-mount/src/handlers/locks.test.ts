@@ -26,7 +26,7 @@ it.each(['before', 'after'])(
     const state = {
       lockOwners,
       fileSystem: {
-        holdOf: () => undefined,
+        delegationEpochOf: () => undefined,
         setLock,
       },
       handles: new OpenHandles(),

@@ -40,7 +40,10 @@ async function setLock(
   inodes.ensure(request.node).writeLocks.changed(handle, lock);
   // The new holder must see what the previous one wrote, in mappings too.
   if (isLocking)
-    await state.mappedPages.locked(request.node, state.fileSystem.holdOf(request.node, true));
+    await state.mappedPages.locked(
+      request.node,
+      state.fileSystem.delegationEpochOf(request.node, true),
+    );
   return done();
 }
 

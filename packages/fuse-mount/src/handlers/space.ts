@@ -24,7 +24,7 @@ export const SPACE_HANDLERS: HandlerTable<'statfs' | 'fallocate'> = {
     await writeOrder.write(
       request.node,
       () => {
-        handles.refuseVoid(handle);
+        handles.refuseStale(handle);
         return fileSystem.allocate(request.node, options, request);
       },
       () => passingTheCache(range, state),

@@ -28,10 +28,10 @@ describe('OpenHandles', () => {
     const first = new OpenHandles(path);
     first.opened(4, file(7, true));
     first.close();
-    first.voidAll(volume, 'session-ended');
+    first.markAllStale(volume, 'session-ended');
     const second = new OpenHandles(path);
     second.close();
-    expect([second.isVoid(4), second.generation(file(7).node)]).toEqual([true, 1]);
+    expect([second.isStale(4), second.generation(file(7).node)]).toEqual([true, 1]);
   });
 
   it('knows after a restart what was open', () => {
@@ -75,18 +75,18 @@ describe('OpenHandles', () => {
     const root = { volume, ino: 1 as InodeNumber };
     first.opened(4, file(7));
     first.directoryOpened(10, root);
-    first.voidAll(volume, 'session-ended');
+    first.markAllStale(volume, 'session-ended');
     first.opened(6, file(8)); // its open was under way
     first.opened(8, file(9, true, first.age(volume)));
     first.directoryOpened(12, root);
     const second = new OpenHandles(path);
-    const isVoid = (handles: OpenHandles): boolean[] =>
-      [4, 6, 8, 10, 12].map((one) => handles.isVoid(one));
-    expect(isVoid(second)).toEqual([true, true, false, true, false]);
-    expect(second.voidFiles).toEqual(new Map([[volume, 2]]));
+    const isStale = (handles: OpenHandles): boolean[] =>
+      [4, 6, 8, 10, 12].map((one) => handles.isStale(one));
+    expect(isStale(second)).toEqual([true, true, false, true, false]);
+    expect(second.staleFiles).toEqual(new Map([[volume, 2]]));
     second.closed(4);
     const third = new OpenHandles(path);
-    expect(isVoid(third)).toEqual([false, true, false, true, false]);
+    expect(isStale(third)).toEqual([false, true, false, true, false]);
     expect([...third.entries()]).toEqual([
       [6, file(8)],
       [8, file(9, true, 1)],
@@ -113,10 +113,10 @@ describe('OpenHandles', () => {
   it('gives what was open when a session ended another generation, for ever', () => {
     const first = new OpenHandles(path);
     first.opened(4, file(7));
-    first.voidAll(volume, 'session-ended');
+    first.markAllStale(volume, 'session-ended');
     first.closed(4);
     first.opened(6, file(8, false, 1));
-    first.voidAll(volume, 'rollback');
+    first.markAllStale(volume, 'rollback');
     const second = new OpenHandles(path);
     expect([7, 8].map((ino) => second.generation(file(ino).node))).toEqual([1, 0]);
     first.close();
@@ -134,7 +134,7 @@ describe('OpenHandles', () => {
       const seen = (handles: OpenHandles): boolean[] =>
         [7, 9].map((ino) => handles.inodes.get(file(ino).node)?.hasStalePages === true);
       expect(seen(first)).toEqual([false, false]);
-      first.voidAll(volume, 'rollback');
+      first.markAllStale(volume, 'rollback');
       first.closed(4);
       const second = new OpenHandles(path);
       expect([...second.entries()][0]).toEqual([6, paged]);

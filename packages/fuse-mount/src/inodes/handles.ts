@@ -8,7 +8,7 @@ import {
   type InodeNumber,
   type NodeReference,
   type VolumeNumber,
-  type WhyVoid,
+  type WhyStale,
 } from '@holdfast/protocol';
 import { LineJournal } from '../restart/line-journal.ts';
 import { type OpenInode, OpenInodes } from './open-inode.ts';
@@ -41,14 +41,14 @@ export class OpenHandles {
   readonly #ages = new Map<VolumeNumber, number>();
   /** See {@link generation}; by volume and inode. */
   readonly #generations = new Map<string, number>();
-  readonly #onVoid: () => void;
+  readonly #onStale: () => void;
 
   /**
    * Loads the journal at `path`, if there is one, and appends to it. Without a path the table is lost with the process. Throws
-   * CORRUPT for a file that is not a journal. `onVoid` is called when {@link voidFiles} changes.
+   * CORRUPT for a file that is not a journal. `onStale` is called when {@link staleFiles} changes.
    */
-  constructor(path?: string, onVoid: () => void = () => {}) {
-    this.#onVoid = onVoid;
+  constructor(path?: string, onStale: () => void = () => {}) {
+    this.#onStale = onStale;
     if (path === undefined) return;
     this.#journal = new LineJournal(path, () => this.#lines());
     for (const line of this.#journal.load()) this.#apply(line);
@@ -77,14 +77,14 @@ export class OpenHandles {
   }
 
   /** Whether the handle of a file or directory is stale. */
-  isVoid(handle: number): boolean {
+  isStale(handle: number): boolean {
     const open = this.#files.get(handle) ?? this.#directories.get(handle);
     return open !== undefined && open.age !== this.age(open.node.volume);
   }
 
-  /** Throws ESTALE when a handle {@link isVoid}. A caller that has waited must call it again before it changes anything. */
-  refuseVoid(handle: number): void {
-    if (this.isVoid(handle)) throw new HoldfastError('ESTALE', 'the file has to be opened again');
+  /** Throws ESTALE when a handle {@link isStale}. A caller that has waited must call it again before it changes anything. */
+  refuseStale(handle: number): void {
+    if (this.isStale(handle)) throw new HoldfastError('ESTALE', 'the file has to be opened again');
   }
 
   /** Throws ESTALE for a handle that an earlier daemon had no space to journal: nothing is known of its mapped pages. */
@@ -121,7 +121,7 @@ export class OpenHandles {
    * Makes all handles of a volume stale, and journals that. It works after {@link close} too: a daemon that is handing over
    * still talks to the shards, and they report a session's end or a rollback only once.
    */
-  voidAll(volume: VolumeNumber, why: WhyVoid): void {
+  markAllStale(volume: VolumeNumber, why: WhyStale): void {
     const age = this.age(volume);
     const open = [...this.#files.values()].filter((file) => {
       return file.node.volume === volume && file.age === age;
@@ -135,11 +135,11 @@ export class OpenHandles {
     this.#ages.set(volume, age + 1);
     this.#journal?.appendEvenIfClosed(`!${volume} ${age + 1}`);
     this.#markStalePages();
-    if (open.length > 0) this.#onVoid();
+    if (open.length > 0) this.#onStale();
   }
 
   /** For each volume, how many stale files programs still have open. */
-  get voidFiles(): ReadonlyMap<VolumeNumber, number> {
+  get staleFiles(): ReadonlyMap<VolumeNumber, number> {
     const counts = new Map<VolumeNumber, number>();
     for (const { node, age } of this.#files.values()) {
       const { volume } = node;
@@ -166,7 +166,7 @@ export class OpenHandles {
     inode.closed(handle, file);
     if (!inode.isOpen) this.inodes.drop(inode);
     this.#journal?.retract(`-${handle}`);
-    if (file.age !== this.age(file.node.volume)) this.#onVoid();
+    if (file.age !== this.age(file.node.volume)) this.#onStale();
     return inode.isOpen ? undefined : inode;
   }
 

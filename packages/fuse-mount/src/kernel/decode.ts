@@ -132,7 +132,7 @@ const DECODERS: Readonly<Record<number, Decoder>> = {
   [OPCODE.fsync]: (reader) => decodeFsync(reader, 'fsync'),
   [OPCODE.setxattr]: decodeSetxattr,
   [OPCODE.getxattr]: decodeGetxattr,
-  [OPCODE.listxattr]: (reader) => ({ op: 'listxattr', length: xattrRoom(reader) }),
+  [OPCODE.listxattr]: (reader) => ({ op: 'listxattr', length: xattrSpace(reader) }),
   [OPCODE.removexattr]: named('removexattr'),
   [OPCODE.flush]: decodeFlush,
   [OPCODE.init]: decodeInit,
@@ -301,11 +301,11 @@ function decodeSetxattr(reader: RequestReader, { extendedXattrs }: Dialect): Req
 }
 
 function decodeGetxattr(reader: RequestReader): RequestBody {
-  const length = xattrRoom(reader);
+  const length = xattrSpace(reader);
   return { op: 'getxattr', name: reader.text(), length };
 }
 
-function xattrRoom(reader: RequestReader): number {
+function xattrSpace(reader: RequestReader): number {
   const length = reader.u32();
   reader.skip(4);
   return length;

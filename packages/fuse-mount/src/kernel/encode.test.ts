@@ -70,7 +70,7 @@ describe('replies', () => {
   });
 
   it('let only the name of an inode in a no-cache subtree be cached', () => {
-    const attributes = { ...ANSWER.attributes, isUncached: true } as const;
+    const attributes = { ...ANSWER.attributes, isNoCache: true } as const;
     const entry = Buffer.from(body(encode.encodeEntry({ ...ANSWER, attributes }, 0)), 'hex');
     // entry_valid, attr_valid, and the nanoseconds of both.
     expect([16, 24, 32, 36].map((at) => entry.readUInt32LE(at))).toEqual([1, 0, 500_000_000, 0]);

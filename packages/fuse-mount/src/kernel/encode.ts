@@ -226,7 +226,7 @@ export function writeEntry(
   reply.writeUInt32LE(nodeIdHigh(answer.node), at + 4);
   reply.writeUInt32LE(generation, at + 8);
   writeValidity(reply, at + 16, at + 32, answer);
-  if (!answer.attributes.isUncached) writeValidity(reply, at + 24, at + 36, answer);
+  if (!answer.attributes.isNoCache) writeValidity(reply, at + 24, at + 36, answer);
   writeAttributes(reply, at + 40, answer);
 }
 

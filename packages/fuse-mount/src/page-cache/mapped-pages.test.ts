@@ -2,7 +2,7 @@ import type { FreezeBytes, FrozenBytes, NodeReference } from '@holdfast/protocol
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { OpenInodes } from '../inodes/open-inode.ts';
 import { FREEZING_MAX } from './delegated-pages.ts';
-import { MappedPages, ORIGINALS_BYTES_MAX, UNPROTECTED_MS_MAX } from './mapped-pages.ts';
+import { MappedPages, TWINS_BYTES_MAX, UNPROTECTED_MS_MAX } from './mapped-pages.ts';
 
 const NODE = { volume: 1, ino: 2 } as NodeReference;
 const OTHER = { volume: 1, ino: 3 } as NodeReference;
@@ -53,9 +53,9 @@ describe('pages of mapped files', () => {
   it('are dropped by the first lock under a write delegation, and by each lock without one', async () => {
     const { pages, dropped } = bench();
     const drops: number[] = [];
-    for (const hold of [1, 1, 2, 2, undefined, undefined, 2]) {
+    for (const delegationEpoch of [1, 1, 2, 2, undefined, undefined, 2]) {
       await pages.pageIn(NODE, 0, async () => []);
-      await pages.locked(NODE, hold);
+      await pages.locked(NODE, delegationEpoch);
       drops.push(dropped.splice(0).length);
     }
     expect(drops).toEqual([1, 0, 1, 0, 1, 1, 1]);
@@ -144,7 +144,7 @@ describe('pages of mapped files', () => {
     'go early when all copies take too much memory; open for writing: %s',
     async (isWritten, early) => {
       const { pages, dropped } = bench(isWritten);
-      const half = async () => [Buffer.alloc(ORIGINALS_BYTES_MAX / 2 + 1)];
+      const half = async () => [Buffer.alloc(TWINS_BYTES_MAX / 2 + 1)];
       await pages.pageIn(NODE, 0, half);
       await pages.pageIn(OTHER, 0, half);
       expect(dropped).toEqual(early);

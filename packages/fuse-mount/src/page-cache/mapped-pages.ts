@@ -21,7 +21,7 @@ import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 export const UNPROTECTED_MS_MAX = 1_000;
 
 /** Bytes of twins, divided equally among the files that have any. A file's pages are dropped early when it exceeds its part. */
-export const ORIGINALS_BYTES_MAX = 32 * 2 ** 20;
+export const TWINS_BYTES_MAX = 32 * 2 ** 20;
 /** Bytes of twins that each file may have at least, so that a program can use the pages that it has just read. */
 const SHARE_BYTES_MIN = 2 ** 20;
 
@@ -67,7 +67,7 @@ export class MappedPages {
   readonly #inodes: OpenInodes;
   /** Files whose pages are scheduled to be dropped. */
   readonly #unprotected = new Map<string, Unprotected>();
-  /** How many inodes have twins, and so share ORIGINALS_BYTES_MAX. */
+  /** How many inodes have twins, and so share TWINS_BYTES_MAX. */
   #inodesWithTwins = 0;
   readonly #freezing = new Semaphore(FREEZING_MAX);
   readonly #journal: PageJournal;
@@ -163,7 +163,7 @@ export class MappedPages {
   }
 
   #keepWithinShare(node: NodeReference): void {
-    const share = Math.max(SHARE_BYTES_MIN, ORIGINALS_BYTES_MAX / this.#inodesWithTwins);
+    const share = Math.max(SHARE_BYTES_MIN, TWINS_BYTES_MAX / this.#inodesWithTwins);
     const bytes = this.#inodes.get(node)?.twins?.bytes ?? 0;
     // Run one drop at a time, because each occupies a thread.
     if (bytes > share && !this.#dropping.has(nodeKey(node))) this.#refreshSoon(node);
@@ -341,15 +341,16 @@ export class MappedPages {
   }
 
   /**
-   * Runs {@link refresh} after a lock was taken. `hold` is the epoch of the write delegation (FileSystem.holdOf). Once per
+   * Runs {@link refresh} after a lock was taken. `delegationEpoch` is the epoch of the write delegation (FileSystem.delegationEpochOf). Once per
    * epoch is enough, because no other host writes during it.
    */
-  async locked(node: NodeReference, hold: number | undefined): Promise<void> {
+  async locked(node: NodeReference, delegationEpoch: number | undefined): Promise<void> {
     const inode = this.#inodes.ensure(node);
-    if (hold !== undefined && inode.refreshedInEpoch === hold) return;
+    if (delegationEpoch !== undefined && inode.refreshedInEpoch === delegationEpoch) return;
     inode.refreshedInEpoch = undefined;
     await this.refresh(node);
-    if (hold !== undefined && inode.mayHavePages) inode.refreshedInEpoch = hold;
+    if (delegationEpoch !== undefined && inode.mayHavePages)
+      inode.refreshedInEpoch = delegationEpoch;
   }
 
   /** Resolves when the kernel has written back all stores to a file. The only notification for that also drops the pages. */

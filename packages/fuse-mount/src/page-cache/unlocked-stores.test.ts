@@ -6,12 +6,12 @@ import { UnlockedStores } from './unlocked-stores.ts';
 const FILE = { volume: 1, ino: 5 } as NodeReference;
 const ELSEWHERE = { volume: 2, ino: 5 } as NodeReference;
 
-function begin(isHeld = true) {
+function begin(isDelegated = true) {
   const writeBack = vi.fn<(node: NodeReference) => Promise<void>>(async () => {});
   const inodes = new OpenInodes();
   const stores = new UnlockedStores({
     inodes,
-    isHeld: () => isHeld,
+    isDelegated: () => isDelegated,
     writeBack,
     inTime: (work) => work,
   });

@@ -9,7 +9,7 @@ export interface UnlockedStoresOptions {
    * Whether the file is under a write delegation, and can leave it only when the delegation ends, or by a link. {@link
    * UnlockedStores.writeBack} is called before a write delegation ends.
    */
-  readonly isHeld: (node: NodeReference) => boolean;
+  readonly isDelegated: (node: NodeReference) => boolean;
   /** Resolves when the kernel has written back the stored pages of a file. */
   readonly writeBack: (node: NodeReference) => Promise<void>;
   /** Waits for write-backs, for a limited time. Does not reject. */
@@ -37,7 +37,9 @@ export class UnlockedStores {
   }
 
   #mayPutOff(node: NodeReference): boolean {
-    return !this.#isStopping && !this.#linking.has(nodeKey(node)) && this.#options.isHeld(node);
+    return (
+      !this.#isStopping && !this.#linking.has(nodeKey(node)) && this.#options.isDelegated(node)
+    );
   }
 
   /** Runs a link(2), which may take the file out of a write delegation that continues. */

@@ -25,7 +25,7 @@ class Mapping {
   /** Of the changes. */
   readonly ids: number[] = [];
   isCached = true;
-  isHeld = false;
+  isDelegated = false;
   dropped = Promise.resolve();
   beforeRead = (): unknown => undefined;
   beforeWrite = (): unknown => undefined;
@@ -64,22 +64,22 @@ class Mapping {
     await this.mappedPages.pageIn(NODE, OFFSET, async () => [this.pages]);
   }
 
-  writeBack(refuseVoid = () => {}, written: readonly ByteSpan[] = []): Promise<void> {
+  writeBack(refuseStale = () => {}, written: readonly ByteSpan[] = []): Promise<void> {
     const fileSystem: WriteBackTarget['fileSystem'] = {
-      holdOf: () => (this.isHeld ? 1 : undefined),
+      delegationEpochOf: () => (this.isDelegated ? 1 : undefined),
       read: async (_node, offset, length) => {
         await this.beforeRead();
         return [this.#whole.subarray(offset, offset + length)];
       },
-      writeBack: async (_node, pieces, { requestId }, hold) => {
+      writeBack: async (_node, pieces, { requestId }, delegationEpoch) => {
         await this.beforeWrite();
-        if (hold !== undefined && !this.isHeld) throw new HoldfastError('EAGAIN');
+        if (delegationEpoch !== undefined && !this.isDelegated) throw new HoldfastError('EAGAIN');
         this.ids.push(requestId);
         for (const { offset, bytes } of pieces) this.#whole.set(bytes, offset);
       },
     };
     const { mappedPages } = this;
-    const target = { fileSystem, mappedPages, node: NODE, request: REQUEST, refuseVoid };
+    const target = { fileSystem, mappedPages, node: NODE, request: REQUEST, refuseStale };
     return writePagesBack({ offset: OFFSET, bytes: Buffer.from(this.pages) }, written, target);
   }
 
@@ -90,7 +90,7 @@ class Mapping {
       return { size: 2 * MIB, extents: [{ offset: 0, length: 2 * MIB, source }] };
     };
     await this.mappedPages.overdue({ what: 'overdue', volume: NODE.volume, freeze });
-    this.isHeld = false;
+    this.isDelegated = false;
     this.file.write(text, MIB - 100);
   }
 
@@ -182,13 +182,13 @@ describe("pages from under a delegation leave another host's write alone", () =>
   it('after two recalls, and though the volume is delegated again', async () => {
     await mapping.writeElsewhere('B');
     await mapping.writeElsewhere('BC');
-    mapping.isHeld = true;
+    mapping.isDelegated = true;
     await mapping.writeBack();
     expect(mapping.letters).toBe('aBC');
   });
 
   it('that ends the write delegation under which they were to be written whole', async () => {
-    mapping.isHeld = true;
+    mapping.isDelegated = true;
     mapping.beforeWrite = () => mapping.writeElsewhere('B');
     await mapping.writeBack();
     expect(mapping.letters).toBe('aB');
@@ -196,7 +196,7 @@ describe("pages from under a delegation leave another host's write alone", () =>
 });
 
 it('reads nothing for pages of a file under a write delegation', async () => {
-  mapping.isHeld = true;
+  mapping.isDelegated = true;
   mapping.beforeRead = () => expect.unreachable();
   await mapping.writeBack();
   expect(mapping.letters).toBe('a');
@@ -211,7 +211,7 @@ it('tells of an outage whoever waits for pages to be dropped', async () => {
 });
 
 it('leaves out what this host has written meanwhile, also under a write delegation', async () => {
-  mapping.isHeld = true;
+  mapping.isDelegated = true;
   mapping.file.write('w', 100);
   await mapping.writeBack(undefined, [{ start: OFFSET + 100, end: OFFSET + 101 }]);
   expect(mapping.letters).toBe('aw');
@@ -241,8 +241,8 @@ it('keeps a file frozen beyond a drop that began before, but not beyond its last
 
 it.each([false, true])(
   'writes nothing to a file that has become stale; write delegation: %s',
-  async (isHeld) => {
-    mapping.isHeld = isHeld;
+  async (isDelegated) => {
+    mapping.isDelegated = isDelegated;
     const refuse = (): never => {
       throw new HoldfastError('ESTALE');
     };
@@ -299,7 +299,7 @@ describe('stores at many places', () => {
     await mapping.pageIn();
     storeEvery(256, 1);
     mapping.file.write('B', MIB - 300);
-    mapping.isHeld = true;
+    mapping.isDelegated = true;
     await mapping.writeBack();
     expect(mapping.ids).toEqual([8]);
     expect(mapping.letters).toBe(`${'s'.repeat(4095)}Bs`);

@@ -20,12 +20,12 @@ const WITHOUT_ID: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 0 };
 
 /** What {@link writePagesBack} works with. */
 export interface WriteBackTarget {
-  readonly fileSystem: Pick<FileSystem, 'holdOf' | 'read' | 'writeBack'>;
+  readonly fileSystem: Pick<FileSystem, 'delegationEpochOf' | 'read' | 'writeBack'>;
   readonly mappedPages: MappedPages;
   readonly node: NodeReference;
   readonly request: RequestContext;
   /** Called before each change; throws when the file has become stale. */
-  readonly refuseVoid: () => void;
+  readonly refuseStale: () => void;
 }
 
 /**
@@ -54,7 +54,7 @@ export async function writePagesBack(
 }
 
 async function writeStored(stored: readonly PlacedBytes[], target: WriteBackTarget): Promise<void> {
-  const { fileSystem, node, request, refuseVoid } = target;
+  const { fileSystem, node, request, refuseStale } = target;
   let done = 0;
   const rest = (): Promise<PlacedBytes> => joined(stored.slice(done), target);
   for (const pieces of inChanges(stored)) {
@@ -62,7 +62,7 @@ async function writeStored(stored: readonly PlacedBytes[], target: WriteBackTarg
     if (stored.length - done >= MANY_PLACES && (await isWrittenUnderDelegation(rest, target)))
       return;
     done += pieces.length;
-    refuseVoid();
+    refuseStale();
     // A request counts as done once a change has its id, so only the last one may have it.
     await fileSystem.writeBack(node, pieces, done === stored.length ? request : WITHOUT_ID);
   }
@@ -83,14 +83,14 @@ async function joined(
 /** Writes the piece only if one write delegation lasts from before `make` until the write. Returns whether it did. */
 async function isWrittenUnderDelegation(
   make: () => Promise<PlacedBytes>,
-  { fileSystem, node, request, refuseVoid }: WriteBackTarget,
+  { fileSystem, node, request, refuseStale }: WriteBackTarget,
 ): Promise<boolean> {
-  const hold = fileSystem.holdOf(node);
-  if (hold === undefined) return false;
+  const delegationEpoch = fileSystem.delegationEpochOf(node);
+  if (delegationEpoch === undefined) return false;
   const piece = await make();
-  refuseVoid();
+  refuseStale();
   try {
-    await fileSystem.writeBack(node, [piece], request, hold);
+    await fileSystem.writeBack(node, [piece], request, delegationEpoch);
     return true;
   } catch (error) {
     if (error instanceof HoldfastError && error.code === 'EAGAIN') return false;

@@ -32,7 +32,7 @@ export const STATE_FILE = {
   handles: 'handles',
   locks: 'locks',
   endedLocks: 'ended-locks',
-  voidFiles: 'void.json',
+  staleFiles: 'void.json',
   /** Directory of the journals of mapped pages. */
   pages: 'pages',
   /** Unanswered requests, where the kernel cannot send them again. */

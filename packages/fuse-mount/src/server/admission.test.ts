@@ -85,13 +85,13 @@ describe('Admission', () => {
 
   it('is full by number or by bytes, and accepts again at half', () => {
     admitMany(runningPerVolumeMax + queuedMax - 1, 'read', 1);
-    expect([admission.isFull, admission.hasRoom]).toEqual([false, false]);
+    expect([admission.isFull, admission.hasSpace]).toEqual([false, false]);
     admit('read', 1);
     expect(admission.isFull).toBe(true);
     for (let index = 0; index < queuedMax / 2; index += 1) {
       admission.finished(started[index] as Admitted);
     }
-    expect([admission.isFull, admission.hasRoom]).toEqual([false, true]);
+    expect([admission.isFull, admission.hasSpace]).toEqual([false, true]);
     admission.clear();
     admit('write', 1, queuedBytesMax);
     expect(admission.isFull).toBe(true);

@@ -62,7 +62,7 @@ export class Admission {
   }
 
   /** Whether reading may go on after {@link isFull}; the threshold is lower, to avoid flapping. */
-  get hasRoom(): boolean {
+  get hasSpace(): boolean {
     return (
       this.#queued <= MOUNT_LIMITS.queuedMax / 2 &&
       this.#queuedBytes <= MOUNT_LIMITS.queuedBytesMax / 2

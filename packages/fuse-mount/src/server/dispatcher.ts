@@ -31,8 +31,8 @@ export interface MountObserver {
    * of a file it read or wrote.
    */
   onRequest?(op: RequestName, seconds: number, errno: number, bytes: number): void;
-  /** The set of stale open files has changed: see MountServer.voidFiles. */
-  onVoid?(): void;
+  /** The set of stale open files has changed: see MountServer.staleFiles. */
+  onStale?(): void;
   /** A program makes or looks up a file as a database server does: see `isMadeByServer` and `LOOKED_UP_BY_SERVER`. */
   onServerFile?(file: ServerFile): void;
   /** Something that an operator or programmer must know; `event` is a noun and a verb. */
@@ -244,7 +244,7 @@ export class Dispatcher implements ChannelListener {
       this.#admission.finished(admitted);
       if (this.#onIdle !== undefined) {
         if (this.#admission.running === 0) this.#onIdle();
-      } else if (this.#admission.hasRoom) this.#channel.resume();
+      } else if (this.#admission.hasSpace) this.#channel.resume();
       if (this.#admission.running === 0) this.#busyWait.answered();
     });
   }
@@ -265,13 +265,13 @@ export class Dispatcher implements ChannelListener {
     try {
       const handler = HANDLERS[body.op as keyof typeof HANDLERS] as Handler<RequestName>;
       const state = this.#state();
-      refuseVoid(body, state);
+      refuseStale(body, state);
       this.#fences?.refuse(body.op, request.node.volume);
       const reply = await handler(body as never, request, state);
       // This daemon has closed its journals. Without a reply, the next daemon gets the request again and journals it.
       if (this.#channel.isClosed) return;
       // The handle may have become stale meanwhile. Then it is unknown which version of the file the result belongs to.
-      refuseVoid(body, state);
+      refuseStale(body, state);
       this.#answer(request, reply, fileBytes(body, reply));
       if (body.op === 'write' && !isFromCache(body)) this.#payloads.release(body.bytes);
     } catch (error) {
@@ -358,7 +358,7 @@ function fileBytes(body: RequestBody, reply: Reply): number {
 const CLOSING: ReadonlySet<RequestName> = new Set<RequestName>(['flush', 'release', 'releasedir']);
 
 /** Throws ESTALE for a request on a stale handle, unless it closes the handle. */
-function refuseVoid(body: RequestBody, { handles }: MountState): void {
+function refuseStale(body: RequestBody, { handles }: MountState): void {
   if (!('handle' in body) || body.handle === undefined || CLOSING.has(body.op)) return;
-  handles.refuseVoid(body.handle);
+  handles.refuseStale(body.handle);
 }

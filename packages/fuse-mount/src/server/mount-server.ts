@@ -125,7 +125,7 @@ export class MountServer {
     const directory = options.stateDirectory;
     const saved = directory === undefined ? undefined : loadInit(directory);
     this.#handles = new OpenHandles(directory && join(directory, STATE_FILE.handles), () =>
-      options.observer.onVoid?.(),
+      options.observer.onStale?.(),
     );
     this.#lockOwners = new LockOwners(directory && join(directory, STATE_FILE.locks));
     const endedLocks = directory && join(directory, STATE_FILE.endedLocks);
@@ -151,7 +151,7 @@ export class MountServer {
     });
     this.#unlockedStores = new UnlockedStores({
       inodes,
-      isHeld: (node) => options.fileSystem.holdOf(node, true) !== undefined,
+      isDelegated: (node) => options.fileSystem.delegationEpochOf(node, true) !== undefined,
       inTime: (writingBack) => this.#inTime(writingBack),
       writeBack: async (node) => {
         if (inodes.get(node)?.isWritten) await this.#mappedPages.writeBack(node);
@@ -188,7 +188,7 @@ export class MountServer {
     });
     this.#mappedPages.inherit(this.#openForWriting, ({ volume, ino }, error) => {
       options.observer.onProblem?.('originals.lost', { volume, ino, error });
-      this.#handles.voidAll(volume, 'session-ended');
+      this.#handles.markAllStale(volume, 'session-ended');
     });
     if (saved !== undefined) this.#continue(saved);
     this.#channel.start(this.#dispatcher);
@@ -238,16 +238,17 @@ export class MountServer {
   }
 
   /** For each volume, how many stale files programs still have open. They must be opened again. */
-  get voidFiles(): ReadonlyMap<VolumeNumber, number> {
-    return this.#handles.voidFiles;
+  get staleFiles(): ReadonlyMap<VolumeNumber, number> {
+    return this.#handles.staleFiles;
   }
 
   async #invalidate(what: Invalidation): Promise<void> {
     if (what.what === 'handles') {
       this.#mappedPages.shared(what.volume);
-      return this.#handles.voidAll(what.volume, what.why);
+      return this.#handles.markAllStale(what.volume, what.why);
     }
-    if (what.what === 'hold') return this.#inTime(this.#unlockedStores.writeBack(what.volume));
+    if (what.what === 'delegation-ends')
+      return this.#inTime(this.#unlockedStores.writeBack(what.volume));
     if (what.what === 'overdue') return this.#mappedPages.overdue(what);
     if (what.what === 'volume') {
       this.#mappedPages.forget(what.volume);
@@ -356,7 +357,7 @@ export class MountServer {
         .catch((error: unknown) => observer.onProblem?.('pages.kept', { error }));
     }, UNPROTECTED_MS_MAX).unref();
     for (const [handle, { node, write, isPaged }] of this.#handles.entries()) {
-      const isAlone = isPaged && !this.#handles.isVoid(handle);
+      const isAlone = isPaged && !this.#handles.isStale(handle);
       fileSystem.reopen(node, { write, isAlone });
       this.#handles.inodes.ensure(node).writeLocks.inherited(handle);
       if (write) this.#unlockedStores.putOff(node);

@@ -19,7 +19,7 @@ export class PendingRequest implements RequestContext {
   readonly readAtMs: number;
   doneReading: Promise<void> | undefined;
   asOwner: number | undefined;
-  leavesHolds: boolean | undefined;
+  leavesDelegations: boolean | undefined;
   #abort: AbortController | undefined;
   #second: SecondStep | undefined;
   #isInterrupted = false;

@@ -45,9 +45,9 @@ export function makeScratchDirectory(parent: string, files: ScratchFiles): strin
 
 /** `most`, halved until it takes at most half of the room in a directory, but not below `least`. */
 export function filesThatFit(path: string, least: ScratchFiles, most: ScratchFiles): ScratchFiles {
-  const room = freeBytes(path) / 2;
+  const space = freeBytes(path) / 2;
   let files = most;
-  while (neededBytes(files) > Math.max(room, neededBytes(least)))
+  while (neededBytes(files) > Math.max(space, neededBytes(least)))
     files = {
       fileBytes: Math.max(least.fileBytes, Math.floor(files.fileBytes / 2)),
       smallFiles: Math.max(least.smallFiles, Math.floor(files.smallFiles / 2)),

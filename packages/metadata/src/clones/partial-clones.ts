@@ -48,7 +48,7 @@ export type BaseOrigin = Pick<RemoteBaseRecord, 'shard' | 'volume' | 'generation
  * Queries a snapshot at the leader of another shard. Throws ESTALE, or an outage after a bounded
  * wait.
  */
-export type LookAtBase = (
+export type QueryBase = (
   origin: BaseOrigin,
   wanted: BaseView & { readonly at: number },
 ) => Promise<BaseRecords>;
@@ -82,7 +82,7 @@ export class BaseMemory {
    * The map for the next `count` records. They must share one, because a region is useless without
    * its chunks.
    */
-  roomFor(count: number): Learned {
+  spaceFor(count: number): Learned {
     if (this.#learned.size + count > REMEMBERED_MAX) this.#learned = new Map();
     return this.#learned;
   }
@@ -92,7 +92,7 @@ export class BaseMemory {
 export interface PartialClonesParts {
   readonly state: StateSource;
   readonly memory: BaseMemory;
-  readonly look: LookAtBase;
+  readonly look: QueryBase;
 }
 
 /**
@@ -102,7 +102,7 @@ export interface PartialClonesParts {
 class PartialClones implements StateSource {
   readonly #state: StateSource;
   readonly #memory: BaseMemory;
-  readonly #look: LookAtBase;
+  readonly #look: QueryBase;
   readonly #remembered: Learned;
   readonly #learned: Learned = new Map();
   /** Keys that were read and that the state itself does not know. */
@@ -214,7 +214,7 @@ class PartialClones implements StateSource {
   }
 
   #learn(volume: VolumeNumber, { records, beside, chunks }: BaseRecords): void {
-    const memory = this.#memory.roomFor(records.length + beside.length + chunks.length);
+    const memory = this.#memory.spaceFor(records.length + beside.length + chunks.length);
     const put = (key: Uint8Array, bytes: Uint8Array | null): void => {
       const name = keyText(key);
       this.#learned.set(name, bytes);

@@ -112,7 +112,7 @@ const owner = { mode: whole(MODE_MAX), uid: uint32, gid: uint32 };
 
 const generation = whole(Number.MAX_SAFE_INTEGER, 1);
 const count = whole(Number.MAX_SAFE_INTEGER, 1);
-const turn = whole(Number.MAX_SAFE_INTEGER);
+const epoch = whole(Number.MAX_SAFE_INTEGER);
 const peer = whole(PEER_NUMBER_MAX, 1);
 const batch = {
   steps: list(object({ timeNs: time, operation: any }), LIMITS.batchStepsMax),
@@ -145,23 +145,23 @@ const OPERATIONS: {
   readonly [Name in Operation['op']]: ChecksOf<Omit<Extract<Operation, { op: Name }>, 'op'>>;
 } = {
   'init-volume': { name: latin1(LIMITS.volumeNameBytesMax), ...owner, ...quotas },
-  'set-quota': { ...quotas, turn: optional(quota) },
+  'set-quota': { ...quotas, revision: optional(quota) },
   'set-access': {
     access: oneOf('many', 'single'),
     attached: list(latin1(255), LIMITS.volumesMax),
     keptBy: optional(latin1(255)),
-    turn: optional(quota),
+    revision: optional(quota),
   },
-  'attach-volume': { host: latin1(255), turn: optional(quota) },
-  'detach-volume': { host: latin1(255), turn: optional(quota), isNoted: optional(flag) },
+  'attach-volume': { host: latin1(255), revision: optional(quota) },
+  'detach-volume': { host: latin1(255), revision: optional(quota), isNoted: optional(flag) },
   'enter-volume': { of: session },
   'leave-volume': {},
   'use-alone': {},
   'stop-caching': { ino, isTree: optional(flag) },
   'resume-caching': { ino },
-  'destroy-volume': { force: flag, turn: optional(quota) },
-  'trash-volume': { force: flag, turn: quota },
-  'untrash-volume': { name: latin1(LIMITS.volumeNameBytesMax), turn: quota },
+  'destroy-volume': { force: flag, revision: optional(quota) },
+  'trash-volume': { force: flag, revision: quota },
+  'untrash-volume': { name: latin1(LIMITS.volumeNameBytesMax), revision: quota },
   'create-snapshot': {
     name,
     origin: optional(latin1(128)),
@@ -285,32 +285,32 @@ const OPERATIONS: {
   },
   'close-session': {},
   'note-absence': { of: session, isAway: flag },
-  'expire-session': { expired: session, intents: optional(turn) },
-  'keep-intents': { peers: list(peer, INTENT_PEERS_MAX), turn },
+  'expire-session': { expired: session, intents: optional(epoch) },
+  'keep-intents': { peers: list(peer, INTENT_PEERS_MAX), epoch },
   'replay-intents': {
     of: session,
-    turn,
+    epoch,
     batches: list(object(intended), BATCHES_MAX),
-    keepsHold: optional(flag),
+    keepsDelegation: optional(flag),
   },
   'acquire-delegation': {
     exclusive: optional(flag),
     around: optional(ino),
     orFile: optional(flag),
-    steady: optional(list(ino, LIMITS.heldDirectoriesMax)),
-    shared: optional(list(ino, LIMITS.heldDirectoriesMax)),
+    steady: optional(list(ino, LIMITS.delegatedDirectoriesMax)),
+    shared: optional(list(ino, LIMITS.delegatedDirectoriesMax)),
   },
   batch,
   'return-delegation': {
     isLost: optional(flag),
     of: optional(session),
     directory: optional(ino),
-    also: optional(list(ino, LIMITS.heldDirectoriesMax)),
-    intents: optional(turn),
+    also: optional(list(ino, LIMITS.delegatedDirectoriesMax)),
+    intents: optional(epoch),
   },
   reclaim: { keys: list(bytes(KEY_BYTES_MAX), KEYS_MAX) },
   'chunks-collected': { places: list(whole(Number.MAX_SAFE_INTEGER), KEYS_MAX) },
-  'fence-chunks': { before: whole(CHUNK_NUMBERS_MAX) },
+  'raise-gc-watermark': { before: whole(CHUNK_NUMBERS_MAX) },
 };
 
 const range = { offset, length: whole(LIMITS.extentsViewBytesMax) };
@@ -325,7 +325,7 @@ const VIEWS: {
     after: whole(Number.MAX_SAFE_INTEGER),
     count: whole(Number.MAX_SAFE_INTEGER, 1),
     isAhead: optional(flag),
-    leavesHolds: optional(flag),
+    leavesDelegations: optional(flag),
   },
   'read-link': { ino },
   xattr: { ino, name },

@@ -61,7 +61,7 @@ function addChunk(
   { volume, chunk }: ChunkOfVolume,
   length: number,
 ): void {
-  checkFence(transaction, chunk);
+  checkGcWatermark(transaction, chunk);
   transaction.write(CHUNK, chunkKey(volume, chunk), { length, liveBytes: 0, freed: 0 });
 }
 
@@ -69,11 +69,11 @@ function addChunk(
  * Refuses a chunk below the GC watermark: peers may already be deleting it
  * (packages/repair/README.md).
  */
-function checkFence(transaction: Transaction, chunk: ChunkId): void {
-  const { fencedBefore } = countersOf(transaction);
-  if (madeAtOf(chunk) >= fencedBefore) return;
+function checkGcWatermark(transaction: Transaction, chunk: ChunkId): void {
+  const { gcWatermark } = countersOf(transaction);
+  if (madeAtOf(chunk) >= gcWatermark) return;
   throw new HoldfastError('CHUNK_FREED', 'the chunk was made too long ago to be named only now', {
-    detail: { chunk, fencedBefore },
+    detail: { chunk, gcWatermark },
   });
 }
 

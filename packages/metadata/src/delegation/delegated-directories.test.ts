@@ -9,7 +9,7 @@ import {
 } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { inlineExtent, TestShard } from '../test-shard.ts';
-import { holdsInTheWay } from '../views.ts';
+import { conflictingDelegations } from '../views.ts';
 import { DelegatedVolume } from './delegated-volume.ts';
 
 describe('a delegated directory', () => {
@@ -51,7 +51,7 @@ describe('a delegated directory', () => {
 
   /** The delegations that a query of the other session has to wait for. */
   const inTheWay = (view: View): unknown =>
-    holdsInTheWay(shard.state, { session: other, volume: shard.volume, view });
+    conflictingDelegations(shard.state, { session: other, volume: shard.volume, view });
 
   it('gets no inode with a number from before a snapshot, which backups would miss', async () => {
     shard.do({ op: 'create-snapshot', name: 's' });
@@ -238,10 +238,10 @@ describe('a delegated directory', () => {
       flag: 'replace',
     });
     expect(await held.view({ view: 'attributes', ino: sub })).toMatchObject({
-      attributes: { isUncached: true },
+      attributes: { isNoCache: true },
     });
     expect(send()).toBe('ok');
-    expect((await shard.attributes(sub)).isUncached).toBeUndefined();
+    expect((await shard.attributes(sub)).isNoCache).toBeUndefined();
     expect(held.hasEndedPart([])).toBe(true);
   });
 

@@ -25,13 +25,13 @@ import { SESSION_ID } from '../format/shard-records.ts';
 import { findEntry, type Place } from '../namespace/dentries.ts';
 import { isLeftToOthers } from '../namespace/orphan-inodes.ts';
 import { changesRights } from '../no-cache/rights.ts';
-import { hasUncachedNames, partWith } from '../no-cache/subtrees.ts';
+import { hasNoCacheNames, partWith } from '../no-cache/subtrees.ts';
 import { isOpen } from '../sessions/open-sessions.ts';
 import type { DelegatedDirectories } from './delegation-record.ts';
-import { ownHold, type Visitor } from './own-delegation.ts';
+import { ownDelegation, type Visitor } from './own-delegation.ts';
 
 /** A delegated directory and the session that holds the delegation. */
-export interface DirectoryHold {
+export interface SubtreeDelegation {
   readonly session: SessionId;
   readonly directory: InodeNumber;
 }
@@ -40,8 +40,8 @@ const REMOVES_NAME: ReadonlySet<Operation['op']> = new Set(['rename', 'rmdir', '
 
 /** The subtree delegations of open sessions in a volume. */
 export function openHolds(context: InVolume): readonly DelegatedDirectories[] {
-  const { heldDirectories } = volumeOf(context);
-  return heldDirectories.filter(({ holder }) => isOpen(context, holder));
+  const { delegatedDirectories } = volumeOf(context);
+  return delegatedDirectories.filter(({ holder }) => isOpen(context, holder));
 }
 
 /** Yields an inode and its ancestors, nearest first, without the root. */
@@ -74,18 +74,18 @@ function holdWith(
   { transaction, volume }: InVolume,
   ino: InodeNumber,
   holds: readonly DelegatedDirectories[],
-): HeldPlace | undefined {
-  const hold = holdAround({ transaction, volume }, ino, holds);
+): DelegatedPlace | undefined {
+  const hold = delegationAround({ transaction, volume }, ino, holds);
   if (hold === undefined) return undefined;
   return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
 }
 
 /** The delegation whose top is the inode itself or an ancestor of it. */
-function holdAround(
+function delegationAround(
   context: InVolume,
   ino: InodeNumber,
   holds: readonly DelegatedDirectories[],
-): HeldPlace | undefined {
+): DelegatedPlace | undefined {
   for (const directory of wayUp(context, ino)) {
     const hold = holds.find(({ directories }) => directories.includes(directory));
     if (hold !== undefined) return { holder: hold.holder, directory };
@@ -144,12 +144,12 @@ function* inodesAt(context: InVolume, places: readonly Place[]): Generator<Inode
  * Whether an operation lies entirely within the session's own subtree delegations. Throws
  * DELEGATED, with the conflicting `holds`, if it touches those of other sessions.
  */
-export function isInOwnHold(context: Visitor, operation: Operation): boolean {
+export function isInOwnDelegation(context: Visitor, operation: Operation): boolean {
   const holds = openHolds(context);
   if (holds.length === 0) return false;
   const about = aboutOf(operation);
   if (about === undefined) {
-    checkHeldDirectories(context);
+    checkDelegatedDirectories(context);
     return false;
   }
   const around = [...inodesOf(context, about)].map((ino) => holdWith(context, ino, holds));
@@ -163,15 +163,15 @@ export function isInOwnHold(context: Visitor, operation: Operation): boolean {
 }
 
 /** Whether an operation changes files, and only those in no-cache subtrees. */
-export function isAllUncached(context: Visitor, operation: Operation): boolean {
-  if (volumeOf(context).uncached.length === 0 || !mayBeSentLater(operation)) return false;
+export function isAllNoCache(context: Visitor, operation: Operation): boolean {
+  if (volumeOf(context).noCache.length === 0 || !mayBeSentLater(operation)) return false;
   if (changesRightsOfCachedName(context, operation)) return false;
   const about = aboutOf(operation);
-  const isUncached = (ino: InodeNumber): boolean => partWith(context, ino) !== undefined;
+  const isNoCache = (ino: InodeNumber): boolean => partWith(context, ino) !== undefined;
   return (
     about !== undefined &&
-    inodesOf(context, about).every(isUncached) &&
-    inodesAt(context, about.places).every((ino) => hasUncachedNames(context, ino))
+    inodesOf(context, about).every(isNoCache) &&
+    inodesAt(context, about.places).every((ino) => hasNoCacheNames(context, ino))
   );
 }
 
@@ -179,7 +179,7 @@ function changesRightsOfCachedName(context: InVolume, operation: Operation): boo
   return (
     'ino' in operation &&
     changesRights(context, operation) &&
-    !hasUncachedNames(context, operation.ino)
+    !hasNoCacheNames(context, operation.ino)
   );
 }
 
@@ -187,7 +187,7 @@ function changesRightsOfCachedName(context: InVolume, operation: Operation): boo
 function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
   return (
     'ino' in operation &&
-    volumeOf(context).uncached.some(({ ino }) => ino === operation.ino) &&
+    volumeOf(context).noCache.some(({ ino }) => ino === operation.ino) &&
     changesRights(context, operation)
   );
 }
@@ -197,7 +197,7 @@ function movedBy(
   context: InVolume,
   operation: Operation,
   holds: readonly DelegatedDirectories[],
-): readonly HeldPlace[] {
+): readonly DelegatedPlace[] {
   if (operation.op === 'link')
     return placesAmong(holds, (directory) => directory === operation.ino);
   if (!REMOVES_NAME.has(operation.op)) return [];
@@ -207,14 +207,14 @@ function movedBy(
   // Delegations never nest, so most changes need not check all of them.
   const mayBeAbove = (ino: InodeNumber): boolean =>
     inodeRecordOf(context, ino)?.kind === 'directory' &&
-    holdAround(context, ino, holds) === undefined;
+    delegationAround(context, ino, holds) === undefined;
   const directories = named.filter(mayBeAbove);
   const isAround = (directory: InodeNumber): boolean =>
     directories.length > 0 && oneAround(context, directory, directories) !== undefined;
   return placesAmong(holds, (directory) => named.includes(directory) || isAround(directory));
 }
 
-interface HeldPlace {
+interface DelegatedPlace {
   readonly holder: number;
   readonly directory: InodeNumber;
 }
@@ -222,7 +222,7 @@ interface HeldPlace {
 function placesAmong(
   holds: readonly DelegatedDirectories[],
   isWanted: (directory: InodeNumber) => boolean = () => true,
-): readonly HeldPlace[] {
+): readonly DelegatedPlace[] {
   return holds.flatMap(({ holder, directories }) =>
     directories.filter(isWanted).map((directory) => ({ holder, directory })),
   );
@@ -230,15 +230,20 @@ function placesAmong(
 
 const isOfOthers =
   ({ ordinal }: Pick<Context, 'ordinal'>) =>
-  ({ holder }: Pick<HeldPlace, 'holder'>): boolean =>
+  ({ holder }: Pick<DelegatedPlace, 'holder'>): boolean =>
     holder !== ordinal;
 
-function refuse(context: InVolume, places: readonly HeldPlace[]): void {
+function refuse(context: InVolume, places: readonly DelegatedPlace[]): void {
   if (places.length === 0) return;
-  throw new HoldfastError('DELEGATED', undefined, { detail: { holds: holdsAt(context, places) } });
+  throw new HoldfastError('DELEGATED', undefined, {
+    detail: { holds: delegationsAt(context, places) },
+  });
 }
 
-function holdsAt({ transaction }: InVolume, places: readonly HeldPlace[]): DirectoryHold[] {
+function delegationsAt(
+  { transaction }: InVolume,
+  places: readonly DelegatedPlace[],
+): SubtreeDelegation[] {
   const holders = new Map(places.map(({ directory, holder }) => [directory, holder]));
   return [...holders].flatMap(([directory, holder]) => {
     const session = transaction.read(SESSION_ID, ordinalKey(holder))?.session;
@@ -247,38 +252,41 @@ function holdsAt({ transaction }: InVolume, places: readonly HeldPlace[]): Direc
 }
 
 /** The subtree delegations of all sessions at or below a directory. */
-export function holdsBelow(context: InVolume, top: InodeNumber): readonly DirectoryHold[] {
+export function delegationsBelow(
+  context: InVolume,
+  top: InodeNumber,
+): readonly SubtreeDelegation[] {
   const isBelow = (directory: InodeNumber): boolean =>
     top === ROOT_INODE || oneAround(context, directory, [top]) !== undefined;
-  return holdsAt(context, placesAmong(openHolds(context), isBelow));
+  return delegationsAt(context, placesAmong(openHolds(context), isBelow));
 }
 
 /** Whether other sessions have subtree delegations in the volume. */
-export function isHeldByOthers(context: Visitor): boolean {
+export function isDelegatedToOthers(context: Visitor): boolean {
   return openHolds(context).some(({ holder }) => holder !== context.ordinal);
 }
 
 /** Throws DELEGATED while another session has a subtree delegation in the volume. */
-export function checkHeldDirectories(context: Visitor): void {
+export function checkDelegatedDirectories(context: Visitor): void {
   refuse(context, placesAmong(openHolds(context).filter(isOfOthers(context))));
 }
 
 /**
  * Throws DELEGATED while any session, including this one, has a subtree delegation in the volume.
  */
-export function checkNothingHeld(context: InVolume): void {
+export function checkNothingDelegated(context: InVolume): void {
   refuse(context, placesAmong(openHolds(context)));
 }
 
 /** Throws DELEGATED while any session has a subtree delegation within `part`. */
-export function checkHeldIn(context: InVolume, part: NoCacheSubtree): void {
+export function checkDelegatedIn(context: InVolume, part: NoCacheSubtree): void {
   const isIn = (directory: InodeNumber): boolean =>
     partWith(context, directory, [part]) !== undefined;
   refuse(context, placesAmong(openHolds(context), isIn));
 }
 
 /** Throws DELEGATED while the inode is the top of a subtree delegation. */
-export function checkNotHeld(context: InVolume, ino: InodeNumber): void {
+export function checkNotDelegated(context: InVolume, ino: InodeNumber): void {
   refuse(
     context,
     placesAmong(openHolds(context), (directory) => directory === ino),
@@ -286,7 +294,7 @@ export function checkNotHeld(context: InVolume, ino: InodeNumber): void {
 }
 
 /** The subtree delegations of other sessions that must be recalled before a query is answered. */
-export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHold[] {
+export function delegationsToRecall(context: Visitor, wanted: View): readonly SubtreeDelegation[] {
   const holds = openHolds(context).filter(isOfOthers(context));
   if (holds.length === 0) return [];
   const seen = seenBy(context, wanted)?.map((ino) => holdWith(context, ino, holds)?.directory);
@@ -295,12 +303,14 @@ export function holdsToAsk(context: Visitor, wanted: View): readonly DirectoryHo
     seen === undefined ||
     seen.includes(directory) ||
     (listed !== undefined && inodeRecordOf(context, directory)?.parent === listed);
-  return holdsAt(context, placesAmong(holds, isSeen));
+  return delegationsAt(context, placesAmong(holds, isSeen));
 }
 
 /** The directory of a listing that needs the attributes of all its entries. */
 function listedWithAttributes(wanted: View): InodeNumber | undefined {
-  return wanted.view === 'read-directory' && wanted.leavesHolds !== true ? wanted.ino : undefined;
+  return wanted.view === 'read-directory' && wanted.leavesDelegations !== true
+    ? wanted.ino
+    : undefined;
 }
 
 /** The tops of all subtree delegations, both directories and single files. */
@@ -331,16 +341,16 @@ export function returnDirectories(
   holder: number,
   some?: readonly InodeNumber[],
 ): void {
-  const { heldDirectories } = volumeOf(context);
-  if (!heldDirectories.some((one) => one.holder === holder)) return;
-  const left = heldDirectories.flatMap((one) => {
+  const { delegatedDirectories } = volumeOf(context);
+  if (!delegatedDirectories.some((one) => one.holder === holder)) return;
+  const left = delegatedDirectories.flatMap((one) => {
     if (one.holder !== holder) return [one];
     const directories = one.directories.filter(
       (other) => some !== undefined && !some.includes(other),
     );
     return directories.length === 0 ? [] : [{ ...one, directories }];
   });
-  changeVolume(context, { heldDirectories: left });
+  changeVolume(context, { delegatedDirectories: left });
 }
 
 /**
@@ -358,7 +368,7 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   if (operation.op === 'release-orphans') return 'inside';
   const about = aboutOf(operation);
   if (about === undefined) return 'across';
-  const { directories = [] } = ownHold(context) ?? {};
+  const { directories = [] } = ownDelegation(context) ?? {};
   // A second name ends the delegation of a file, so the delegation must be returned first.
   if (operation.op === 'link' && directories.includes(operation.ino)) return 'across';
   const { places, inodes } = about;
@@ -372,11 +382,11 @@ export function whereIs(context: Visitor, operation: Operation): Whereabouts {
   // Other hosts change names above the delegations, so the local copy of those may be stale. The
   // names on the path to a delegation cannot be: it is recalled before one of them changes.
   const above = withAllAround(context, directories).add(ROOT_INODE);
-  const leadsToHeld = (place: Place): boolean => {
+  const leadsToDelegated = (place: Place): boolean => {
     const entry = above.has(place.parent) ? findEntry(context, place) : undefined;
     return entry !== undefined && above.has(entry.ino);
   };
-  return places.some(leadsToHeld) ? 'across' : 'outside';
+  return places.some(leadsToDelegated) ? 'across' : 'outside';
 }
 
 /**
@@ -390,7 +400,7 @@ export function whereIsSeen(context: Visitor, wanted: View): Whereabouts {
   if (seenBy(context, wanted)?.every(isInside) === true) return 'inside';
   if (!('ino' in wanted) || mayHaveLeft(context, wanted.ino)) return 'across';
   if (listedWithAttributes(wanted) === undefined) return 'outside';
-  const own = ownHold(context)?.directories ?? [];
+  const own = ownDelegation(context)?.directories ?? [];
   return own.some((one) => inodeRecordOf(context, one)?.parent === wanted.ino)
     ? 'across'
     : 'outside';
@@ -407,7 +417,7 @@ function mayHaveLeft(context: InVolume, ino: InodeNumber): boolean {
 
 /** The session's delegated directories that an operation changes, moves or removes. */
 export function ownDirectoriesAt(context: Visitor, operation: Operation): readonly InodeNumber[] {
-  const { directories = [] } = ownHold(context) ?? {};
+  const { directories = [] } = ownDelegation(context) ?? {};
   const about = aboutOf(operation);
   if (about === undefined) return directories;
   const changed = [...about.inodes, ...about.places.map(({ parent }) => parent)].map((ino) =>
@@ -424,11 +434,11 @@ export function ownDirectoriesAt(context: Visitor, operation: Operation): readon
 
 /** The session's delegated directory that is the inode itself or an ancestor of it. */
 export function ownDirectoryWith(context: Visitor, ino: InodeNumber): InodeNumber | undefined {
-  return oneAround(context, ino, ownHold(context)?.directories ?? []);
+  return oneAround(context, ino, ownDelegation(context)?.directories ?? []);
 }
 
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
-  const own = ownHold(context);
+  const own = ownDelegation(context);
   const holds = own === undefined ? [] : [own];
   return (ino) => holdWith(context, ino, holds) !== undefined;
 }

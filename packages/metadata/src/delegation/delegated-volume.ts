@@ -19,7 +19,7 @@ import {
   type VolumeNumber,
   type VolumeSpace,
 } from '@holdfast/protocol';
-import { applyHeld } from '../apply.ts';
+import { applyDelegated } from '../apply.ts';
 import { volumeOf } from '../context.ts';
 import { inodeKey } from '../format/keys.ts';
 import { INODE } from '../format/records.ts';
@@ -29,11 +29,11 @@ import { askUntilKnown, missingIn } from '../state/ask-until-known.ts';
 import { Transaction } from '../state/transaction.ts';
 import { view } from '../views.ts';
 import { ownDirectoriesAt, ownDirectoryWith, whereIsSeen } from './delegated-directories.ts';
-import type { QuotaShare } from './delegation-record.ts';
+import type { QuotaGrant } from './delegation-record.ts';
 import { type AskRecords, KnownState } from './known-state.ts';
-import { nextNumberOf, ownHold, type Visitor } from './own-delegation.ts';
+import { nextNumberOf, ownDelegation, type Visitor } from './own-delegation.ts';
 import { KNOWN_BYTES_MAX } from './page-choice.ts';
-import { isShareSpent } from './quota-shares.ts';
+import { isShareSpent } from './quota-grants.ts';
 
 /**
  * The limit on pieces whose chunks the shard must recount for unsent changes. This many block each
@@ -62,7 +62,7 @@ const ASK_THE_SHARD: ReadonlySet<string> = new Set<ErrorCode>([
  * Queries that are answered locally: they read the current state, and nothing that the shard
  * changes by itself.
  */
-const LOOKS_HERE: ReadonlySet<View['view']> = new Set<View['view']>([
+const LOCAL_QUERIES: ReadonlySet<View['view']> = new Set<View['view']>([
   'lookup',
   'attributes',
   'read-directory',
@@ -76,9 +76,9 @@ const LOOKS_HERE: ReadonlySet<View['view']> = new Set<View['view']>([
 ]);
 
 /** Whether {@link DelegatedVolume.view} can answer a query. */
-export function isLookHere(wanted: View): boolean {
+export function isLocalQuery(wanted: View): boolean {
   if (wanted.at !== undefined) return false;
-  return wanted.view === 'test-lock' ? wanted.confirmed !== true : LOOKS_HERE.has(wanted.view);
+  return wanted.view === 'test-lock' ? wanted.confirmed !== true : LOCAL_QUERIES.has(wanted.view);
 }
 
 /** The delegated volume, its holder, and how to fetch its records. */
@@ -112,7 +112,7 @@ export class DelegatedVolume {
   #basis = Symbol();
   #isSpent = false;
   /** The quota grant as it was after the first change. */
-  #firstShare: QuotaShare | undefined;
+  #firstShare: QuotaGrant | undefined;
 
   constructor(options: DelegatedVolumeOptions) {
     this.#options = options;
@@ -156,11 +156,11 @@ export class DelegatedVolume {
   }
 
   /**
-   * Whether the local copy has a no-cache subtree that is no longer in `uncached`. It keeps that
+   * Whether the local copy has a no-cache subtree that is no longer in `noCache`. It keeps that
    * subtree until {@link forget}.
    */
-  hasEndedPart(uncached: readonly InodeNumber[]): boolean {
-    return this.#ifKnown(volumeOf)?.uncached.some(({ ino }) => !uncached.includes(ino)) === true;
+  hasEndedPart(noCache: readonly InodeNumber[]): boolean {
+    return this.#ifKnown(volumeOf)?.noCache.some(({ ino }) => !noCache.includes(ino)) === true;
   }
 
   /**
@@ -248,7 +248,7 @@ export class DelegatedVolume {
       if (outcome?.ok !== true) return outcome;
       state.settle();
       const visitor = this.#visitor(state);
-      const own = ownHold(visitor);
+      const own = ownDelegation(visitor);
       this.#firstShare ??= own?.share;
       this.#isSpent =
         own !== undefined &&
@@ -297,7 +297,7 @@ export class DelegatedVolume {
   }
 
   /**
-   * Answers a query that passes {@link isLookHere}. Returns undefined if the shard must answer; the
+   * Answers a query that passes {@link isLocalQuery}. Returns undefined if the shard must answer; the
    * caller must then drop the cache. For 'outside' and 'across', see {@link whereIsSeen}. Throws
    * the query's refusals, and outages from fetching records.
    */
@@ -332,7 +332,7 @@ export class DelegatedVolume {
 /** Returns undefined if the cached records are inconsistent. */
 function applyIn(state: KnownState, command: Command): CommandResult | undefined {
   try {
-    return applyHeld(state, command);
+    return applyDelegated(state, command);
   } catch (error) {
     if (isMisfit(error)) return undefined;
     throw error;

@@ -10,14 +10,14 @@ export interface DelegatedDirectories {
   readonly next: number;
   readonly end: number;
   /** Absent when the volume has no quota. */
-  readonly share?: QuotaShare;
+  readonly share?: QuotaGrant;
 }
 
 /**
  * A quota grant: what a session may still add to a volume without asking. A field is absent if that
  * quota has no limit.
  */
-export interface QuotaShare {
+export interface QuotaGrant {
   readonly bytes?: number;
   readonly inodes?: number;
 }

@@ -29,21 +29,21 @@ const hold = (wish: Wish, session = shard.session) =>
 
 it('grants few directories on trial, and more for steady places', () => {
   const around = shard.mkdir('one-more');
-  for (const one of directories(LIMITS.heldOnTrialMax))
+  for (const one of directories(LIMITS.delegatedOnTrialMax))
     expect(hold({ around: one })).toContain(one);
   expect(hold({ around })).toBeUndefined();
   expect(hold({ steady: [around] })).toContain(around);
-  expect(hold({ steady: directories(LIMITS.heldDirectoriesMax) })).toHaveLength(
-    LIMITS.heldDirectoriesMax,
+  expect(hold({ steady: directories(LIMITS.delegatedDirectoriesMax) })).toHaveLength(
+    LIMITS.delegatedDirectoriesMax,
   );
   // New numbers are granted however many delegations there are.
-  expect(hold({ around })).toHaveLength(LIMITS.heldDirectoriesMax);
+  expect(hold({ around })).toHaveLength(LIMITS.delegatedDirectoriesMax);
 });
 
 it('grants only as many as on trial when the volume has too many delegations', () => {
-  for (let host = 0; host < LIMITS.heldInVolumeMax / LIMITS.heldDirectoriesMax; host++)
-    hold({ steady: directories(LIMITS.heldDirectoriesMax) }, shard.open(host + 2));
-  expect(hold({ steady: directories(20) })).toHaveLength(LIMITS.heldOnTrialMax);
+  for (let host = 0; host < LIMITS.delegatedInVolumeMax / LIMITS.delegatedDirectoriesMax; host++)
+    hold({ steady: directories(LIMITS.delegatedDirectoriesMax) }, shard.open(host + 2));
+  expect(hold({ steady: directories(20) })).toHaveLength(LIMITS.delegatedOnTrialMax);
 });
 
 it('leaves out steady places that others hold or use, or that are gone', () => {
@@ -90,7 +90,7 @@ it('leaves out a steady place in a directory that is delegated to the session', 
 
 it('grants a directory in place of those below it, however many are delegated', () => {
   const jobs = shard.mkdir('jobs');
-  const beside = directories(LIMITS.heldOnTrialMax);
+  const beside = directories(LIMITS.delegatedOnTrialMax);
   hold({ steady: [...beside, shard.mkdir('a', jobs)], shared: [jobs] });
   expect(hold({ around: jobs })).toEqual([...beside, jobs]);
 });

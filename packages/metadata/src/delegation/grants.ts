@@ -3,8 +3,8 @@ import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { isDirectory, partWith } from '../no-cache/subtrees.ts';
 import { inodeRecordOf, openHolds, wayUp, withAllAround } from './delegated-directories.ts';
-import { ownHold } from './own-delegation.ts';
-import { newShare } from './quota-shares.ts';
+import { ownDelegation } from './own-delegation.ts';
+import { newShare } from './quota-grants.ts';
 
 /** Inode and content numbers per grant. Those that the session does not use are never used. */
 const NUMBERS = 16_384;
@@ -15,7 +15,7 @@ const NUMBERS = 16_384;
 const SHARED_NUMBERS = 1_024;
 
 /** A request for subtree delegations: see 'acquire-delegation'. */
-interface HoldWish {
+interface SubtreeRequest {
   readonly around: InodeNumber;
   readonly shared: readonly InodeNumber[];
   readonly orFile: boolean;
@@ -27,9 +27,9 @@ interface HoldWish {
  * grant if it has them already. Returns all its delegated directories, or undefined if nothing
  * changed. Throws DELEGATED while other sessions may have cached their contents.
  */
-export function holdDirectories(
+export function delegateDirectories(
   context: Context,
-  wish: HoldWish,
+  wish: SubtreeRequest,
   checkCaches: () => void,
 ): readonly InodeNumber[] | undefined {
   const { ordinal } = context;
@@ -47,7 +47,7 @@ export function holdDirectories(
   for (const place of wish.steady) choice.addSteady(place);
   const hasAround = choice.addAround(wish);
   const { directories } = choice;
-  const before = ownHold(context);
+  const before = ownDelegation(context);
   const added = directories.filter((one) => before?.directories.includes(one) !== true);
   if (!hasAround && added.length === 0) return undefined;
   if (added.some((one) => partWith(context, one) === undefined)) checkCaches();
@@ -58,7 +58,7 @@ export function holdDirectories(
     // The session may have had a write delegation of the whole volume that it has forgotten.
     isExclusive: false,
     nextInode: numbers.end,
-    heldDirectories: [...others, { holder: ordinal, directories, ...numbers, ...bounds }],
+    delegatedDirectories: [...others, { holder: ordinal, directories, ...numbers, ...bounds }],
   });
   return directories;
 }
@@ -70,7 +70,7 @@ export function holdDirectories(
 class Choice {
   readonly #context: Context;
   readonly #ofOthers: ReadonlySet<InodeNumber>;
-  readonly #uncached: readonly InodeNumber[];
+  readonly #noCache: readonly InodeNumber[];
   /** The tops of other sessions' delegations and of no-cache subtrees, and all their ancestors. */
   readonly #blocked: ReadonlySet<InodeNumber>;
   readonly #aboveShared: ReadonlySet<InodeNumber>;
@@ -82,13 +82,16 @@ class Choice {
   constructor(context: Context, ofOthers: readonly InodeNumber[], shared: readonly InodeNumber[]) {
     this.#context = context;
     this.#ofOthers = new Set(ofOthers);
-    this.#uncached = volumeOf(context).uncached.map(({ ino }) => ino);
-    this.#blocked = withAllAround(context, [...ofOthers, ...this.#uncached]);
+    this.#noCache = volumeOf(context).noCache.map(({ ino }) => ino);
+    this.#blocked = withAllAround(context, [...ofOthers, ...this.#noCache]);
     this.#aboveShared = withAllAround(context, shared);
-    const { directories = [] } = ownHold(context) ?? {};
+    const { directories = [] } = ownDelegation(context) ?? {};
     this.#own = new Map(directories.map((one) => [one, [...wayUp(context, one)]]));
-    const left = Math.max(LIMITS.heldOnTrialMax, LIMITS.heldInVolumeMax - ofOthers.length);
-    this.#steadyMax = Math.min(LIMITS.heldDirectoriesMax, left);
+    const left = Math.max(
+      LIMITS.delegatedOnTrialMax,
+      LIMITS.delegatedInVolumeMax - ofOthers.length,
+    );
+    this.#steadyMax = Math.min(LIMITS.delegatedDirectoriesMax, left);
   }
 
   get directories(): readonly InodeNumber[] {
@@ -99,11 +102,11 @@ class Choice {
    * Adds the requested place. If others use even the inode's own directory, it still takes that
    * directory or, with `orFile`, the file. Returns false if it is refused.
    */
-  addAround({ around, orFile }: HoldWish): boolean {
+  addAround({ around, orFile }: SubtreeRequest): boolean {
     const way = this.#wayUp(around);
     if (way.some((ino) => this.#own.has(ino))) return true;
     const free = this.#freeOn(way).filter((ino) => orFile || isDirectory(this.#context, ino));
-    return this.#add(this.#highestUnshared(free) ?? free[0], LIMITS.heldOnTrialMax);
+    return this.#add(this.#highestUnshared(free) ?? free[0], LIMITS.delegatedOnTrialMax);
   }
 
   /** Adds a steady place, but never one that others are known to use. */
@@ -123,9 +126,9 @@ class Choice {
     if (way.some((ino) => this.#ofOthers.has(ino))) return [];
     // Nobody caches anything of such a file but its name, so delegating it costs other hosts
     // nothing.
-    const isUncachedFile = (ino: InodeNumber): boolean =>
-      this.#uncached.includes(ino) && !isDirectory(this.#context, ino);
-    return way.filter((ino) => !this.#blocked.has(ino) || isUncachedFile(ino));
+    const isNoCacheFile = (ino: InodeNumber): boolean =>
+      this.#noCache.includes(ino) && !isDirectory(this.#context, ino);
+    return way.filter((ino) => !this.#blocked.has(ino) || isNoCacheFile(ino));
   }
 
   #highestUnshared(way: readonly InodeNumber[]): InodeNumber | undefined {

@@ -34,6 +34,7 @@ export function holdingsOfSession(
   return {
     volumeName: volume.name,
     whole: volume.holders.includes(ordinal) ? mode : 'none',
-    directories: volume.heldDirectories.find(({ holder }) => holder === ordinal)?.directories ?? [],
+    directories:
+      volume.delegatedDirectories.find(({ holder }) => holder === ordinal)?.directories ?? [],
   };
 }

@@ -142,7 +142,7 @@ it('forgets the lengths of chunks too when they are very many', () => {
 
 it('leaves a write to the shard when its chunk is below the GC watermark', async () => {
   const { ino } = shard.create('file');
-  shard.internal({ op: 'fence-chunks', before: 1 });
+  shard.internal({ op: 'raise-gc-watermark', before: 1 });
   expect(await hold().execute(writeOfChunk(ino), { done: () => {} })).toBeUndefined();
 });
 

@@ -9,16 +9,16 @@ import type { DelegatedDirectories } from './delegation-record.ts';
 export type Visitor = InVolume & Pick<Context, 'ordinal' | 'isHolder'>;
 
 /** The session's subtree delegations; undefined if it has none. */
-export function ownHold(context: Visitor): DelegatedDirectories | undefined {
-  return volumeOf(context).heldDirectories.find(({ holder }) => holder === context.ordinal);
+export function ownDelegation(context: Visitor): DelegatedDirectories | undefined {
+  return volumeOf(context).delegatedDirectories.find(({ holder }) => holder === context.ordinal);
 }
 
 /** Changes fields of the record of the session's subtree delegations. */
-export function changeOwnHold(context: Visitor, change: Partial<DelegatedDirectories>): void {
-  const heldDirectories = volumeOf(context).heldDirectories.map((one) =>
+export function changeOwnDelegation(context: Visitor, change: Partial<DelegatedDirectories>): void {
+  const delegatedDirectories = volumeOf(context).delegatedDirectories.map((one) =>
     one.holder === context.ordinal ? { ...one, ...change } : one,
   );
-  changeVolume(context, { heldDirectories });
+  changeVolume(context, { delegatedDirectories });
 }
 
 /**
@@ -26,14 +26,14 @@ export function changeOwnHold(context: Visitor, change: Partial<DelegatedDirecto
  * applies instead. Throws CONFLICT if the grant is used up.
  */
 export function takeOwnNumber(context: Visitor): number | undefined {
-  const own = context.isHolder === true ? ownHold(context) : undefined;
+  const own = context.isHolder === true ? ownDelegation(context) : undefined;
   if (own === undefined) return undefined;
   if (own.next >= own.end) throw new HoldfastError('CONFLICT', 'the session needs new numbers');
-  changeOwnHold(context, { next: own.next + 1 });
+  changeOwnDelegation(context, { next: own.next + 1 });
   return own.next;
 }
 
 /** The number that the holder's next inode gets. */
 export function nextNumberOf(context: Visitor): number {
-  return ownHold(context)?.next ?? volumeOf(context).nextInode;
+  return ownDelegation(context)?.next ?? volumeOf(context).nextInode;
 }

@@ -7,7 +7,7 @@ import { VOLUME } from '../format/records.ts';
 import { exclusiveHolder } from '../operations/volumes.ts';
 import type { StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
-import { ownHold } from './own-delegation.ts';
+import { ownDelegation } from './own-delegation.ts';
 import { basesOf, flatPage, storedPage } from './record-pages.ts';
 
 /** The most records in one response. */
@@ -19,7 +19,8 @@ export async function recordsFrom(
   context: Context,
   { from, count }: Extract<View, { view: 'records' }>,
 ): Promise<KnownRecords> {
-  const isHolder = exclusiveHolder(context) === context.session || ownHold(context) !== undefined;
+  const isHolder =
+    exclusiveHolder(context) === context.session || ownDelegation(context) !== undefined;
   if (!isHolder || !mayBeTold(context, from))
     throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
   // Read a single record directly, because a scan costs several times as much.

@@ -43,8 +43,8 @@ export interface ShardVolumeRecord extends VolumeUse {
   readonly quotaBytes: number;
   readonly quotaInodes: number;
   /** The registry revisions of the last 'set-quota' and of the last 'set-access'. */
-  readonly quotaTurn: number;
-  readonly accessTurn: number;
+  readonly quotaRevision: number;
+  readonly accessRevision: number;
   /**
    * Ordinals of the sessions with a delegation of the volume. Entries of ended sessions are stale.
    */
@@ -52,12 +52,12 @@ export interface ShardVolumeRecord extends VolumeUse {
   /** True if the only holder has a write delegation, and so may have changes to write back. */
   readonly isExclusive: boolean;
   /** The subtree delegations. Empty during a write delegation of the whole volume. */
-  readonly heldDirectories: readonly DelegatedDirectories[];
+  readonly delegatedDirectories: readonly DelegatedDirectories[];
   /**
    * The no-cache subtrees (no-cache/subtrees.ts). Empty during a write delegation of the whole
    * volume.
    */
-  readonly uncached: readonly NoCacheSubtree[];
+  readonly noCache: readonly NoCacheSubtree[];
   /**
    * Counts the cuts whose regions were deleted during a write or subtree delegation. A holder must
    * not combine an inode read after such a deletion with a region read before it: the truncated
@@ -85,7 +85,7 @@ export interface ShardVolumeRecord extends VolumeUse {
    * The registry revision of its last move into or out of the trash, or one above that of a refused
    * removal; 0 if there was none.
    */
-  readonly trashTurn: number;
+  readonly trashRevision: number;
 }
 
 /** The initial fields of a volume that is neither a clone nor a tree made by a rollback. */
@@ -94,12 +94,12 @@ export const NEW_VOLUME = {
   newestPin: 0,
   orphanBytes: 0,
   orphanInodes: 0,
-  quotaTurn: 0,
-  accessTurn: 0,
+  quotaRevision: 0,
+  accessRevision: 0,
   holders: [],
   isExclusive: false,
-  heldDirectories: [],
-  uncached: [],
+  delegatedDirectories: [],
+  noCache: [],
   finishedCuts: 0,
   baseVolume: 0 as VolumeNumber,
   baseGeneration: 0,
@@ -109,7 +109,7 @@ export const NEW_VOLUME = {
   isClosed: false,
   isRemoteBase: false,
   isTrashed: false,
-  trashTurn: 0,
+  trashRevision: 0,
   ...FOR_MANY_HOSTS,
   displaced: [],
 } as const;
@@ -128,8 +128,8 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   quotaInodes: { short: 'qi', absent: 0 },
   holders: { short: 'h', absent: [] },
   isExclusive: { short: 'ex', absent: false },
-  heldDirectories: { short: 'hd', absent: [] },
-  uncached: { short: 'uc', absent: [] },
+  delegatedDirectories: { short: 'hd', absent: [] },
+  noCache: { short: 'uc', absent: [] },
   finishedCuts: { short: 'fc', absent: 0 },
   baseVolume: { short: 'bv', absent: 0 as VolumeNumber },
   baseGeneration: { short: 'bg', absent: 0 },
@@ -140,9 +140,9 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   isRemoteBase: { short: 'sh', absent: false },
   ...USE_FIELDS,
   isTrashed: { short: 'tr', absent: false },
-  trashTurn: { short: 'tt', absent: 0 },
-  quotaTurn: { short: 'qt', absent: 0 },
-  accessTurn: { short: 'ac', absent: 0 },
+  trashRevision: { short: 'tt', absent: 0 },
+  quotaRevision: { short: 'qt', absent: 0 },
+  accessRevision: { short: 'ac', absent: 0 },
 });
 
 const KINDS: readonly FileKind[] = [

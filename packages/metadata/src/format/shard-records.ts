@@ -25,7 +25,7 @@ export interface CountersRecord {
   /**
    * The GC watermark, in seconds: unknown chunks made before it are refused. It never decreases.
    */
-  readonly fencedBefore: number;
+  readonly gcWatermark: number;
 }
 
 /** The first number of a tree that is no volume. */
@@ -37,7 +37,7 @@ export const COUNTERS = recordType<CountersRecord>('counters', {
   endedSessions: { short: 'e', absent: 0 },
   nextFreed: { short: 'f', absent: 1 },
   nextTree: { short: 't', absent: FIRST_TREE },
-  fencedBefore: { short: 'b', absent: 0 },
+  gcWatermark: { short: 'b', absent: 0 },
 });
 
 /** The open sessions. */
@@ -75,7 +75,7 @@ export interface SessionRecord {
    * (0: none).
    */
   readonly intentPeers: readonly PeerNumber[];
-  readonly intentTurn: number;
+  readonly intentEpoch: number;
   readonly ended: boolean;
   /** Its process has ended while its host is still up, and no successor has reported yet. */
   readonly isAway: boolean;
@@ -92,7 +92,7 @@ export const SESSION = recordType<SessionRecord>('session', {
   kept: { short: 'k', absent: [] },
   process: { short: 'r', absent: 0 },
   intentPeers: { short: 'p', absent: [] },
-  intentTurn: { short: 't', absent: 0 },
+  intentEpoch: { short: 't', absent: 0 },
   ended: { short: 'e', absent: false },
   isAway: { short: 'w', absent: false },
 });

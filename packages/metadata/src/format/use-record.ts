@@ -14,7 +14,7 @@ export interface VolumeUse {
   /**
    * The last hosts that detached it, each with the registry revision of the detach, newest last.
    */
-  readonly detached: readonly (readonly [host: string, turn: number])[];
+  readonly detached: readonly (readonly [host: string, revision: number])[];
   /**
    * Sessions that may have files open from when the volume was for many hosts. Neither they nor
    * another host have used it since.

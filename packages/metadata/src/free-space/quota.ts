@@ -5,10 +5,10 @@
  */
 import { HoldfastError } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
-import { checkNothingHeld } from '../delegation/delegated-directories.ts';
-import type { QuotaShare } from '../delegation/delegation-record.ts';
-import { changeOwnHold, ownHold } from '../delegation/own-delegation.ts';
-import { leftOfQuota } from '../delegation/quota-shares.ts';
+import { checkNothingDelegated } from '../delegation/delegated-directories.ts';
+import type { QuotaGrant } from '../delegation/delegation-record.ts';
+import { changeOwnDelegation, ownDelegation } from '../delegation/own-delegation.ts';
+import { leftOfQuota } from '../delegation/quota-grants.ts';
 
 /**
  * Call this before the volume grows by `addedBytes`. Throws EDQUOT, or DELEGATED if the outcome
@@ -39,16 +39,16 @@ function withoutOrphans(used: number, fitsUpTo: number): { readonly fitsUpTo?: n
 }
 
 /** Returns false if not enough quota is left. */
-function take(context: Context, what: keyof QuotaShare, count: number): boolean {
-  const own = context.isHolder === true ? ownHold(context) : undefined;
+function take(context: Context, what: keyof QuotaGrant, count: number): boolean {
+  const own = context.isHolder === true ? ownDelegation(context) : undefined;
   if (own !== undefined) {
     const left = (own.share?.[what] ?? 0) - count;
     if (left < 0 && context.isDone !== true) return false;
-    changeOwnHold(context, { share: { ...own.share, [what]: Math.max(0, left) } });
+    changeOwnDelegation(context, { share: { ...own.share, [what]: Math.max(0, left) } });
     return true;
   }
   if (context.isDone === true || count <= (leftOfQuota(context)[what] ?? 0)) return true;
   // Recall before refusing: holders may not have used their grants, and may have removed files.
-  checkNothingHeld(context);
+  checkNothingDelegated(context);
   return false;
 }

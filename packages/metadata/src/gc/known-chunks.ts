@@ -37,7 +37,7 @@ export async function knownChunks(
 ): Promise<ViewAnswers['known-chunks']> {
   if (session !== INTERNAL_SESSION)
     throw new HoldfastError('FORBIDDEN', 'only peers of the cluster look at this');
-  const before = fenceOn(state);
+  const before = gcWatermarkIn(state);
   const known = new Set<ChunkId>();
   const inUse = new Set<ChunkId>();
   const wanted = [...new Set(chunks)].sort();
@@ -47,12 +47,12 @@ export async function knownChunks(
       if (freed === 0) inUse.add(chunk);
     }
   }
-  const fencedBefore = Math.min(before, fenceOn(state));
-  return { known: [...known], inUse: [...inUse], fencedBefore };
+  const gcWatermark = Math.min(before, gcWatermarkIn(state));
+  return { known: [...known], inUse: [...inUse], gcWatermark };
 }
 
-function fenceOn(state: StateSource): number {
-  return countersOf(new Transaction(state)).fencedBefore;
+function gcWatermarkIn(state: StateSource): number {
+  return countersOf(new Transaction(state)).gcWatermark;
 }
 
 /** Yields every number that has records: volumes, their trees and remote bases, even dead ones. */

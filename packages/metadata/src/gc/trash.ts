@@ -39,8 +39,8 @@ export function checkVolumeName(context: InVolume, name: string | undefined): vo
  * Throws CONFLICT for a stale registry revision: since then the volume was trashed or restored, or
  * its removal was refused.
  */
-export function checkTurn(context: InVolume, turn: number): void {
-  if (turn >= volumeOf(context).trashTurn) return;
+export function checkRevision(context: InVolume, revision: number): void {
+  if (revision >= volumeOf(context).trashRevision) return;
   throw new HoldfastError(
     'CONFLICT',
     'the volume was removed or brought back since, or its removal was refused; ask again',
@@ -48,18 +48,18 @@ export function checkTurn(context: InVolume, turn: number): void {
 }
 
 /**
- * Runs `check` to decide whether the volume may be removed. A refusal makes the revision `turn`
+ * Runs `check` to decide whether the volume may be removed. A refusal makes the revision `revision`
  * stale, because the registry then cancels the removal and no retry may succeed. Retries get the
  * same refusal as long as it applies, and CONFLICT after that.
  */
-export function checkRemoval(context: Context, turn: number, check: () => void): void {
-  checkTurn(context, turn + 1);
+export function checkRemoval(context: Context, revision: number, check: () => void): void {
+  checkRevision(context, revision + 1);
   try {
     check();
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.kind !== 'refusal') throw error;
-    changeVolume(context, { trashTurn: turn + 1 });
+    changeVolume(context, { trashRevision: revision + 1 });
     throw new CommittedRefusal(error);
   }
-  checkTurn(context, turn);
+  checkRevision(context, revision);
 }

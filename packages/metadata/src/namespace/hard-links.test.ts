@@ -7,7 +7,7 @@ import { positionOf } from '../no-cache/positions.ts';
 import { openSessionOf } from '../operations/sessions.ts';
 import { Transaction } from '../state/transaction.ts';
 import { TestShard } from '../test-shard.ts';
-import { holdsInTheWay } from '../views.ts';
+import { conflictingDelegations } from '../views.ts';
 
 const ACTS = ['link', 'unlink', 'rename', 'exchange', 'move', 'hold', 'return', 'uncache'] as const;
 const STEP = fc.record({
@@ -37,10 +37,10 @@ class Scene {
   stateOf(ino: InodeNumber) {
     const { state, volume } = this.shard;
     const view = { view: 'attributes', ino } as const;
-    const [hold] = holdsInTheWay(state, { session: this.#onlooker, volume, view });
+    const [hold] = conflictingDelegations(state, { session: this.#onlooker, volume, view });
     return {
       holder: hold?.session,
-      isUncached: positionOf(state, volume, ino)?.part !== undefined,
+      isNoCache: positionOf(state, volume, ino)?.part !== undefined,
     };
   }
 
@@ -90,13 +90,13 @@ describe('a file with names in several directories', () => {
       for (const step of all) {
         const before = scene.files.map((ino) => ({ ino, ...scene.stateOf(ino) }));
         // A directory in a no-cache subtree is granted without a recall.
-        const isQuiet = scene.stateOf(scene.directories[step.from]!).isUncached;
+        const isQuiet = scene.stateOf(scene.directories[step.from]!).isNoCache;
         scene.do(step);
-        for (const { ino, holder, isUncached } of before) {
+        for (const { ino, holder, isNoCache } of before) {
           const now = scene.stateOf(ino);
-          const mayBeHeld = step.act === 'hold' && (isUncached || !isQuiet);
-          expect(mayBeHeld || now.holder === undefined || now.holder === holder).toBe(true);
-          expect(step.act === 'uncache' || isUncached || !now.isUncached).toBe(true);
+          const mayBeDelegated = step.act === 'hold' && (isNoCache || !isQuiet);
+          expect(mayBeDelegated || now.holder === undefined || now.holder === holder).toBe(true);
+          expect(step.act === 'uncache' || isNoCache || !now.isNoCache).toBe(true);
         }
       }
       expect(await check(scene.shard.state)).toEqual([]);
@@ -109,15 +109,15 @@ describe('a file with names in several directories', () => {
     for (const from of [1, 2]) scene.do({ act: 'uncache', by: 0, from, to: 0, which: 0 });
     const ino = scene.directories[1]!;
     const { entries } = await scene.shard.view({ view: 'read-directory', ino, after: 0, count: 9 });
-    expect(entries.map(({ attributes }) => attributes.isUncached)).toEqual([undefined, undefined]);
+    expect(entries.map(({ attributes }) => attributes.isNoCache)).toEqual([undefined, undefined]);
   });
 
   it('ends no no-cache subtree by being delivered into it', () => {
     const scene = new Scene();
     scene.do({ act: 'uncache', by: 0, from: 2, to: 0, which: 0 });
     scene.do({ act: 'unlink', by: 0, from: 1, to: 0, which: 1 });
-    expect(scene.stateOf(scene.directories[2]!).isUncached).toBe(true);
-    expect(scene.stateOf(scene.files[1]!).isUncached).toBe(false);
+    expect(scene.stateOf(scene.directories[2]!).isNoCache).toBe(true);
+    expect(scene.stateOf(scene.files[1]!).isNoCache).toBe(false);
   });
 
   it('is not delegated although all of them are, until it has one name left and is renamed', () => {

@@ -52,7 +52,7 @@ export async function listEntries(
   const page = scanned.slice(0, wanted);
   const end = scanned.length <= wanted;
   if (at !== undefined) return { entries: entriesOf(now, page), end };
-  const held = view.leavesHolds === true ? heldInodes(now) : undefined;
+  const held = view.leavesDelegations === true ? heldInodes(now) : undefined;
   const keys = page.map(([key]) => key);
   const last = end ? directoryOf(now, ino).record.nextCookie : 0;
   for (let cookie = Math.max(nextCookie, after + 1); cookie < last; cookie++)
@@ -122,7 +122,7 @@ function entriesOf(
     if (record === undefined) refuseWithoutInode(context, ino);
     const attributes = withCaching(attributesOf({ ino, record }), record.parent);
     const entry = { name, cookie: parseKey(key).number, attributes };
-    return held?.has(ino) ? { ...entry, isHeld: true as const } : entry;
+    return held?.has(ino) ? { ...entry, isDelegated: true as const } : entry;
   });
 }
 

@@ -8,9 +8,9 @@ import type {
 } from '@holdfast/protocol';
 import type { InVolume } from '../context.ts';
 import {
-  type DirectoryHold,
-  holdsBelow,
-  isAllUncached,
+  delegationsBelow,
+  isAllNoCache,
+  type SubtreeDelegation,
 } from '../delegation/delegated-directories.ts';
 import { volumeKey } from '../format/keys.ts';
 import { VOLUME } from '../format/records.ts';
@@ -49,9 +49,12 @@ function inVolume(state: StateReader, home: VolumeNumber): InVolume | undefined 
 }
 
 /** The no-cache subtrees of a volume. */
-export function uncachedPartsOf(state: StateReader, home: VolumeNumber): readonly NoCacheSubtree[] {
+export function noCacheSubtreesOf(
+  state: StateReader,
+  home: VolumeNumber,
+): readonly NoCacheSubtree[] {
   const transaction = new Transaction(state);
-  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.uncached ?? [];
+  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.noCache ?? [];
 }
 
 /** The position of an inode; undefined for a volume that cannot have no-cache subtrees. */
@@ -80,15 +83,17 @@ export function inodeNamed(
  * The subtree delegations that prevent delegating a directory, or a file's directory. Empty in a
  * no-cache subtree, which nobody could be granted anyway.
  */
-export function blockingHolds(
+export function blockingDelegations(
   state: StateReader,
   home: VolumeNumber,
   ino: InodeNumber,
-): readonly DirectoryHold[] {
+): readonly SubtreeDelegation[] {
   const context = inVolume(state, home);
   if (context === undefined) return [];
   const [top] = isDirectory(context, ino) ? [ino] : directoriesAbove(context, ino);
-  return top === undefined || partWith(context, top) !== undefined ? [] : holdsBelow(context, top);
+  return top === undefined || partWith(context, top) !== undefined
+    ? []
+    : delegationsBelow(context, top);
 }
 
 /** The sessions whose delegations prevent others from getting a write delegation of a volume. */
@@ -98,7 +103,7 @@ export function cachingSessions(state: StateReader, home: VolumeNumber): readonl
 }
 
 /** Whether a command would now change only no-cache subtrees. */
-export function changesUncached(state: StateReader, { volume, operation }: Command): boolean {
+export function changesNoCache(state: StateReader, { volume, operation }: Command): boolean {
   const context = inVolume(state, volume);
-  return context !== undefined && isAllUncached({ ...context, ordinal: 0 }, operation);
+  return context !== undefined && isAllNoCache({ ...context, ordinal: 0 }, operation);
 }

@@ -10,7 +10,7 @@ import {
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Transaction } from '../state/transaction.ts';
 import { inlineExtent, TestShard } from '../test-shard.ts';
-import { positionOf, uncachedPartsOf } from './positions.ts';
+import { noCacheSubtreesOf, positionOf } from './positions.ts';
 
 let shard: TestShard;
 let other: SessionId;
@@ -38,7 +38,7 @@ const otherCaches = (): unknown =>
 const hold = (around: InodeNumber): unknown =>
   shard.do({ op: 'acquire-delegation', exclusive: true, around, orFile: true }).delegation;
 const touch = (ino: InodeNumber): string => shard.code({ op: 'set-attributes', ino, mtime: 'now' });
-const parts = (): unknown => uncachedPartsOf(shard.state, shard.volume).map(({ ino }) => ino);
+const parts = (): unknown => noCacheSubtreesOf(shard.state, shard.volume).map(({ ino }) => ino);
 
 function move(parent: InodeNumber, name: string, newParent: InodeNumber): Operation {
   return { op: 'rename', parent, name, newParent, newName: 'moved', flag: 'replace' };
@@ -51,10 +51,10 @@ describe('a no-cache subtree', () => {
     ['a tree', () => stop(top, true), () => [top, file, sub, deep]],
   ])('that is %s says so of just what is changed without a recall', async (_, act, expected) => {
     act();
-    expect(otherCaches()).toEqual({ granted: true, hasUncached: true });
+    expect(otherCaches()).toEqual({ granted: true, hasNoCache: true });
     for (const ino of [ROOT_INODE, top, file, sub, deep, beside]) {
       const isIn = expected().includes(ino);
-      expect((await shard.attributes(ino)).isUncached === true).toBe(isIn);
+      expect((await shard.attributes(ino)).isNoCache === true).toBe(isIn);
       expect(touch(ino)).toBe(isIn ? 'ok' : 'DELEGATED');
     }
   });
@@ -118,12 +118,12 @@ describe('a no-cache subtree', () => {
     expect([set(top, 7), set(top, same), set(file, 7)]).toEqual(['DELEGATED', 'ok', 'ok']);
   });
 
-  describe.each([false, true])('that is a file (delegated: %s)', (isHeld) => {
+  describe.each([false, true])('that is a file (delegated: %s)', (isDelegated) => {
     function share(mode: number): void {
       shard.do({ op: 'set-attributes', ino: file, mode });
       stop(file);
       otherCaches();
-      expect(isHeld ? hold(file) : { granted: false }).toMatchObject({ granted: isHeld });
+      expect(isDelegated ? hold(file) : { granted: false }).toMatchObject({ granted: isDelegated });
     }
 
     it('recalls for an ACL, which sets the mode, but for no other extended attribute', () => {
@@ -161,12 +161,12 @@ describe('a no-cache subtree', () => {
     const second = shard.create('second', { parent: top }).ino;
     otherCaches();
     expect(shard.do({ op: 'unlink', parent: top, name: 'file' })).toMatchObject({
-      attributes: { isUncached: true },
-      directories: [{ isUncached: true }],
+      attributes: { isNoCache: true },
+      directories: [{ isNoCache: true }],
     });
-    expect(shard.write(file, inlineExtent(0, 'a')).attributes?.isUncached).toBe(true);
+    expect(shard.write(file, inlineExtent(0, 'a')).attributes?.isNoCache).toBe(true);
     shard.do({ op: 'link', ino: second, parent: top, name: 'link' });
-    expect(shard.do({ op: 'unlink', parent: top, name: 'link' }).attributes?.isUncached).toBe(true);
+    expect(shard.do({ op: 'unlink', parent: top, name: 'link' }).attributes?.isNoCache).toBe(true);
     expect(shard.code({ op: 'link', ino: second, parent: sub, name: 'link' })).toBe('DELEGATED');
   });
 
@@ -226,7 +226,7 @@ describe('a no-cache subtree', () => {
     stop(top);
     const at = shard.do({ op: 'create-snapshot', name: 's' }).snapshot?.generation ?? 0;
     const { attributes } = await shard.view({ view: 'attributes', ino: file, at });
-    expect(attributes.isUncached).toBeUndefined();
+    expect(attributes.isNoCache).toBeUndefined();
   });
 
   it('costs a listing one way to the root, however many names there are', async () => {
@@ -238,12 +238,12 @@ describe('a no-cache subtree', () => {
     const read = vi.spyOn(Transaction.prototype, 'read');
     onTestFinished(() => read.mockRestore());
     const { entries } = await shard.view({ view: 'read-directory', ino, after: 0, count: names });
-    expect(entries.filter(({ attributes }) => attributes.isUncached)).toHaveLength(names);
+    expect(entries.filter(({ attributes }) => attributes.isNoCache)).toHaveLength(names);
     expect(read.mock.calls.length).toBeLessThan((depth * names) / 4);
   });
 
   it('is one of a bounded number', () => {
-    for (let count = 0; count <= LIMITS.uncachedPartsMax; count++) stop(shard.mkdir(`${count}`));
-    expect(parts()).toHaveLength(LIMITS.uncachedPartsMax);
+    for (let count = 0; count <= LIMITS.noCacheSubtreesMax; count++) stop(shard.mkdir(`${count}`));
+    expect(parts()).toHaveLength(LIMITS.noCacheSubtreesMax);
   });
 });

@@ -48,8 +48,8 @@ function partsAbove(
 }
 
 /** Whether the names of an inode may change without a recall. */
-export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
-  return partsAbove(context, ino, volumeOf(context).uncached).length > 0;
+export function hasNoCacheNames(context: InVolume, ino: InodeNumber): boolean {
+  return partsAbove(context, ino, volumeOf(context).noCache).length > 0;
 }
 
 /**
@@ -58,7 +58,7 @@ export function hasUncachedNames(context: InVolume, ino: InodeNumber): boolean {
 export function partWith(
   context: InVolume,
   ino: InodeNumber,
-  parts: readonly NoCacheSubtree[] = volumeOf(context).uncached,
+  parts: readonly NoCacheSubtree[] = volumeOf(context).noCache,
 ): NoCacheSubtree | undefined {
   if (parts.length === 0) return undefined;
   return partsAbove(context, ino, parts).at(-1) ?? parts.find((part) => part.ino === ino);
@@ -72,12 +72,12 @@ export function keepingCached<T>(context: Context, ino: InodeNumber, move: () =>
   // A holder's list may be stale, so it could end a subtree that the shard keeps. It learns which
   // ones have ended from the reply to its batch.
   if (context.isHolder === true && context.isDone !== true) return move();
-  const { uncached } = volumeOf(context);
-  if (uncached.length === 0 || hasUncachedNames(context, ino)) return move();
+  const { noCache } = volumeOf(context);
+  if (noCache.length === 0 || hasNoCacheNames(context, ino)) return move();
   const moved = move();
-  const entered = partsAbove(context, ino, uncached);
+  const entered = partsAbove(context, ino, noCache);
   if (entered.length > 0)
-    changeVolume(context, { uncached: uncached.filter((part) => !entered.includes(part)) });
+    changeVolume(context, { noCache: noCache.filter((part) => !entered.includes(part)) });
   return moved;
 }
 
@@ -86,8 +86,8 @@ export function withCaching(
   context: InVolume & { readonly at?: number },
   attributes: Attributes,
 ): Attributes {
-  const isUncached = context.at === undefined && partWith(context, attributes.ino) !== undefined;
-  return isUncached ? { ...attributes, isUncached } : attributes;
+  const isNoCache = context.at === undefined && partWith(context, attributes.ino) !== undefined;
+  return isNoCache ? { ...attributes, isNoCache } : attributes;
 }
 
 /** {@link withCaching} for an inode that was found by its name. */
@@ -96,7 +96,7 @@ export function withCachingOfName(
   attributes: Attributes,
 ): Attributes {
   const told = withCaching(context, attributes);
-  const isNameCached = told.isUncached === true && !hasUncachedNames(context, told.ino);
+  const isNameCached = told.isNoCache === true && !hasNoCacheNames(context, told.ino);
   return isNameCached ? { ...told, isNameCached } : told;
 }
 
@@ -104,7 +104,7 @@ export function withCachingOfName(
 export function withCachingOfMany(
   context: InVolume & { readonly at?: number },
 ): (attributes: Attributes, parent: InodeNumber) => Attributes {
-  const parts = context.at === undefined ? volumeOf(context).uncached : [];
+  const parts = context.at === undefined ? volumeOf(context).noCache : [];
   if (parts.length === 0) return (attributes) => attributes;
   const byPlace = new Map<string, readonly NoCacheSubtree[]>();
   return (attributes, parent) => {
@@ -112,15 +112,15 @@ export function withCachingOfMany(
     const place = `${parent} ${kind}`;
     const around = byPlace.get(place) ?? partsAbove(context, ino, parts);
     byPlace.set(place, around);
-    const isUncached = around.length > 0 || parts.some((part) => part.ino === ino);
-    return isUncached ? { ...attributes, isUncached } : attributes;
+    const isNoCache = around.length > 0 || parts.some((part) => part.ino === ino);
+    return isNoCache ? { ...attributes, isNoCache } : attributes;
   };
 }
 
 /** {@link withCaching} of all attributes in the answer to a change of files. */
 export function answerWithCaching(context: InVolume, answer: OperationAnswer): OperationAnswer {
   const { attributes, replaced, whiteout, directories } = answer;
-  if (attributes === undefined || volumeOf(context).uncached.length === 0) return answer;
+  if (attributes === undefined || volumeOf(context).noCache.length === 0) return answer;
   const told = (one: Attributes): Attributes => withCaching(context, one);
   return {
     ...answer,

@@ -29,16 +29,16 @@ const DETACHED_MAX = 4;
 /** See 'set-access'. The functions below are likewise documented at their operations. */
 export function setAccess(
   context: Context,
-  { access, attached, keptBy, turn = 0 }: Of<'set-access'>,
+  { access, attached, keptBy, revision = 0 }: Of<'set-access'>,
 ): OperationAnswer {
   const isSingle = access === 'single';
   // Check this even for a late command: the caller takes success as permission to change the
   // registry.
   if (!isSingle) refuseBesideAlone(context);
-  if (turn < volumeOf(context).accessTurn) return {};
+  if (revision < volumeOf(context).accessRevision) return {};
   // The shard may have missed a detach, or have got it before its attach.
   const still = volumeOf(context).attached.filter((host) => attached.includes(host));
-  changeVolume(context, { accessTurn: turn, attached: still });
+  changeVolume(context, { accessRevision: revision, attached: still });
   if (volumeOf(context).isSingle === isSingle) return {};
   if (!isSingle) {
     changeVolume(context, FOR_MANY_HOSTS);
@@ -51,7 +51,7 @@ export function setAccess(
   const earlier = (isUnused ? [] : allSessions(context))
     .map(({ ordinal }) => ordinal)
     .filter((ordinal) => !users.includes(ordinal));
-  changeVolume(context, { isSingle, users, attached, earlier, uncached: [] });
+  changeVolume(context, { isSingle, users, attached, earlier, noCache: [] });
   const [user] = openAmong(context.transaction, users);
   if (user !== undefined) displaceOthers(context, user);
   return {};
@@ -87,29 +87,29 @@ function allSessions({ transaction }: Context): HostSession[] {
 
 export function attachVolume(
   context: Context,
-  { host, turn }: Of<'attach-volume'>,
+  { host, revision }: Of<'attach-volume'>,
 ): OperationAnswer {
   const { isSingle, attached } = volumeOf(context);
-  if (turn !== undefined && isDetachedAfter(context, host, turn)) return {};
+  if (revision !== undefined && isDetachedAfter(context, host, revision)) return {};
   if (isSingle) refuseBesideOthers(context, host);
   if (!attached.includes(host)) changeVolume(context, { attached: [...attached, host] });
   return {};
 }
 
-function isDetachedAfter(context: Context, host: string, turn: number): boolean {
-  return volumeOf(context).detached.some(([other, at]) => other === host && at > turn);
+function isDetachedAfter(context: Context, host: string, revision: number): boolean {
+  return volumeOf(context).detached.some(([other, at]) => other === host && at > revision);
 }
 
 export function detachVolume(
   context: Context,
-  { host, turn, isNoted }: Of<'detach-volume'>,
+  { host, revision, isNoted }: Of<'detach-volume'>,
 ): OperationAnswer {
-  const { attached, detached, accessTurn } = volumeOf(context);
-  if (isNoted === true && turn !== undefined && !isDetachedAfter(context, host, turn)) {
-    const all = [...detached.filter(([other]) => other !== host), [host, turn] as const];
+  const { attached, detached, accessRevision } = volumeOf(context);
+  if (isNoted === true && revision !== undefined && !isDetachedAfter(context, host, revision)) {
+    const all = [...detached.filter(([other]) => other !== host), [host, revision] as const];
     changeVolume(context, { detached: all.slice(-DETACHED_MAX) });
   }
-  if (turn !== undefined && turn < accessTurn) return {};
+  if (revision !== undefined && revision < accessRevision) return {};
   if (attached.includes(host))
     changeVolume(context, { attached: attached.filter((other) => other !== host) });
   return {};

@@ -9,7 +9,7 @@ import {
 } from '@holdfast/protocol';
 import { ContentEditor } from '../content/content-editor.ts';
 import type { Context } from '../context.ts';
-import { isAllUncached, isInOwnHold } from '../delegation/delegated-directories.ts';
+import { isAllNoCache, isInOwnDelegation } from '../delegation/delegated-directories.ts';
 import { inodeKey } from '../format/keys.ts';
 import { INODE, type InodeRecord } from '../format/records.ts';
 import {
@@ -69,7 +69,7 @@ export function noteAccesses(
     return record !== undefined && movesAccessTime(record, readNs);
   });
   const change = { op: 'note-accesses', accesses: moving } as const;
-  const isUnseen = isInOwnHold(context, change) || isAllUncached(context, change);
+  const isUnseen = isInOwnDelegation(context, change) || isAllNoCache(context, change);
   if (moving.length > 0 && !isUnseen) checkDelegation(context);
   for (const { ino, readNs } of moving) changeInode(context, ino, { atimeNs: readNs });
   return {};

@@ -1,6 +1,6 @@
 import {
   type ChunkId,
-  fenceOf,
+  gcWatermarkOf,
   INTERNAL_SESSION,
   LIMITS,
   type Operation,
@@ -27,7 +27,7 @@ function shardWithFile() {
     append: false,
     killPrivileges: false,
   });
-  const fence = (before: number) => shard.internal({ op: 'fence-chunks', before });
+  const fence = (before: number) => shard.internal({ op: 'raise-gc-watermark', before });
   const look = (...chunks: number[]) => {
     const wanted = { view: 'known-chunks', chunks: chunks.map(chunkId) } as const;
     return view(shard.state, { session: INTERNAL_SESSION, volume: SHARD, view: wanted });
@@ -41,7 +41,7 @@ describe('the GC watermark', () => {
     fence(100);
     const refused = shard.run(writing(madeAt(99)));
     expect(refused).toMatchObject({ ok: false, code: 'CHUNK_FREED' });
-    expect(fenceOf(refused.ok ? {} : refused.detail)).toBe(100);
+    expect(gcWatermarkOf(refused.ok ? {} : refused.detail)).toBe(100);
     expect(shard.code(writing(madeAt(100)))).toBe('ok');
   });
 
@@ -53,7 +53,7 @@ describe('the GC watermark', () => {
     shard.do(writing(madeAt(100)));
     const late = shard.run(writing(madeAt(5)));
     expect(late).toMatchObject({ ok: false, code: 'CHUNK_FREED' });
-    expect(fenceOf(late.ok ? {} : late.detail)).toBe(0);
+    expect(gcWatermarkOf(late.ok ? {} : late.detail)).toBe(0);
   });
 
   it('applies to what the leader moves', async () => {
@@ -97,7 +97,7 @@ describe('the GC watermark', () => {
 
   it('is put up by the cluster only, for the whole shard, and is a second', async () => {
     const { shard, fence } = shardWithFile();
-    expect(shard.code({ op: 'fence-chunks', before: 1 })).toBe('FORBIDDEN');
+    expect(shard.code({ op: 'raise-gc-watermark', before: 1 })).toBe('FORBIDDEN');
     for (const before of [-1, 0.5, 2 ** 32]) expect(() => fence(before)).toThrow(/BAD_REQUEST/);
     fence(2 ** 32 - 1);
     expect(await check(shard.state)).toEqual([]);
@@ -118,10 +118,10 @@ describe('the query for known chunks', () => {
     const ino = shard.do(made, { volume: other }).attributes?.ino as number;
     shard.do({ ...writing(3), ino } as Operation, { volume: other });
     fence(7);
-    const { known, fencedBefore } = await look(4, 3, 2, 2, 1, 0);
+    const { known, gcWatermark } = await look(4, 3, 2, 2, 1, 0);
     expect([...known].sort()).toEqual([1, 2, 3].map(chunkId));
-    expect(fencedBefore).toBe(7);
-    expect(await look()).toEqual({ known: [], inUse: [], fencedBefore: 7 });
+    expect(gcWatermark).toBe(7);
+    expect(await look()).toEqual({ known: [], inUse: [], gcWatermark: 7 });
   });
 
   it('finds those of what was there before a rollback, and of a snapshot that a clone shows', async () => {
@@ -165,7 +165,7 @@ describe('the query for known chunks', () => {
       for (const [key] of shard.state.entries()) shard.state.delete(key);
       return scan(...range);
     };
-    expect(await look(1)).toEqual({ known: [], inUse: [], fencedBefore: 0 });
+    expect(await look(1)).toEqual({ known: [], inUse: [], gcWatermark: 0 });
   });
 
   it('does not rule out a chunk that was registered during the query, before the watermark rose', async () => {
@@ -178,8 +178,8 @@ describe('the query for known chunks', () => {
       fence(7);
     };
     shard.do(writing(2));
-    expect(await look(0)).toEqual({ known: [], inUse: [], fencedBefore: 0 });
-    expect(await look(0, 1)).toEqual({ known: [chunkId(1)], inUse: [chunkId(1)], fencedBefore: 7 });
+    expect(await look(0)).toEqual({ known: [], inUse: [], gcWatermark: 0 });
+    expect(await look(0, 1)).toEqual({ known: [chunkId(1)], inUse: [chunkId(1)], gcWatermark: 7 });
   });
 
   it('finds scattered chunks without reading the records between them', async () => {

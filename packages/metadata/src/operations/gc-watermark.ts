@@ -8,11 +8,11 @@ type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
  * Raises the GC watermark: chunks made before this second that the shard does not know yet will be
  * refused.
  */
-export function fenceChunks(
+export function raiseGcWatermark(
   { transaction }: Context,
-  { before }: Of<'fence-chunks'>,
+  { before }: Of<'raise-gc-watermark'>,
 ): OperationAnswer {
-  const { fencedBefore } = countersOf(transaction);
-  if (before > fencedBefore) changeCounters(transaction, { fencedBefore: before });
+  const { gcWatermark } = countersOf(transaction);
+  if (before > gcWatermark) changeCounters(transaction, { gcWatermark: before });
   return {};
 }

@@ -16,7 +16,7 @@ const PEERS = [1, 2] as PeerNumber[];
 const LEADER = { session: INTERNAL_SESSION, answeredBelow: 0 };
 /** A sequence that no other command of the session has. */
 const SEQUENCE = 1_000_000;
-const TURN = 4;
+const EPOCH = 4;
 
 function create(name: string): Operation {
   const none = { rdev: 0, target: '', uid: 0, gid: 0 };
@@ -32,17 +32,22 @@ describe('intent logs of a session', () => {
     shard = new TestShard();
     session = shard.open(2);
     shard.do({ op: 'acquire-delegation', exclusive: true }, { session });
-    keep(TURN);
+    keep(EPOCH);
   });
 
-  const keep = (turn: number): void =>
-    void shard.do({ op: 'keep-intents', peers: PEERS, turn }, { session });
+  const keep = (epoch: number): void =>
+    void shard.do({ op: 'keep-intents', peers: PEERS, epoch }, { session });
 
   const steps = (...names: string[]) =>
     names.map((name, index) => ({ timeNs: BigInt(index), operation: create(name) }));
-  const replay = (count: number, turn = TURN): Extract<Operation, { op: 'replay-intents' }> => {
+  const replay = (count: number, epoch = EPOCH): Extract<Operation, { op: 'replay-intents' }> => {
     const batch = { steps: steps(...['a', 'b', 'c'].slice(0, count)), nextInode: 2 + count };
-    return { op: 'replay-intents', of: session, turn, batches: [{ sequence: SEQUENCE, ...batch }] };
+    return {
+      op: 'replay-intents',
+      of: session,
+      epoch,
+      batches: [{ sequence: SEQUENCE, ...batch }],
+    };
   };
   const names = async (): Promise<string[]> => {
     const view = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 9 } as const;
@@ -50,20 +55,20 @@ describe('intent logs of a session', () => {
   };
 
   it('are those that it has begun last, and go with it', () => {
-    for (const turn of [3, TURN]) keep(turn);
+    for (const epoch of [3, EPOCH]) keep(epoch);
     shard.do(create('other'), { session });
-    expect(intentLogsOf(shard.state, session)).toEqual({ peers: PEERS, turn: TURN });
-    shard.internal({ op: 'expire-session', expired: session, intents: TURN });
-    expect(intentLogsOf(shard.state, session)).toEqual({ peers: [], turn: 0 });
+    expect(intentLogsOf(shard.state, session)).toEqual({ peers: PEERS, epoch: EPOCH });
+    shard.internal({ op: 'expire-session', expired: session, intents: EPOCH });
+    expect(intentLogsOf(shard.state, session)).toEqual({ peers: [], epoch: 0 });
     expect(hasEnded(shard.state, session)).toBe(true);
   });
 
   it('have to be replayed before it is ended, or its delegations are revoked', () => {
     for (const intents of [undefined, 3]) {
-      const turn = intents === undefined ? {} : { intents };
+      const epoch = intents === undefined ? {} : { intents };
       const code = (operation: Operation) => shard.code(operation, LEADER);
-      expect(code({ op: 'expire-session', expired: session, ...turn })).toBe('CONFLICT');
-      expect(code({ op: 'return-delegation', of: session, ...turn })).toBe('CONFLICT');
+      expect(code({ op: 'expire-session', expired: session, ...epoch })).toBe('CONFLICT');
+      expect(code({ op: 'return-delegation', of: session, ...epoch })).toBe('CONFLICT');
     }
     expect(hasEnded(shard.state, session)).toBe(false);
   });
@@ -81,7 +86,7 @@ describe('intent logs of a session', () => {
   it('leave the volume to others, but not while the session may live on', () => {
     const view = { view: 'attributes', ino: ROOT_INODE } as const;
     const request = { session: shard.session, volume: shard.volume, view };
-    shard.internal({ ...replay(1), keepsHold: true });
+    shard.internal({ ...replay(1), keepsDelegation: true });
     expect(writerToAsk(shard.state, request)).toBe(session);
     shard.internal(replay(1));
     expect(writerToAsk(shard.state, request)).toBeUndefined();
@@ -115,12 +120,12 @@ describe('intent logs of a session', () => {
     (exclusive) => {
       shard.internal({ ...replay(0), batches: [] });
       shard.do({ op: 'acquire-delegation', exclusive });
-      expect(shard.internal({ ...replay(1), keepsHold: true }).refused).toContain('not held');
+      expect(shard.internal({ ...replay(1), keepsDelegation: true }).refused).toContain('not held');
     },
   );
 
   it('are refused when the session has begun others', async () => {
-    expect(shard.code(replay(1, TURN - 1), LEADER)).toBe('CONFLICT');
+    expect(shard.code(replay(1, EPOCH - 1), LEADER)).toBe('CONFLICT');
     expect(await names()).toEqual([]);
   });
 });

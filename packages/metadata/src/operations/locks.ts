@@ -78,7 +78,7 @@ function countOf({ posix, flock, open }: LocksRecord): number {
 }
 
 /** Deletes the stale locks of ended sessions. */
-export function dropVoidLocks(context: Context, ino: Of<'set-lock'>['ino']): void {
+export function dropRevokedLocks(context: Context, ino: Of<'set-lock'>['ino']): void {
   putLocks(context, ino, locksOf(context, ino));
 }
 

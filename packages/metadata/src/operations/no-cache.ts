@@ -1,7 +1,7 @@
 /** Operations that add and remove no-cache subtrees: see no-cache/subtrees.ts. */
 import { LIMITS, type Operation, type OperationAnswer } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { checkHeldIn, checkNotHeld } from '../delegation/delegated-directories.ts';
+import { checkDelegatedIn, checkNotDelegated } from '../delegation/delegated-directories.ts';
 import { inodeOf } from '../namespace/inodes.ts';
 import { checkDelegation } from './volumes.ts';
 
@@ -12,12 +12,12 @@ export function stopCaching(
   context: Context,
   { ino, isTree }: Of<'stop-caching'>,
 ): OperationAnswer {
-  const { uncached, isSingle } = volumeOf(context);
+  const { noCache, isSingle } = volumeOf(context);
   if (isSingle) return {};
-  const others = uncached.filter((part) => part.ino !== ino);
+  const others = noCache.filter((part) => part.ino !== ino);
   // With a partially copied base, an inode's ancestors could not be found without asking another
   // shard.
-  if (others.length >= LIMITS.uncachedPartsMax || context.transaction.restsOnPart(context.volume))
+  if (others.length >= LIMITS.noCacheSubtreesMax || context.transaction.restsOnPart(context.volume))
     return {};
   // The inode must exist. Otherwise it could be created later in a delegated directory, whose
   // holder would not know that it is no-cache.
@@ -25,15 +25,15 @@ export function stopCaching(
   const part = { ino, ...(isTree === true && { isTree }) };
   checkDelegation(context);
   // A holder answers from its own copy of the volume's record, which would lack the new subtree.
-  checkHeldIn(context, part);
-  changeVolume(context, { uncached: [...others, part] });
+  checkDelegatedIn(context, part);
+  changeVolume(context, { noCache: [...others, part] });
   return {};
 }
 
 export function resumeCaching(context: Context, { ino }: Of<'resume-caching'>): OperationAnswer {
   // Only this entry tells the holder of a no-cache file that others may have cached its name.
-  checkNotHeld(context, ino);
-  const uncached = volumeOf(context).uncached.filter((part) => part.ino !== ino);
-  changeVolume(context, { uncached });
+  checkNotDelegated(context, ino);
+  const noCache = volumeOf(context).noCache.filter((part) => part.ino !== ino);
+  changeVolume(context, { noCache });
   return {};
 }

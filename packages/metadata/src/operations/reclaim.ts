@@ -24,7 +24,7 @@ import { putInode } from '../namespace/inodes.ts';
 import { dropHolders } from '../namespace/orphan-inodes.ts';
 import { isOpen } from '../sessions/open-sessions.ts';
 import { advanceClosed, reclaimHead } from './closed-trees.ts';
-import { dropVoidLocks } from './locks.ts';
+import { dropRevokedLocks } from './locks.ts';
 import { advanceUnpinned, reclaimVersion } from './versions.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
@@ -86,7 +86,7 @@ function reclaimOfInode(context: Context, key: Uint8Array, parsed: ParsedKey): v
   switch (parsed.kind) {
     case SHARD_KIND.locks:
       if (isClosed) transaction.remove(LOCKS, key);
-      else dropVoidLocks(context, parsed.ino);
+      else dropRevokedLocks(context, parsed.ino);
       return;
     case SHARD_KIND.orphan:
       // Earlier versions could delete an inode of a closed tree before its mark.
@@ -120,8 +120,8 @@ function finishCut(context: Context, ino: InodeNumber, epoch: number): void {
   const cuts = inode.cuts.filter((cut) => cut.epoch !== epoch);
   if (cuts.length === inode.cuts.length) return;
   putInode(context, ino, { ...inode, cuts });
-  const { isExclusive, heldDirectories, finishedCuts } = volumeOf(context);
-  if (isExclusive || heldDirectories.length > 0)
+  const { isExclusive, delegatedDirectories, finishedCuts } = volumeOf(context);
+  if (isExclusive || delegatedDirectories.length > 0)
     changeVolume(context, { finishedCuts: finishedCuts + 1 });
 }
 

@@ -34,6 +34,8 @@ type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 /** The highest tree number that fits in a key. */
 const TREE_MAX = 2 ** 24 - 1;
 
+const NO_DELEGATIONS = { holders: [], isExclusive: false, delegatedDirectories: [] } as const;
+
 /** Shows a snapshot again; see the operation. */
 export function rollbackVolume(
   context: Context,
@@ -75,12 +77,10 @@ export function rollbackVolume(
     orphanInodes: 0,
     quotaBytes: present.quotaBytes,
     quotaInodes: present.quotaInodes,
-    quotaTurn: present.quotaTurn,
-    accessTurn: present.accessTurn,
-    holders: [],
-    isExclusive: false,
-    heldDirectories: [],
-    uncached: [],
+    quotaRevision: present.quotaRevision,
+    accessRevision: present.accessRevision,
+    ...NO_DELEGATIONS,
+    noCache: [],
     finishedCuts: 0,
     baseVolume: base,
     baseGeneration: generation,
@@ -90,12 +90,12 @@ export function rollbackVolume(
     isClosed: false,
     isRemoteBase: false,
     isTrashed: false,
-    trashTurn: present.trashTurn,
+    trashRevision: present.trashRevision,
     ...useIn(present),
   });
   moveNames(context, tree);
   moveHolds(context, tree);
-  changeVolume(context, { isClosed: true, holders: [], isExclusive: false, heldDirectories: [] });
+  changeVolume(context, { isClosed: true, ...NO_DELEGATIONS });
   markClosed(context);
   const last = present.generation - 1;
   transaction.write(TREES, treesKey(home), {

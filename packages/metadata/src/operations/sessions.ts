@@ -64,7 +64,7 @@ export function openSession(
     kept: [],
     process: 0,
     intentPeers: [],
-    intentTurn: 0,
+    intentEpoch: 0,
     ended: false,
     isAway: false,
   };
@@ -81,7 +81,7 @@ function endSession({ transaction, nowNs }: Context, session: SessionId): void {
   if (record === undefined || record.ended) return;
   for (const sequence of record.kept) transaction.remove(ANSWER, answerKey(session, sequence));
   const { ordinal } = record;
-  const nothing = { ordinal: 0, answeredBelow: 0, kept: [], intentPeers: [], intentTurn: 0 };
+  const nothing = { ordinal: 0, answeredBelow: 0, kept: [], intentPeers: [], intentEpoch: 0 };
   const ended = { ...record, ...nothing, ended: true, isAway: false };
   transaction.write(SESSION, sessionKey(session), ended);
   transaction.remove(SESSION_ID, ordinalKey(ordinal));
@@ -123,26 +123,26 @@ export function expireSession(
 }
 
 /**
- * Throws CONFLICT unless `turn` is the epoch of the session's intent logs. Only then does replaying
+ * Throws CONFLICT unless `epoch` is the epoch of the session's intent logs. Only then does replaying
  * those logs bring everything that it has synced into the shard.
  */
-export function checkReplayed(transaction: Transaction, session: SessionId, turn: number): void {
-  const kept = transaction.read(SESSION, sessionKey(session))?.intentTurn ?? 0;
-  if (kept !== turn)
+export function checkReplayed(transaction: Transaction, session: SessionId, epoch: number): void {
+  const kept = transaction.read(SESSION, sessionKey(session))?.intentEpoch ?? 0;
+  if (kept !== epoch)
     throw new HoldfastError('CONFLICT', 'the session has other intent logs than were replayed');
 }
 
 /** Notes where the session's intent logs are. */
 export function keepIntents(
   context: Context,
-  { peers, turn }: Of<'keep-intents'>,
+  { peers, epoch }: Of<'keep-intents'>,
 ): OperationAnswer {
   const { transaction, session } = context;
   const record = openSessionOf(transaction, session);
   transaction.write(SESSION, sessionKey(session), {
     ...record,
     intentPeers: peers,
-    intentTurn: turn,
+    intentEpoch: epoch,
   });
   return {};
 }

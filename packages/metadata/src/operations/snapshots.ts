@@ -74,8 +74,15 @@ export function createSnapshot(
   transaction.write(PINS, pinsKey(volume), { generations: [...pins, generation] });
   // Diffs recognize a new inode by its number, so numbers granted before the snapshot must not be
   // used after it.
-  const heldDirectories = record.heldDirectories.map((held) => ({ ...held, next: held.end }));
-  changeVolume(context, { generation: generation + 1, newestPin: generation, heldDirectories });
+  const delegatedDirectories = record.delegatedDirectories.map((held) => ({
+    ...held,
+    next: held.end,
+  }));
+  changeVolume(context, {
+    generation: generation + 1,
+    newestPin: generation,
+    delegatedDirectories,
+  });
   return { snapshot: snapshotOf(transaction, volume, generation) };
 }
 

@@ -9,8 +9,8 @@ import { check } from '../check/check.ts';
 import { chunkExtent, inlineExtent, TestShard, textOf } from '../test-shard.ts';
 import { view } from '../views.ts';
 
-const trash: Operation = { op: 'trash-volume', force: true, turn: 4 };
-const untrash: Operation = { op: 'untrash-volume', name: 'v', turn: 6 };
+const trash: Operation = { op: 'trash-volume', force: true, revision: 4 };
+const untrash: Operation = { op: 'untrash-volume', name: 'v', revision: 6 };
 const BY_CLUSTER = { session: INTERNAL_SESSION, answeredBelow: 0 };
 
 /** A volume that was rolled back, with content and two snapshots. */
@@ -33,7 +33,7 @@ describe('a volume in the trash', () => {
   it('is out of reach for every session, and comes back as it was', async () => {
     const shard = used();
     // The revision stays with the volume. Give it one first, so that all else can be compared.
-    const back: Operation = { op: 'untrash-volume', name: 'v', turn: 4 };
+    const back: Operation = { op: 'untrash-volume', name: 'v', revision: 4 };
     for (const operation of [trash, back]) shard.internal(operation);
     const before = recordsOf(shard);
     expect(shard.internal(trash)).toEqual({ snapshots: 2 });
@@ -57,7 +57,7 @@ describe('a volume in the trash', () => {
 
   it('stays where it is while it has anything to lose, unless that is forced', () => {
     const shard = new TestShard();
-    const gentle: Operation = { op: 'trash-volume', force: false, turn: 4 };
+    const gentle: Operation = { op: 'trash-volume', force: false, revision: 4 };
     shard.create('a');
     expect(shard.run(gentle, BY_CLUSTER)).toMatchObject({ code: 'ENOTEMPTY' });
     shard.internal({ op: 'create-snapshot', name: 's' });
@@ -70,10 +70,12 @@ describe('a volume in the trash', () => {
     const shard = used();
     for (const operation of [trash, untrash]) shard.internal(operation);
     expect(shard.code(trash, BY_CLUSTER)).toBe('CONFLICT');
-    expect(shard.code({ op: 'destroy-volume', force: true, turn: 5 }, BY_CLUSTER)).toBe('CONFLICT');
-    shard.internal({ op: 'trash-volume', force: true, turn: 7 });
+    expect(shard.code({ op: 'destroy-volume', force: true, revision: 5 }, BY_CLUSTER)).toBe(
+      'CONFLICT',
+    );
+    shard.internal({ op: 'trash-volume', force: true, revision: 7 });
     expect(shard.code(untrash, BY_CLUSTER)).toBe('CONFLICT');
-    shard.internal({ op: 'destroy-volume', force: true, turn: 8 });
+    shard.internal({ op: 'destroy-volume', force: true, revision: 8 });
   });
 
   it.each([

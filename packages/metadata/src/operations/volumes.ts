@@ -12,11 +12,11 @@ import {
 } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
 import {
-  checkHeldDirectories,
-  isHeldByOthers,
+  checkDelegatedDirectories,
+  isDelegatedToOthers,
   returnDirectories,
 } from '../delegation/delegated-directories.ts';
-import { holdDirectories } from '../delegation/grants.ts';
+import { delegateDirectories } from '../delegation/grants.ts';
 import { skipLostNumbers } from '../delegation/lost-numbers.ts';
 import {
   deadVolumeKey,
@@ -69,9 +69,9 @@ export function initVolume(context: Context, operation: Of<'init-volume'>): Oper
 
 /** Changes the quota. Usage above the new limit stays, but cannot grow. */
 export function setQuota(context: Context, operation: Of<'set-quota'>): OperationAnswer {
-  const { quotaBytes, quotaInodes, turn = 0 } = operation;
-  if (turn >= volumeOf(context).quotaTurn)
-    changeVolume(context, { quotaBytes, quotaInodes, quotaTurn: turn });
+  const { quotaBytes, quotaInodes, revision = 0 } = operation;
+  if (revision >= volumeOf(context).quotaRevision)
+    changeVolume(context, { quotaBytes, quotaInodes, quotaRevision: revision });
   return {};
 }
 
@@ -81,7 +81,7 @@ export function setQuota(context: Context, operation: Of<'set-quota'>): Operatio
  */
 export function destroyVolume(
   context: Context,
-  { force, turn }: Of<'destroy-volume'>,
+  { force, revision }: Of<'destroy-volume'>,
 ): OperationAnswer {
   const { transaction, volume, home } = context;
   if (transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) !== undefined) return {};
@@ -97,11 +97,11 @@ export function destroyVolume(
     }
     // A holder relies on the volume's existence until it has returned its delegation.
     checkDelegation(context);
-    checkHeldDirectories(context);
+    checkDelegatedDirectories(context);
     if (!force) refuseContent(context, snapshots);
   };
-  if (turn === undefined) check();
-  else checkRemoval(context, turn, check);
+  if (revision === undefined) check();
+  else checkRemoval(context, revision, check);
   for (const tree of trees) {
     const record = volumeOf(tree);
     bury(tree);
@@ -173,22 +173,22 @@ export function acquireDelegation(
   const { ordinal } = context;
   if (ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds a delegation');
   if (!mayCache(context)) return { delegation: { granted: false } };
-  const { holders: held, isExclusive, uncached } = volumeOf(context);
+  const { holders: held, isExclusive, noCache } = volumeOf(context);
   const others = held.filter((other) => other !== ordinal && isOpen(context, other));
   if (exclusive === true) {
     // A batch must not wait for another shard.
     if (context.transaction.restsOnPart(context.volume)) return { delegation: { granted: false } };
     if (around === undefined) {
-      const granted = others.length === 0 && !isHeldByOthers(context) && uncached.length === 0;
+      const granted = others.length === 0 && !isDelegatedToOthers(context) && noCache.length === 0;
       if (granted)
-        changeVolume(context, { holders: [ordinal], isExclusive: true, heldDirectories: [] });
+        changeVolume(context, { holders: [ordinal], isExclusive: true, delegatedDirectories: [] });
       return { delegation: { granted } };
     }
     const wish = { around, shared, orFile, steady };
-    const directories = holdDirectories(context, wish, () => checkDelegation(context));
+    const directories = delegateDirectories(context, wish, () => checkDelegation(context));
     return { delegation: directories ? { granted: true, directories } : { granted: false } };
   }
-  const delegation = { granted: true, ...(uncached.length > 0 && { hasUncached: true }) };
+  const delegation = { granted: true, ...(noCache.length > 0 && { hasNoCache: true }) };
   if (held.includes(ordinal)) {
     if (isExclusive && exclusive === false) changeVolume(context, { isExclusive: false });
     return { delegation };

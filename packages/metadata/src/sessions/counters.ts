@@ -10,7 +10,7 @@ export function countersOf(transaction: Transaction): CountersRecord {
     endedSessions: 0,
     nextFreed: 1,
     nextTree: FIRST_TREE,
-    fencedBefore: 0,
+    gcWatermark: 0,
   };
   return transaction.read(COUNTERS, countersKey()) ?? first;
 }

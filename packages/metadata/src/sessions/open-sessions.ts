@@ -15,9 +15,9 @@ export function isOpen({ transaction }: InVolume, ordinal: number): boolean {
 export function intentLogsOf(
   state: StateReader,
   session: SessionId,
-): { readonly peers: readonly PeerNumber[]; readonly turn: number } {
+): { readonly peers: readonly PeerNumber[]; readonly epoch: number } {
   const record = new Transaction(state).read(SESSION, sessionKey(session));
-  return { peers: record?.intentPeers ?? [], turn: record?.intentTurn ?? 0 };
+  return { peers: record?.intentPeers ?? [], epoch: record?.intentEpoch ?? 0 };
 }
 
 /** The host of a session; '' when it is not known any more. */

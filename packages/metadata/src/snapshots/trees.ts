@@ -64,7 +64,7 @@ export function clientOf({ origin, ordinal }: Pick<Context, 'origin' | 'ordinal'
  * before acknowledging it, because its open files are stale. A query only needs the acknowledgement
  * to exist, whenever it was sent.
  */
-export function checkFence(
+export function checkGcWatermark(
   context: Pick<Context, 'transaction' | 'home' | 'origin' | 'ordinal' | 'sequence'>,
 ): void {
   const { transaction, home, origin, ordinal, sequence } = context;

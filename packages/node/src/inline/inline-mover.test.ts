@@ -36,7 +36,7 @@ describe('inline mover', () => {
     const a = world.file('a');
     world.write(a, 0, 'hello');
     world.pass(1000);
-    const fence = { op: 'fence-chunks', before: 1 } as const;
+    const fence = { op: 'raise-gc-watermark', before: 1 } as const;
     world.apply(world.command(fence, 0 as VolumeNumber, INTERNAL_SESSION));
     world.mover.start();
     await world.until(() => world.isMoved());

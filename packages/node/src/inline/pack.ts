@@ -82,7 +82,7 @@ export class Pack {
     const { filesPerChunk, partsPerChunk, rangesPerPart } = this.#limits;
     const last = this.#parts.at(-1);
     const isSame = last?.ino === ino && last.contentVersion === contentVersion;
-    if (isSame && hasRoom(last, beside, rangesPerPart)) {
+    if (isSame && hasSpace(last, beside, rangesPerPart)) {
       if (beside !== undefined) last.beside?.push(...beside);
       return last;
     }
@@ -117,7 +117,7 @@ export class Pack {
 }
 
 /** Whether a part takes one more range and what is beside it; either all ranges of a part have that or none. */
-function hasRoom(part: Part, beside: readonly Extent[] | undefined, max: number): boolean {
+function hasSpace(part: Part, beside: readonly Extent[] | undefined, max: number): boolean {
   if (part.ranges.length >= max || (part.beside === undefined) !== (beside === undefined))
     return false;
   return (part.beside?.length ?? 0) + (beside?.length ?? 0) <= max;

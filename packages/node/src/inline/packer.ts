@@ -4,7 +4,7 @@ import { homeOf } from '@holdfast/metadata';
 import {
   type ChunkId,
   type CommandResult,
-  fenceOf,
+  gcWatermarkOf,
   HoldfastError,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -88,7 +88,7 @@ export class Packer {
       const result = outcome.value.ok ? 'moved' : 'refused';
       metrics.commands.inc({ shard, result });
       if (outcome.value.ok) this.#how.movedBytes.inc({ shard }, bytesOf(operations[index]));
-      else chunks.fenced(fenceOf(outcome.value.detail));
+      else chunks.fenced(gcWatermarkOf(outcome.value.detail));
     }
     // Nothing names it and nothing ever will. Of a chunk whose fate is unknown nothing is concluded.
     if (outcomes.every(isWithoutEffect)) this.#giveUp(chunk);

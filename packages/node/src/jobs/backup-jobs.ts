@@ -293,7 +293,7 @@ export class BackupJobs {
   async #round(signal: AbortSignal): Promise<number> {
     const { registry, log } = this.#options;
     try {
-      if (registry.isLeader) await this.#voidSilent(signal);
+      if (registry.isLeader) await this.#revokeSilent(signal);
       else {
         this.#leases.clear();
         this.#waits.clear();
@@ -308,7 +308,7 @@ export class BackupJobs {
   }
 
   /** Takes jobs from workers that were not heard of, so that others may have them. */
-  async #voidSilent(signal: AbortSignal): Promise<void> {
+  async #revokeSilent(signal: AbortSignal): Promise<void> {
     const { registry, clock, log } = this.#options;
     const claimed = this.#jobs(registry.applied(), 0).filter(({ isTaken }) => isTaken);
     const keys = new Set(claimed.map(({ key }) => key));
@@ -326,7 +326,7 @@ export class BackupJobs {
       if (clock() - lease.heardMs <= JOB_TIMES.claimMs) continue;
       const { due, worker, host } = claim;
       // If this peer stood still, the worker may have been heard by another leader all that time.
-      await registry.executeAsLeader({ op: 'void-claim', job: name, due, worker });
+      await registry.executeAsLeader({ op: 'revoke-claim', job: name, due, worker });
       this.#metrics.silenced.inc();
       log.warn({ event: 'backup.job.silent', job: key, due, host });
     }

@@ -2,10 +2,10 @@ import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { REGISTRY_LIMITS, RegistryState, trashedVolumes } from '@holdfast/registry';
 import { Registry as MetricsRegistry } from 'prom-client';
 import { describe, expect, it, vi } from 'vitest';
-import type { LookInShard } from '../leaders/shard-calls.ts';
+import type { QueryShard } from '../leaders/shard-calls.ts';
 import { FIRST_PEER } from '../testing/first-peer.ts';
 import { TrashKeeper } from './trash-keeper.ts';
-import { type PeerRoom, roomsOf, withRisk } from './trash-space.ts';
+import { type PeerDataSpace, spacesOf, withRisk } from './trash-space.ts';
 
 const GIB = 2 ** 30;
 const DAY_MS = 86_400_000;
@@ -14,7 +14,7 @@ const DAY_MS = 86_400_000;
 class World {
   readonly state = new RegistryState();
   day = 0;
-  rooms: readonly PeerRoom[] = [{ totalBytes: 1_000 * GIB, freeBytes: 500 * GIB }];
+  spaces: readonly PeerDataSpace[] = [{ totalBytes: 1_000 * GIB, freeBytes: 500 * GIB }];
   /** How often the keeper has asked for room. */
   looks = 0;
   /** What others do while it waits for the answer. */
@@ -33,11 +33,11 @@ class World {
         execute: async (change) => this.do(change),
       },
       volumes: { deleteTrashed: async (volume, options) => this.#delete(volume, options) },
-      lookInShard: (async () => ({ bytes: 10 * GIB })) as unknown as LookInShard,
-      rooms: async () => {
+      queryShard: (async () => ({ bytes: 10 * GIB })) as unknown as QueryShard,
+      spaces: async () => {
         this.looks += 1;
         this.meanwhile();
-        return this.rooms;
+        return this.spaces;
       },
       now: () => this.day * DAY_MS,
       metrics,
@@ -64,9 +64,9 @@ class World {
 
   /** Puts a volume into the trash; then a day passes. */
   remove(name: string, volume: VolumeNumber): void {
-    const { turn = 0 } = this.do({ op: 'begin-remove', name, force: true }).removal ?? {};
+    const { revision = 0 } = this.do({ op: 'begin-remove', name, force: true }).removal ?? {};
     const until = new Date((this.day + 7) * DAY_MS).toISOString();
-    this.do({ op: 'volume-trashed', volume, turn, snapshots: 0, until });
+    this.do({ op: 'volume-trashed', volume, revision, snapshots: 0, until });
     this.day += 1;
   }
 
@@ -134,12 +134,12 @@ describe('the trash', () => {
 
   it('makes no room on a peer that is drained', () => {
     const space = { totalBytes: GIB, freeBytes: 0 };
-    expect(roomsOf([{ space, isDrained: true }, { space }, {}])).toEqual([space]);
+    expect(spacesOf([{ space, isDrained: true }, { space }, {}])).toEqual([space]);
   });
 
   it('warns first, when a volume is removed while space is short already', async () => {
     const world = new World(['a', 'b']);
-    world.rooms = Array.from({ length: 9 }, () => ({ totalBytes: 1_000 * GIB, freeBytes: 0 }));
+    world.spaces = Array.from({ length: 9 }, () => ({ totalBytes: 1_000 * GIB, freeBytes: 0 }));
     world.day = 1; // 'b' has just been removed
     await world.lookForLong();
     expect(world.left).toEqual(['b']);
@@ -148,7 +148,7 @@ describe('the trash', () => {
 
   it('warns first, in the log too, when space gets short all at once', async () => {
     const world = new World(['a', 'b']);
-    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: GIB }];
+    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: GIB }];
     await world.look();
     expect(world.left).toEqual(['b', 'a']);
     await world.lookForLong();
@@ -161,7 +161,7 @@ describe('the trash', () => {
   it('keeps a volume that was brought back and removed again while it asked for room', async () => {
     const world = new World(['a']);
     const volume = 1 as VolumeNumber;
-    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
+    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
     await world.look();
     world.day += 120_000 / DAY_MS;
     world.meanwhile = () => {
@@ -185,7 +185,7 @@ describe('the trash', () => {
     world.remove('clone', clone);
     for (const volume of [clone, 3 as VolumeNumber])
       world.do({ op: 'measure-trash', volume, bytes: 0 });
-    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
+    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
     await world.lookForLong();
     expect(world.left).toEqual(['b']);
   });
@@ -193,7 +193,7 @@ describe('the trash', () => {
   it('makes room again soon, when that of a small volume is used up', async () => {
     const world = new World(['a', 'b', 'c']);
     world.do({ op: 'measure-trash', volume: 1 as VolumeNumber, bytes: GIB / 8 });
-    world.rooms = [{ totalBytes: GIB, freeBytes: 0 }];
+    world.spaces = [{ totalBytes: GIB, freeBytes: 0 }];
     await world.lookForLong();
     expect(world.left).toEqual(['c', 'b']);
     world.day += 180_000 / DAY_MS;
@@ -203,25 +203,25 @@ describe('the trash', () => {
 
   it('promises its whole time only while there is room', () => {
     const removed = { snapshots: 0, until: '1970-01-08T00:00:00.000Z' };
-    const rooms = (free: number): PeerRoom[] => [
+    const spaces = (free: number): PeerDataSpace[] => [
       { totalBytes: 1_000 * GIB, freeBytes: free * GIB },
     ];
-    expect(withRisk(removed, rooms(500), 0)).toEqual(removed);
-    expect(withRisk(removed, rooms(15), 0).atRiskFrom).toBe('1970-01-01T00:10:00.000Z');
-    expect(withRisk({ snapshots: 0 }, rooms(15), 0)).toEqual({ snapshots: 0 });
+    expect(withRisk(removed, spaces(500), 0)).toEqual(removed);
+    expect(withRisk(removed, spaces(15), 0).atRiskFrom).toBe('1970-01-01T00:10:00.000Z');
+    expect(withRisk({ snapshots: 0 }, spaces(15), 0)).toEqual({ snapshots: 0 });
   });
 
   it('makes room when a peer has little, the oldest first, and no more than is needed', async () => {
     const world = new World(['a', 'b', 'c', 'd'], 'a');
     await world.look();
-    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 15 * GIB }];
+    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 15 * GIB }];
     await world.lookForLong();
     expect(world.keeper.status()).toMatchObject({ isSpaceLow: true, volumes: 4 });
-    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 5 * GIB }];
+    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 5 * GIB }];
     await world.look();
     // The space of 'b' is on its way back: nothing else has to go for it.
     expect(world.left).toEqual(['d', 'c', 'a']);
-    world.rooms = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
+    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
     await world.look();
     expect(world.left).toEqual(['d', 'c', 'a']);
   });

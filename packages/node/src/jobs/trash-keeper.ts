@@ -3,7 +3,7 @@ import { HoldfastError, type ShardId, type VolumeRecord } from '@holdfast/protoc
 import { REGISTRY_LIMITS, trashedVolumes } from '@holdfast/registry';
 import { Rounds } from '@holdfast/waiting';
 import type { Registry as MetricsRegistry } from 'prom-client';
-import type { LookInShard } from '../leaders/shard-calls.ts';
+import type { QueryShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
 import type { VolumeLifecycle } from '../volumes/volumes.ts';
@@ -12,8 +12,8 @@ import {
   type EarlyDeletion,
   isSpaceLow,
   KEPT_MS_MIN,
-  nextToMakeRoom,
-  type PeerRoom,
+  nextToFreeSpace,
+  type PeerDataSpace,
   returnMs,
 } from './trash-space.ts';
 
@@ -28,9 +28,9 @@ const CROWDED_SHARE = 0.9;
 export interface TrashKeeperOptions {
   readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'execute'>;
   readonly volumes: Pick<VolumeLifecycle, 'deleteTrashed'>;
-  readonly lookInShard: LookInShard;
+  readonly queryShard: QueryShard;
   /** Of all peers that say it. */
-  readonly rooms: () => Promise<readonly PeerRoom[]>;
+  readonly spaces: () => Promise<readonly PeerDataSpace[]>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   readonly metrics: MetricsRegistry;
@@ -107,7 +107,7 @@ export class TrashKeeper {
       if (signal.aborted || !registry.isLeader) return;
       if ((volume.trash?.until ?? '') <= nowText) await this.#delete(volume, { isDue: true });
     }
-    await this.#makeRoom(this.#deletable());
+    await this.#makeSpace(this.#deletable());
   }
 
   /** Those removed last first. */
@@ -123,14 +123,14 @@ export class TrashKeeper {
   }
 
   async #measureAll(signal: AbortSignal): Promise<void> {
-    const { registry, lookInShard, log } = this.#options;
+    const { registry, queryShard, log } = this.#options;
     /** They do not answer in this round: nobody waits for them again. */
     const silent = new Set<ShardId>();
     for (const { shard, number, trash } of this.#trash()) {
       if (signal.aborted) return;
       if (trash?.bytes !== undefined || silent.has(shard)) continue;
       try {
-        const { bytes } = await lookInShard(shard, number, { view: 'stored-bytes' });
+        const { bytes } = await queryShard(shard, number, { view: 'stored-bytes' });
         await registry.execute({ op: 'measure-trash', volume: number, bytes });
       } catch (error) {
         silent.add(shard);
@@ -139,9 +139,9 @@ export class TrashKeeper {
     }
   }
 
-  async #makeRoom(trash: readonly VolumeRecord[]): Promise<void> {
-    const { registry, rooms, now } = this.#options;
-    const known = await rooms();
+  async #makeSpace(trash: readonly VolumeRecord[]): Promise<void> {
+    const { registry, spaces, now } = this.#options;
+    const known = await spaces();
     this.#early = this.#early.filter(({ atMs, bytes }) => Math.abs(now() - atMs) < returnMs(bytes));
     const all = [...registry.applied().volumes].map(({ record }) => record);
     const surplus = Math.ceil(all.length - REGISTRY_LIMITS.volumesMax * CROWDED_SHARE);
@@ -152,7 +152,7 @@ export class TrashKeeper {
     let left = trash.filter(hasHadItsTime);
     for (const volume of surplus > 0 ? left.splice(-surplus) : []) await this.#deleteEarly(volume);
     for (;;) {
-      const next = nextToMakeRoom(left, known, this.#early, all);
+      const next = nextToFreeSpace(left, known, this.#early, all);
       if (next === undefined || !registry.isLeader) return;
       await this.#deleteEarly(next);
       // The volume that it comes from may be the oldest now: the next round sees that.
@@ -184,7 +184,7 @@ export class TrashKeeper {
     const { volumes, log } = this.#options;
     const { name, number, trash } = volume;
     // Since it was listed it may have been brought back and removed again: then its time has begun anew.
-    const since = (trash?.turn ?? 0) + 1;
+    const since = (trash?.revision ?? 0) + 1;
     try {
       if (!(await volumes.deleteTrashed(number, { isDue, since }))) return false;
       const fields = { volume: name, number, removedAt: trash?.removedAt };

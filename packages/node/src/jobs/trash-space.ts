@@ -2,7 +2,7 @@
 import type { RemovedVolume, VolumeRecord } from '@holdfast/protocol';
 
 /** Bytes that a peer has for data. */
-export interface PeerRoom {
+export interface PeerDataSpace {
   readonly totalBytes: number;
   readonly freeBytes: number;
 }
@@ -17,33 +17,33 @@ const WARNED_TIMES = 2;
 export const KEPT_MS_MIN = 600_000;
 
 /** Bytes that a peer lacks to what has to stay free; negative when there is more. */
-function lacking({ totalBytes, freeBytes }: PeerRoom, times = 1): number {
+function lacking({ totalBytes, freeBytes }: PeerDataSpace, times = 1): number {
   return Math.min(totalBytes * FREE_SHARE_MIN, FREE_BYTES_MIN) * times - freeBytes;
 }
 
 /** Whether the trash will soon have to make room. */
-export function isSpaceLow(rooms: readonly PeerRoom[]): boolean {
-  return rooms.some((room) => lacking(room, WARNED_TIMES) > 0);
+export function isSpaceLow(spaces: readonly PeerDataSpace[]): boolean {
+  return spaces.some((space) => lacking(space, WARNED_TIMES) > 0);
 }
 
 /** Of the peers that say it and take data: a drained one gains nothing by what is deleted. */
-export function roomsOf(
+export function spacesOf(
   peers: readonly {
-    readonly space?: PeerRoom | undefined;
+    readonly space?: PeerDataSpace | undefined;
     readonly isDrained?: boolean | undefined;
   }[],
-): readonly PeerRoom[] {
+): readonly PeerDataSpace[] {
   return peers.filter(({ isDrained }) => isDrained !== true).flatMap(({ space }) => space ?? []);
 }
 
 /** Adds to what is told of a volume that was removed just now that it may not get its whole time. */
 export function withRisk(
   removed: RemovedVolume,
-  rooms: readonly PeerRoom[],
+  spaces: readonly PeerDataSpace[],
   nowMs: number,
 ): RemovedVolume {
   const atRiskFrom = new Date(nowMs + KEPT_MS_MIN).toISOString();
-  return isSpaceLow(rooms) && atRiskFrom < (removed.until ?? '')
+  return isSpaceLow(spaces) && atRiskFrom < (removed.until ?? '')
     ? { ...removed, atRiskFrom }
     : removed;
 }
@@ -69,26 +69,26 @@ export interface EarlyDeletion {
  * Undefined: none has to. `trash`: those removed last first. `underWay`: deletions whose space is coming back.
  * `all`: every volume of the cluster.
  */
-export function nextToMakeRoom(
+export function nextToFreeSpace(
   trash: readonly VolumeRecord[],
-  rooms: readonly PeerRoom[],
+  spaces: readonly PeerDataSpace[],
   underWay: readonly EarlyDeletion[],
   all: readonly VolumeRecord[],
 ): VolumeRecord | undefined {
   const comingBack = underWay
     // Each peer has its share of every volume.
-    .map(({ bytes, replicas }) => bytes * Math.min(1, replicas / Math.max(1, rooms.length)))
+    .map(({ bytes, replicas }) => bytes * Math.min(1, replicas / Math.max(1, spaces.length)))
     .reduce((sum, bytes) => sum + bytes, 0);
-  if (!rooms.some((room) => lacking(room) > comingBack)) return undefined;
+  if (!spaces.some((space) => lacking(space) > comingBack)) return undefined;
   // One that gives nothing back, or of which that is not known yet, can stay.
-  return trash.findLast((volume) => givesRoom(volume, all));
+  return trash.findLast((volume) => freesSpace(volume, all));
 }
 
 /** By its own data, or as a clone: the volume that it comes from can go when all its clones have gone. */
-function givesRoom({ trash, from }: VolumeRecord, all: readonly VolumeRecord[]): boolean {
+function freesSpace({ trash, from }: VolumeRecord, all: readonly VolumeRecord[]): boolean {
   if ((trash?.bytes ?? 0) > 0) return true;
   const origin = from && all.find(({ number }) => number === from.volume);
   if (origin?.state !== 'trashed') return false;
   const isUsed = all.some((one) => one.from?.volume === origin.number && one.state !== 'trashed');
-  return !isUsed && givesRoom(origin, all);
+  return !isUsed && freesSpace(origin, all);
 }

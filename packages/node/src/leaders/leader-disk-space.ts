@@ -4,7 +4,7 @@ import { diskReserve } from '@holdfast/durable';
 import type { ShardId } from '@holdfast/protocol';
 
 /** Of the disks of a peer's log and of its metadata, which are one as a rule. */
-export interface LeaderRoom {
+export interface LeaderDiskSpace {
   /** Changes that need room are refused there, or all. */
   readonly isFull: boolean;
   /** Of the fuller disk, beside the reserve. */
@@ -18,10 +18,10 @@ export interface LeaderRoom {
 }
 
 /** The room here, looked at anew. `statePath`: any place on the disk of the metadata. */
-export async function leaderRoom(
+export async function leaderDiskSpace(
   wal: Pick<Wal, 'freeBytes' | 'isScarce'>,
   statePath: string,
-): Promise<LeaderRoom> {
+): Promise<LeaderDiskSpace> {
   const logBytes = await wal.freeBytes();
   const state = await diskReserve(statePath);
   return {

@@ -19,7 +19,7 @@ function leaderOf(followers: readonly Follower[]): Leadership {
     self: 0 as PeerNumber,
     host,
     isUp: (peer: number) => followers[peer - 1] !== 'down',
-    roomAt: async (peer: number) => {
+    spaceAt: async (peer: number) => {
       const how = followers[peer - 1];
       if (how !== 'roomy' && how !== 'short' && how !== 'full') return undefined;
       return { isFull: how === 'full', freeBytes: FREE_BYTES[how] };
@@ -84,7 +84,7 @@ describe('a leader of two shards', () => {
         if (voters[to - 1] === 'ready') leaders.set(shard, to);
       },
     };
-    const roomAt = async (peer: number) => {
+    const spaceAt = async (peer: number) => {
       const unready = voters[peer - 1] === 'checking' ? [SHARD] : [];
       return voters[peer - 1] === 'silent'
         ? undefined
@@ -95,12 +95,12 @@ describe('a leader of two shards', () => {
             isSlow: voters[peer - 1] === 'slow',
           };
     };
-    const roomHere = async () => ({ isFull: true });
+    const spaceHere = async () => ({ isFull: true });
     const options = {
       self: 0,
       host,
-      roomAt,
-      roomHere,
+      spaceAt,
+      spaceHere,
       log: { warn: () => {} },
       isUp: () => true,
       isDraining: () => act === 'drain',
@@ -142,7 +142,7 @@ describe('a leader near a full disk', () => {
     [2, [0.5, 0.5, 0.5], [1]],
   ])('with %i shards, the first of peers with %j GiB, hands over to %j', async (led, free, to) => {
     const tries: number[] = [];
-    const roomAt = async (peer: number) => ({
+    const spaceAt = async (peer: number) => ({
       isFull: false,
       freeBytes: (free[peer] ?? 0) * 2 ** 30,
     });
@@ -157,8 +157,8 @@ describe('a leader near a full disk', () => {
     await new Leadership({
       self: 0,
       host,
-      roomAt,
-      roomHere: () => roomAt(0),
+      spaceAt,
+      spaceHere: () => spaceAt(0),
       log: { warn: () => {} },
       isUp: () => true,
       isDraining: () => false,
@@ -179,7 +179,7 @@ it('a leader whose disk does not tell its room logs that, when it is asked wheth
   const leadership = new Leadership({
     self: 0,
     host,
-    roomHere: () => Promise.reject(error),
+    spaceHere: () => Promise.reject(error),
     log: { warn: logged.resolve },
     isUp: () => true,
   } as unknown as LeadershipOptions);

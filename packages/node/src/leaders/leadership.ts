@@ -2,18 +2,18 @@
 
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
-import { BEHIND_ROOM_BYTES } from '@holdfast/state-store';
+import { WRITE_BACK_FREE_BYTES } from '@holdfast/state-store';
 import type { Log } from '../process/log.ts';
-import type { LeaderRoom } from './leader-disk-space.ts';
+import type { LeaderDiskSpace } from './leader-disk-space.ts';
 import { OwnReach } from './own-reach.ts';
 import { StallDetector } from './stall-detector.ts';
 
 /** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
 const AMPLE_BYTES = 64 * 2 ** 20;
 /** The same on a peer that is given a shard so that mounts can write behind. With less, the shard might soon move again. */
-const SPARE_BYTES = 1.25 * BEHIND_ROOM_BYTES;
+const SPARE_BYTES = 1.25 * WRITE_BACK_FREE_BYTES;
 /** Milliseconds between two questions to a follower how much room it has; and to one that had little. */
-const ROOM_ASKED_MS = 10_000;
+const SPACE_ASKED_MS = 10_000;
 const SHORT_ASKED_MS = 500;
 /** Milliseconds for which a peer whose disk was too slow is given no shard for balance. */
 const SLOW_MS = 600_000;
@@ -29,9 +29,9 @@ export interface LeadershipOptions {
   readonly isUp: (peer: PeerNumber) => boolean;
   /** Whether this peer is being emptied. */
   readonly isDraining: () => boolean;
-  readonly roomHere: () => Promise<LeaderRoom>;
+  readonly spaceHere: () => Promise<LeaderDiskSpace>;
   /** Undefined when the peer does not say. */
-  readonly roomAt: (peer: PeerNumber) => Promise<LeaderRoom | undefined>;
+  readonly spaceAt: (peer: PeerNumber) => Promise<LeaderDiskSpace | undefined>;
   /** Whether this peer can connect to another as a mount would. */
   readonly reaches: (peer: PeerNumber) => Promise<boolean>;
   readonly log: Log;
@@ -47,7 +47,7 @@ export class Leadership {
   #leaving: Promise<void> | undefined;
   /** When followers were asked for their room, and those that had little the last time that they said. */
   readonly #askedAtMs = new Map<PeerNumber, number>();
-  readonly #short = new Map<PeerNumber, LeaderRoom>();
+  readonly #short = new Map<PeerNumber, LeaderDiskSpace>();
   #slowUntilMs = 0;
 
   constructor(options: LeadershipOptions, standstills = new StallDetector()) {
@@ -55,7 +55,7 @@ export class Leadership {
     this.#options = options;
   }
 
-  /** See LeaderRoom.isSlow. */
+  /** See LeaderDiskSpace.isSlow. */
   get isSlow(): boolean {
     return performance.now() < this.#slowUntilMs || this.standstills.isUnsteady;
   }
@@ -72,10 +72,10 @@ export class Leadership {
    */
   async handOver({ mayWait = false } = {}): Promise<void> {
     const led = this.#led().filter((shard) => !mayWait || !this.#hasMemberBehind(shard));
-    const rooms = await this.#roomsOf(new Set(led.flatMap((shard) => this.#others(shard))));
+    const spaces = await this.#spacesOf(new Set(led.flatMap((shard) => this.#others(shard))));
     for (const shard of led) {
       const others = this.#others(shard);
-      const ready = others.filter((peer) => this.#isReady(shard, peer, rooms.get(peer)));
+      const ready = others.filter((peer) => this.#isReady(shard, peer, spaces.get(peer)));
       for (const to of ready.length > 0 || mayWait ? ready.slice(0, 2) : others.slice(0, 1))
         if (this.#options.host.isLeader(shard)) await this.#transfer(shard, to);
     }
@@ -87,9 +87,9 @@ export class Leadership {
   }
 
   /** A try with a peer that is not ready stops the shard's changes for a second. */
-  #isReady(shard: ShardId, peer: PeerNumber, room: LeaderRoom | undefined): boolean {
-    if (room === undefined || room.isUnreachable === true) return false;
-    if (room.unready?.includes(shard) === true) return false;
+  #isReady(shard: ShardId, peer: PeerNumber, space: LeaderDiskSpace | undefined): boolean {
+    if (space === undefined || space.isUnreachable === true) return false;
+    if (space.unready?.includes(shard) === true) return false;
     return !this.#options.host.behind(shard).includes(peer);
   }
 
@@ -102,19 +102,19 @@ export class Leadership {
     const led = this.#led();
     if (led.length === 0) return;
     if (this.standstills.keepsStopping) return this.#leaveStoppingPeer(led);
-    const isShort = (await this.#options.roomHere()).freeBytes < BEHIND_ROOM_BYTES;
+    const isShort = (await this.#options.spaceHere()).freeBytes < WRITE_BACK_FREE_BYTES;
     for (const shard of led) {
       if (isShort && (await this.#leaveShortDisk(shard))) return;
       const idle = this.#others(shard).filter(
         (member) => this.#leads(member) + 2 <= led.length && (isShort || !this.#short.has(member)),
       );
       if (idle.length === 0 || this.#hasMemberBehind(shard)) continue;
-      const rooms = await this.#roomsOf(new Set(idle));
-      const to = idle.find((peer) => !isLeftOut(rooms.get(peer)));
+      const spaces = await this.#spacesOf(new Set(idle));
+      const to = idle.find((peer) => !isLeftOut(spaces.get(peer)));
       if (to === undefined) continue;
-      const room = rooms.get(to);
-      if (!this.#isFit(shard, to, room)) continue;
-      if (!isShort && !hasSpare(room)) continue;
+      const space = spaces.get(to);
+      if (!this.#isFit(shard, to, space)) continue;
+      if (!isShort && !hasSpare(space)) continue;
       await this.#transfer(shard, to);
       return;
     }
@@ -131,11 +131,11 @@ export class Leadership {
     // Also those that are down: their signs of life may have been meant for this peer.
     const voters = new Set(led.flatMap((shard) => this.#voters(shard)));
     const asked = [...voters].map(async (peer) => ((await reaches(peer)) ? [peer] : []));
-    const rooms = await this.#roomsOf(new Set((await Promise.all(asked)).flat()));
+    const spaces = await this.#spacesOf(new Set((await Promise.all(asked)).flat()));
     for (const shard of led) {
       const ready = this.#voters(shard)
-        .filter((peer) => this.#isReady(shard, peer, rooms.get(peer)))
-        .sort((a, b) => rankOf(rooms.get(a)) - rankOf(rooms.get(b)));
+        .filter((peer) => this.#isReady(shard, peer, spaces.get(peer)))
+        .sort((a, b) => rankOf(spaces.get(a)) - rankOf(spaces.get(b)));
       for (const to of ready) {
         if (!host.isLeader(shard)) break;
         log.warn({ event: 'shard.leaves-unreachable-peer', shard, to });
@@ -149,26 +149,26 @@ export class Leadership {
     for (const shard of led) {
       if (this.#hasMemberBehind(shard)) continue;
       const others = this.#others(shard);
-      const rooms = await this.#roomsOf(new Set(others));
-      const to = others.find((peer) => this.#isFit(shard, peer, rooms.get(peer)));
+      const spaces = await this.#spacesOf(new Set(others));
+      const to = others.find((peer) => this.#isFit(shard, peer, spaces.get(peer)));
       if (to === undefined) continue;
       this.#options.log.warn({ event: 'shard.leaves-stopping-peer', shard, to });
       await this.#transfer(shard, to);
     }
   }
 
-  #isFit(shard: ShardId, peer: PeerNumber, room: LeaderRoom | undefined): boolean {
-    return this.#isReady(shard, peer, room) && room?.isFull !== true && rankOf(room) === 0;
+  #isFit(shard: ShardId, peer: PeerNumber, space: LeaderDiskSpace | undefined): boolean {
+    return this.#isReady(shard, peer, space) && space?.isFull !== true && rankOf(space) === 0;
   }
 
   /** Mounts send each change at once to a leader with little room. False: no quorum has more, or none of it is ready. */
   async #leaveShortDisk(shard: ShardId): Promise<boolean> {
     if (this.#hasMemberBehind(shard)) return false;
     const others = this.#others(shard);
-    const rooms = await this.#roomsOf(new Set(others));
-    const roomy = others.filter((peer) => hasSpare(rooms.get(peer)));
+    const spaces = await this.#spacesOf(new Set(others));
+    const roomy = others.filter((peer) => hasSpare(spaces.get(peer)));
     const to = roomy.find(
-      (peer) => rankOf(rooms.get(peer)) === 0 && this.#isReady(shard, peer, rooms.get(peer)),
+      (peer) => rankOf(spaces.get(peer)) === 0 && this.#isReady(shard, peer, spaces.get(peer)),
     );
     if (to === undefined || !this.#isQuorum(shard, roomy.length)) return false;
     this.#options.log.warn({ event: 'shard.leaves-full-disk', shard, to });
@@ -200,14 +200,14 @@ export class Leadership {
   async askFollowers(nowMs: number): Promise<void> {
     const followers = new Set(this.#led().flatMap((shard) => this.#others(shard)));
     const due = [...followers].filter((peer) => {
-      const pauseMs = this.#short.has(peer) ? SHORT_ASKED_MS : ROOM_ASKED_MS;
+      const pauseMs = this.#short.has(peer) ? SHORT_ASKED_MS : SPACE_ASKED_MS;
       return nowMs - (this.#askedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) >= pauseMs;
     });
     for (const peer of due) this.#askedAtMs.set(peer, nowMs);
     const asking = due.map(async (peer) => {
-      const room = await this.#options.roomAt(peer);
-      if (room === undefined) return;
-      if (room.freeBytes < BEHIND_ROOM_BYTES) this.#short.set(peer, room);
+      const space = await this.#options.spaceAt(peer);
+      if (space === undefined) return;
+      if (space.freeBytes < WRITE_BACK_FREE_BYTES) this.#short.set(peer, space);
       else this.#short.delete(peer);
     });
     await Promise.all(asking);
@@ -223,10 +223,10 @@ export class Leadership {
     return this.#needs(shard, (peer) => this.#short.get(peer)?.isFull === true);
   }
 
-  #needs(shard: ShardId, lacksRoom: (peer: PeerNumber) => boolean): boolean {
+  #needs(shard: ShardId, lacksSpace: (peer: PeerNumber) => boolean): boolean {
     if (this.#short.size === 0) return false;
     const others = this.#others(shard);
-    const roomy = others.filter((peer) => !lacksRoom(peer)).length;
+    const roomy = others.filter((peer) => !lacksSpace(peer)).length;
     return roomy < others.length && !this.#isQuorum(shard, 1 + roomy);
   }
 
@@ -235,22 +235,22 @@ export class Leadership {
   }
 
   async #leave(): Promise<void> {
-    const { roomHere, log } = this.#options;
+    const { spaceHere, log } = this.#options;
     const led = this.#led();
-    if (led.length === 0 || !(await roomHere()).isFull) {
+    if (led.length === 0 || !(await spaceHere()).isFull) {
       this.#stuck.clear();
       return;
     }
-    const rooms = await this.#roomsOf(new Set(led.flatMap((shard) => this.#others(shard))));
+    const spaces = await this.#spacesOf(new Set(led.flatMap((shard) => this.#others(shard))));
     for (const shard of led) {
       const others = this.#others(shard);
       const roomy = others
         .filter(
-          (peer) => rooms.get(peer)?.isFull === false && rooms.get(peer)?.isUnreachable !== true,
+          (peer) => spaces.get(peer)?.isFull === false && spaces.get(peer)?.isUnreachable !== true,
         )
-        .sort((a, b) => rankOf(rooms.get(a)) - rankOf(rooms.get(b)));
-      const to = roomy.find((peer) => this.#isReady(shard, peer, rooms.get(peer))) ?? roomy[0];
-      const isKnown = others.every((peer) => rooms.get(peer) !== undefined);
+        .sort((a, b) => rankOf(spaces.get(a)) - rankOf(spaces.get(b)));
+      const to = roomy.find((peer) => this.#isReady(shard, peer, spaces.get(peer))) ?? roomy[0];
+      const isKnown = others.every((peer) => spaces.get(peer) !== undefined);
       if (to !== undefined) {
         this.#stuck.delete(shard);
         log.warn({ event: 'shard.leaves-full-disk', shard, to });
@@ -259,10 +259,12 @@ export class Leadership {
     }
   }
 
-  async #roomsOf(
+  async #spacesOf(
     peers: ReadonlySet<PeerNumber>,
-  ): Promise<ReadonlyMap<PeerNumber, LeaderRoom | undefined>> {
-    const asked = [...peers].map(async (peer) => [peer, await this.#options.roomAt(peer)] as const);
+  ): Promise<ReadonlyMap<PeerNumber, LeaderDiskSpace | undefined>> {
+    const asked = [...peers].map(
+      async (peer) => [peer, await this.#options.spaceAt(peer)] as const,
+    );
     return new Map(await Promise.all(asked));
   }
 
@@ -299,16 +301,16 @@ export class Leadership {
 }
 
 /** Whether a peer is passed over when leaders are spread. */
-function isLeftOut(room: LeaderRoom | undefined): boolean {
-  return room?.isSlow === true || room?.isUnreachable === true;
+function isLeftOut(space: LeaderDiskSpace | undefined): boolean {
+  return space?.isSlow === true || space?.isUnreachable === true;
 }
 
-function hasSpare(room: LeaderRoom | undefined): boolean {
-  return room !== undefined && room.freeBytes >= SPARE_BYTES;
+function hasSpare(space: LeaderDiskSpace | undefined): boolean {
+  return space !== undefined && space.freeBytes >= SPARE_BYTES;
 }
 
 /** 0: fit to lead. A slow disk is worse than little room: it would hand the shard straight back. */
-function rankOf(room: LeaderRoom | undefined): number {
-  if (room === undefined || room.isSlow === true) return 2;
-  return room.freeBytes >= AMPLE_BYTES ? 0 : 1;
+function rankOf(space: LeaderDiskSpace | undefined): number {
+  if (space === undefined || space.isSlow === true) return 2;
+  return space.freeBytes >= AMPLE_BYTES ? 0 : 1;
 }

@@ -75,13 +75,13 @@ describe('peer 0, which leads two shards', () => {
     const leadership = new Leadership({
       self: 0,
       host,
-      roomAt: async (peer: number) => ({
+      spaceAt: async (peer: number) => ({
         isFull: false,
         freeBytes: 2 ** 31,
         isSlow: is(peer, 'slow'),
         isUnreachable: is(peer, 'unreachable'),
       }),
-      roomHere: async () => ({ isFull: true, freeBytes: 0 }),
+      spaceHere: async () => ({ isFull: true, freeBytes: 0 }),
       reaches: async (peer: number) => !is(peer, 'closed'),
       isUp: (peer: number) => !is(peer, 'down'),
       isDraining: () => false,

@@ -16,7 +16,7 @@ import type { MapCache } from '../membership/map-cache.ts';
 import {
   askReplicas,
   type ReplicaQuestion,
-  type ReplicaWord,
+  type ReplicaReply,
 } from '../shards/gc/replica-answers.ts';
 import {
   replicaAsker,
@@ -38,9 +38,9 @@ it('asks a replica on another peer what the search for chunks to delete asks', a
   const callsOf = (peer: PeerNumber): ShardCalls => ({
     run: () => Promise.reject(new RangeError()),
     look: () => Promise.reject(new RangeError()),
-    replica: async (question): Promise<ReplicaWord> => {
+    replica: async (question): Promise<ReplicaReply> => {
       asked.push(question);
-      const chunks = { known: [], inUse: [], fencedBefore: 0 };
+      const chunks = { known: [], inUse: [], gcWatermark: 0 };
       const freed = question.freed.map(({ place }) => place);
       return { peer, applied: 7, voters: [SELF, OTHER], chunks, freed };
     },
@@ -71,7 +71,7 @@ it('asks a replica on another peer what the search for chunks to delete asks', a
 
 describe('a call that waits at the leader of a shard on another peer', () => {
   const [SHARD, VOLUME] = [1 as ShardId, 1 as VolumeNumber];
-  const TRASH = { op: 'trash-volume', force: true, turn: 1 } as const;
+  const TRASH = { op: 'trash-volume', force: true, revision: 1 } as const;
   const LOOK = { view: 'lookup', parent: ROOT_INODE, name: 'f' } as const;
   const map = { current: { shards: [{ shard: SHARD, members: [OTHER] }] } } as unknown as MapCache;
   const caller = (peers: Peers, stopping = new AbortController().signal): ShardCallerOptions => {

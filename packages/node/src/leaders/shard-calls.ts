@@ -20,7 +20,7 @@ import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { MapCache } from '../membership/map-cache.ts';
 import { CircuitBreaker } from '../shards/circuit-breaker.ts';
-import type { AskReplica, ReplicaQuestion, ReplicaWord } from '../shards/gc/replica-answers.ts';
+import type { AskReplica, ReplicaQuestion, ReplicaReply } from '../shards/gc/replica-answers.ts';
 
 /** Milliseconds for all tries: of what no host can hold up, and of what may wait until a holder's time is over. */
 const WAIT_MS = 15_000;
@@ -60,7 +60,7 @@ const REPLICA = PLACE.pick({ shard: true }).extend({
 export type RunRequest = z.infer<typeof RUN>;
 
 /** A linearizable look of the cluster's own at one volume. */
-export type LookRequest = z.infer<typeof LOOK>;
+export type QueryRequest = z.infer<typeof LOOK>;
 
 /**
  * Runs an operation in a volume's shard, wherever that is led. `timeNs`: its 'now' (nanoseconds since
@@ -74,7 +74,7 @@ export type RunInShard = (
 ) => Promise<OperationAnswer>;
 
 /** Looks at a volume, wherever its shard is led. Throws the view's refusals, or an outage. */
-export type LookInShard = <V extends View>(
+export type QueryShard = <V extends View>(
   shard: ShardId,
   volume: VolumeNumber,
   view: V,
@@ -84,14 +84,14 @@ export type LookInShard = <V extends View>(
 export type RunHere = (request: RunRequest, signal?: AbortSignal) => Promise<OperationAnswer>;
 
 /** Looks at a volume of a shard that this peer leads. Throws the view's refusals, NOT_LEADER, an outage. */
-export type LookHere = (request: LookRequest, signal?: AbortSignal) => Promise<unknown>;
+export type QueryHere = (request: QueryRequest, signal?: AbortSignal) => Promise<unknown>;
 
 /** What a peer does for others in the shards that it leads. */
 export interface ShardCalls {
   readonly run: RunHere;
-  readonly look: LookHere;
+  readonly look: QueryHere;
   /** What the replica here says by itself; see VolumeShards. */
-  readonly replica: (question: ReplicaQuestion, signal: AbortSignal) => Promise<ReplicaWord>;
+  readonly replica: (question: ReplicaQuestion, signal: AbortSignal) => Promise<ReplicaReply>;
 }
 
 /** What {@link shardRunner} and {@link shardLooker} work with. */
@@ -139,10 +139,10 @@ export function shardRunner(options: ShardCallerOptions): RunInShard {
 }
 
 /** Looks at volumes wherever their shard is led. */
-export function shardLooker(options: ShardCallerOptions): LookInShard {
+export function shardLooker(options: ShardCallerOptions): QueryShard {
   return <V extends View>(shard: ShardId, volume: VolumeNumber, view: V) => {
     const here = options.here.look as (
-      request: LookRequest,
+      request: QueryRequest,
       signal?: AbortSignal,
     ) => Promise<ViewAnswers[V['view']]>;
     return withLeader(
@@ -163,16 +163,16 @@ export function shardLooker(options: ShardCallerOptions): LookInShard {
 export function replicaAsker(options: ShardCallerOptions): AskReplica {
   const { self, here, peers, stopping } = options;
   const breaker = new CircuitBreaker();
-  const atOnce = (question: ReplicaQuestion): Promise<ReplicaWord> =>
+  const atOnce = (question: ReplicaQuestion): Promise<ReplicaReply> =>
     here.replica(question, AbortSignal.any([stopping, AbortSignal.timeout(REPLICA_MS)]));
   return (peer, question) => {
     if (peer === 0) {
       const call = { here: atOnce, path: RPC.replica, tryMs: REPLICA_MS, waitMs: WAIT_MS };
-      return withLeader<ReplicaQuestion, ReplicaWord>(options, question, call);
+      return withLeader<ReplicaQuestion, ReplicaReply>(options, question, call);
     }
     if (peer === self) return atOnce(question);
     const how = { deadlineMs: REPLICA_MS, signal: stopping };
-    return breaker.call(peer, () => peers.to(peer).call<ReplicaWord>(RPC.replica, question, how));
+    return breaker.call(peer, () => peers.to(peer).call<ReplicaReply>(RPC.replica, question, how));
   };
 }
 

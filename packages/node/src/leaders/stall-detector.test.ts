@@ -11,7 +11,7 @@ function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } 
     standstills.tick();
   }
   const tries: number[] = [];
-  const room = { isFull: false, freeBytes: 2 ** 31 };
+  const space = { isFull: false, freeBytes: 2 ** 31 };
   const host = {
     shards: () => [1],
     isLeader: () => true,
@@ -23,8 +23,8 @@ function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } 
   const options = {
     self: 0,
     host,
-    roomAt: async (peer: number) => ({ ...room, isSlow: slow.includes(peer) }),
-    roomHere: async () => room,
+    spaceAt: async (peer: number) => ({ ...space, isSlow: slow.includes(peer) }),
+    spaceHere: async () => space,
     log: { warn: () => {} },
     isUp: () => true,
     isDraining: () => false,

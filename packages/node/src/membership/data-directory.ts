@@ -163,12 +163,12 @@ async function lockFailure(path: string, code: string, cause: unknown): Promise<
     const text = `${path} is mounted read-only; make it writable, or name another with --data`;
     return new HoldfastError('EROFS', text, { cause });
   }
-  const room = await statfs(path).catch(() => undefined);
-  if (refused === undefined && room !== undefined && room.blocks > 0 && room.bavail === 0) {
+  const space = await statfs(path).catch(() => undefined);
+  if (refused === undefined && space !== undefined && space.blocks > 0 && space.bavail === 0) {
     const text = `no room on the disk of ${path}; make some, or name another with --data`;
     return new HoldfastError('ENOSPC', text, { cause });
   }
-  if (refused === undefined && room !== undefined && room.files > 0 && room.ffree === 0) {
+  if (refused === undefined && space !== undefined && space.files > 0 && space.ffree === 0) {
     const text = `no free inodes on the disk of ${path}; remove other files there, or name another with --data`;
     return new HoldfastError('ENOSPC', text, { cause });
   }

@@ -188,12 +188,12 @@ export async function withClaimed<T>(dataDirectory: string, work: () => Promise<
   } catch (error) {
     await lock?.release();
     // Whoever holds the lock owns what is in there.
-    if (!isHeldByOthers(error)) await restore(dataDirectory, wasThere, before);
+    if (!isDelegatedToOthers(error)) await restore(dataDirectory, wasThere, before);
     throw error;
   }
 }
 
-function isHeldByOthers(error: unknown): boolean {
+function isDelegatedToOthers(error: unknown): boolean {
   return error instanceof HoldfastError && error.code === 'DIRECTORY_IN_USE';
 }
 

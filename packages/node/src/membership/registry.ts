@@ -214,8 +214,8 @@ function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[Reg
       return { volumes: trashedVolumes(state.volumes) };
     case 'copy-goals':
       return { goals: copyGoals(state.volumes) };
-    case 'turn':
-      return { turn: state.turn };
+    case 'revision':
+      return { revision: state.revision };
     default:
       throw new HoldfastError('ENOSYS', 'no such view of the registry');
   }

@@ -1,10 +1,10 @@
 /** Refusals of the state machine, as the errors that a leader throws and catches. */
-import type { DirectoryHold } from '@holdfast/metadata';
+import type { SubtreeDelegation } from '@holdfast/metadata';
 import { type CommandResult, type ErrorCode, HoldfastError, type UsedBy } from '@holdfast/protocol';
 
 /** The detail of a DELEGATED refusal: what blocks the request. */
 export interface Refusal extends UsedBy {
-  readonly holds: readonly DirectoryHold[];
+  readonly holds: readonly SubtreeDelegation[];
 }
 
 /** Whether something has to be recalled first. */

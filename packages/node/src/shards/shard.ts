@@ -98,7 +98,7 @@ export class VolumeShard implements StateMachine {
       return outcomeOf(this.state, command);
     } catch (error) {
       const isDamage = error instanceof HoldfastError && error.code === 'CORRUPT';
-      if (!isDamage || this.state.isVoid) throw error;
+      if (!isDamage || this.state.isInvalid) throw error;
       const { code, message } = error;
       return { result: { ok: false, code, message }, isRepeated: false };
     }
@@ -111,7 +111,7 @@ export class VolumeShard implements StateMachine {
 
   /** For comparison with other replicas, the present state last. */
   digests(): readonly DigestMark[] {
-    return this.state.isVoid ? [] : [...this.#marks.all(), [this.applied, this.state.digest]];
+    return this.state.isInvalid ? [] : [...this.#marks.all(), [this.applied, this.state.digest]];
   }
 
   forget(): void {

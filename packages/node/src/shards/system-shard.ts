@@ -20,7 +20,7 @@ import {
 import {
   type DigestValue,
   EnospcRetry,
-  hadNoRoom,
+  hadNoSpace,
   packFrames,
   SecondCopy,
   StateDigest,
@@ -130,9 +130,9 @@ export class SystemShard {
     { store, state, applied, seals }: Stored & { readonly store: Store },
     { onDamage, isOnlyCopy }: Required<SystemShardOptions>,
   ) {
-    const room = new EnospcRetry(path);
-    this.#freeSpace = room;
-    this.#copy = new SecondCopy({ path, room, isOnlyCopy, isVoid: () => this.#isClosed });
+    const enospcRetry = new EnospcRetry(path);
+    this.#freeSpace = enospcRetry;
+    this.#copy = new SecondCopy({ path, enospcRetry, isOnlyCopy, isInvalid: () => this.#isClosed });
     this.#store = store;
     this.#state = state;
     this.#applied = applied;
@@ -252,7 +252,7 @@ export class SystemShard {
     const written = this.#freeSpace.wait().then(() => this.#store.batch(batch, { sync: true }));
     await written.catch((cause: unknown) => {
       const message = 'the state of the system shard cannot be written';
-      this.#failure = hadNoRoom(cause)
+      this.#failure = hadNoSpace(cause)
         ? cause // the shard is closing; the log will be replayed
         : new HoldfastError('DISK_FAILED', message, { cause });
     });
@@ -331,7 +331,7 @@ export class SystemShard {
     try {
       await this.#flush();
     } catch (error) {
-      if (!hadNoRoom(error)) throw error;
+      if (!hadNoSpace(error)) throw error;
     }
     this.#isClosed = true;
     await this.#copy.ended();

@@ -1,6 +1,6 @@
 /** What the leader of a volume shard works with. */
 import type { ShardHost } from '@holdfast/consensus';
-import type { FreedPlace, LookAtBase } from '@holdfast/metadata';
+import type { FreedPlace, QueryBase } from '@holdfast/metadata';
 import type { ChunkId, HoldfastError, ShardId } from '@holdfast/protocol';
 import type { InlineDestination } from '../inline/options.ts';
 import type { SyncedLoss, TakeIntents } from './intent-log/replay.ts';
@@ -18,7 +18,7 @@ export interface VolumeServiceOptions {
   /** See HousekeepingOptions.onRefusal. */
   readonly onReclaimRefused?: (shard: ShardId, error: HoldfastError) => void;
   /** Queries snapshots in other shards that have clones in this one. If absent: NO_QUORUM. */
-  readonly lookAtBase?: LookAtBase;
+  readonly queryBase?: QueryBase;
   /** Reads intent logs, wherever they are. NO_QUORUM when absent. */
   readonly takeIntents?: TakeIntents;
   /** Called when intent logs are gone, or cannot be replayed. */

@@ -2,8 +2,8 @@
 import type { LeaderChange, ShardCallOptions } from '@holdfast/consensus';
 import {
   BaseMemory,
-  changesUncached,
-  holdsInTheWay,
+  changesNoCache,
+  conflictingDelegations,
   intentLogsOf,
   lockHolders,
   type PartialClonesParts,
@@ -120,7 +120,7 @@ export class VolumeService {
       ...(collectGraceMs !== undefined && { graceMs: collectGraceMs }),
     });
     this.#inlineMover = this.#moverTo(options.inline);
-    const look = toldAsOutage(options.lookAtBase);
+    const look = toldAsOutage(options.queryBase);
     this.#base = { state, memory: new BaseMemory(), look };
     this.#copier = new BaseCopier({ state, look, propose: this.#propose.bind(this) });
     this.#stopListening = shard.onApplied((command, answer) => {
@@ -291,7 +291,7 @@ export class VolumeService {
     if (isLeader) this.#idle.note(command, this.#now());
     const result = () => this.#execute(command, data, { signal, waitMs }).then(withSteady(steady));
     // A change in a no-cache subtree disturbs nobody, so its session does not count as a writer.
-    if (isLeader && changesUncached(this.#shard.state, command)) return result();
+    if (isLeader && changesNoCache(this.#shard.state, command)) return result();
     this.#writers.note(command);
     return withHints(sources, command, await result().finally(() => this.#writers.note(command)));
   }
@@ -397,7 +397,7 @@ export class VolumeService {
         await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
       this.#noCache.looked(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
-      const holds = holdsInTheWay(this.#shard.state, call);
+      const holds = conflictingDelegations(this.#shard.state, call);
       writers = writer === undefined ? holds.map((hold) => hold.session) : [writer];
       if (!writers.every((one) => this.#willConfirm(one, call))) {
         if ('isAhead' in view && view.isAhead) return { entries: [], end: false };

@@ -35,7 +35,7 @@ import { pause } from '@holdfast/waiting';
 import type { WireRequest, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
-import type { ReplicaQuestion, ReplicaWord } from './gc/replica-answers.ts';
+import type { ReplicaQuestion, ReplicaReply } from './gc/replica-answers.ts';
 import type { DigestsAnswer } from './integrity/state-comparison.ts';
 import type { Inspection } from './integrity/state-guard.ts';
 import { ownerName, serveIntents } from './intent-log/service.ts';
@@ -85,7 +85,7 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'hold-snapshot',
   'release-snapshot',
   'adopt-base-records',
-  'fence-chunks',
+  'raise-gc-watermark',
   'rollback-volume',
   'destroy-volume',
   'trash-volume',
@@ -216,7 +216,7 @@ export class VolumeShards {
    * Replies from the local replica, whoever leads. Throws NOT_LEADER if the question is for the
    * leader and this peer is not, and outages.
    */
-  async replicaWord(question: ReplicaQuestion, signal: AbortSignal): Promise<ReplicaWord> {
+  async replicaReply(question: ReplicaQuestion, signal: AbortSignal): Promise<ReplicaReply> {
     const { shard, applied, chunks, freed } = question;
     const { host } = this.#options;
     const machine = this.#open.get(shard)?.machine;
@@ -383,14 +383,16 @@ export class VolumeShards {
     header: { shard, session, hasSuccessor },
     connection,
   }: WireRequest<ReturnType<typeof KEEPALIVE>>): Promise<{
-    header: { leaseMs: number; hasAmpleRoom: boolean };
+    header: { leaseMs: number; hasAmpleSpace: boolean };
   }> {
     const answer = await this.service(shard).keepalive(session, connection, { hasSuccessor });
     this.#bound(connection);
     // The connection may have closed while its last heartbeat was being handled.
     if (!connection.isOpen) this.#left(connection);
     const isShort = this.#options.needsShortFollower?.(shard) === true;
-    return { header: { ...answer, hasAmpleRoom: !isShort && (await this.#store.hasAmpleRoom()) } };
+    return {
+      header: { ...answer, hasAmpleSpace: !isShort && (await this.#store.hasAmpleSpace()) },
+    };
   }
 
   readonly #connections = new WeakSet<WireRequest['connection']>();

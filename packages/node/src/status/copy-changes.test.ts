@@ -3,15 +3,15 @@ import { expect, it } from 'vitest';
 import { copyChanges, thinner } from './copy-changes.ts';
 
 const volume = 7 as VolumeNumber;
-const goal = { volume, name: 'photos', shard: 1 as ShardId, copies: 3, turn: 5 };
-const told = { volume, copies: 3, turn: 5, missingBytes: 0, surplusBytes: 0 };
+const goal = { volume, name: 'photos', shard: 1 as ShardId, copies: 3, revision: 5 };
+const told = { volume, copies: 3, revision: 5, missingBytes: 0, surplusBytes: 0 };
 
 it('adds up what peers still have to copy, and names those that have not told it', () => {
   const peers = [
     { name: 'h1', state: 'up', copies: [{ ...told, missingBytes: 1_024 }] },
     { name: 'h2', state: 'up', copies: [{ ...told, missingBytes: 2_048, surplusBytes: 1 }] },
     // What it told is of an earlier change.
-    { name: 'h3', state: 'down', copies: [{ ...told, turn: 4 }] },
+    { name: 'h3', state: 'down', copies: [{ ...told, revision: 4 }] },
     { name: 'gone', state: 'out' },
   ] as const;
   const changes = copyChanges([goal], peers);

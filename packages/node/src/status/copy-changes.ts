@@ -25,12 +25,12 @@ export function copyChanges(
   const keepers = peers
     .filter(({ state }) => state !== 'out')
     .map((peer) => ({ peer, byVolume: Map.groupBy(peer.copies ?? [], ({ volume }) => volume) }));
-  return goals.flatMap(({ volume, name, copies, turn }) => {
+  return goals.flatMap(({ volume, name, copies, revision }) => {
     const told = keepers.map(({ peer, byVolume }) => ({
       peer,
       progress: byVolume
         .get(volume)
-        ?.find((known) => known.copies === copies && known.turn === turn),
+        ?.find((known) => known.copies === copies && known.revision === revision),
     }));
     const sum = (what: 'missingBytes' | 'surplusBytes'): number =>
       told.reduce((all, { progress }) => all + (progress?.[what] ?? 0), 0);

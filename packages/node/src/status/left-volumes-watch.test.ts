@@ -8,7 +8,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { describe, expect, it, vi } from 'vitest';
-import type { LookInShard } from '../leaders/shard-calls.ts';
+import type { QueryShard } from '../leaders/shard-calls.ts';
 import { LossyShard, RECORD } from '../testing/lossy-shard.ts';
 import { LeftVolumesWatch } from './left-volumes-watch.ts';
 
@@ -26,12 +26,12 @@ function shardThatShows(seen: () => Seen) {
   );
 }
 
-function watchOf(glance: LookInShard, lookInShard: LookInShard, record: VolumeRecord) {
+function watchOf(glance: QueryShard, queryShard: QueryShard, record: VolumeRecord) {
   return new LeftVolumesWatch({
     registry: { view: async () => ({ volumes: [record] }) as never },
     host: { shards: () => [RECORD.shard], isLeader: () => true },
     glance,
-    lookInShard,
+    queryShard,
     log: { debug: () => {} },
   });
 }
@@ -39,7 +39,7 @@ function watchOf(glance: LookInShard, lookInShard: LookInShard, record: VolumeRe
 function bench(world: { here: Seen; asked: Seen }, record: VolumeRecord = RECORD) {
   const look = shardThatShows(() => world.asked);
   const glance = shardThatShows(() => world.here);
-  const watch = watchOf(glance as LookInShard, look as LookInShard, record);
+  const watch = watchOf(glance as QueryShard, look as QueryShard, record);
   const search = async () => {
     await watch.search(new AbortController().signal);
     return watch.status();
@@ -88,12 +88,12 @@ describe('before the next search, a volume is no longer told of', () => {
     expect(await watch.status()).toEqual([]);
   });
 
-  const TRASH = { op: 'trash-volume', force: true, turn: 1 } as const;
+  const TRASH = { op: 'trash-volume', force: true, revision: 1 } as const;
   // Another volume may have its name then, and the advice is to remove that.
   it.for([
     ['is in the trash', [TRASH]],
-    ['is back under another name', [TRASH, { op: 'untrash-volume', name: 'w', turn: 2 }]],
-    ['is deleted', [{ op: 'destroy-volume', force: true, turn: 1 }]],
+    ['is back under another name', [TRASH, { op: 'untrash-volume', name: 'w', revision: 2 }]],
+    ['is deleted', [{ op: 'destroy-volume', force: true, revision: 1 }]],
   ] as const)('when it %s', async ([, operations]) => {
     const shard = new LossyShard();
     const owner = { uid: 0, gid: 0, mode: 0o700, rdev: 0, target: '', exclusive: true };

@@ -2,7 +2,7 @@
 import type { ShardHost } from '@holdfast/consensus';
 import { ROOT_INODE, SYSTEM_SHARD, type VolumeRecord } from '@holdfast/protocol';
 import { Rounds, withDeadline } from '@holdfast/waiting';
-import type { LookInShard } from '../leaders/shard-calls.ts';
+import type { QueryShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
 import { incompletenessOf } from '../volumes/incomplete.ts';
@@ -19,8 +19,8 @@ export interface LeftVolumesWatchParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly host: Pick<ShardHost, 'shards' | 'isLeader'>;
   /** See VolumeShards.glance. */
-  readonly glance: LookInShard;
-  readonly lookInShard: LookInShard;
+  readonly glance: QueryShard;
+  readonly queryShard: QueryShard;
   readonly log: Pick<Log, 'debug'>;
 }
 
@@ -58,7 +58,7 @@ export class LeftVolumesWatch {
 
   /** Answers the milliseconds until the next search. Does not reject. */
   async search(signal: AbortSignal): Promise<number> {
-    const { glance, lookInShard } = this.#parts;
+    const { glance, queryShard } = this.#parts;
     const found: VolumeRecord[] = [];
     let glancedMs = 0;
     for (const record of await this.#volumes()) {
@@ -67,7 +67,7 @@ export class LeftVolumesWatch {
       const seemsLeft = (await this.#whyLeft(glance, record)) !== undefined;
       glancedMs += performance.now() - beganMs;
       // A host may not have told yet that it has taken the lock, or removed the mark.
-      if (seemsLeft && (await this.#whyLeft(lookInShard, record)) !== undefined) found.push(record);
+      if (seemsLeft && (await this.#whyLeft(queryShard, record)) !== undefined) found.push(record);
     }
     this.#found = found;
     return Math.max(REST_MS, glancedMs * REST_FACTOR);
@@ -90,7 +90,7 @@ export class LeftVolumesWatch {
     );
   }
 
-  async #whyLeft(look: LookInShard, record: VolumeRecord): Promise<string | undefined> {
+  async #whyLeft(look: QueryShard, record: VolumeRecord): Promise<string | undefined> {
     const found = await this.#tried(`volume '${record.name}'`, () =>
       incompletenessOf(look, record),
     );

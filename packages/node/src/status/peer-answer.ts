@@ -17,7 +17,7 @@ import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
-import type { LeaderRoom } from '../leaders/leader-disk-space.ts';
+import type { LeaderDiskSpace } from '../leaders/leader-disk-space.ts';
 import type { Identity } from '../membership/identity.ts';
 import type { PeerSilence } from '../membership/liveness.ts';
 import type { MapCache } from '../membership/map-cache.ts';
@@ -39,7 +39,7 @@ export interface StatusParts {
   readonly map: Pick<MapCache, 'current'>;
   readonly registry: Pick<Registry, 'isLeader' | 'applied'>;
   readonly systemShard: () => SystemShard | undefined;
-  readonly leaderRoom: () => Promise<LeaderRoom>;
+  readonly leaderDiskSpace: () => Promise<LeaderDiskSpace>;
   readonly stateGuard: Pick<StateGuard, 'condition'>;
   /** See VolumeShards.intentPeers. */
   readonly intentPeers: (shard: ShardId) => Promise<(readonly PeerNumber[])[]>;
@@ -140,7 +140,7 @@ export interface PeerAnswer {
   /** The other parts of its host. */
   readonly hostParts?: readonly HostPart[];
   /** Absent when the disk cannot be asked. */
-  readonly leaderRoom?: LeaderRoom;
+  readonly leaderDiskSpace?: LeaderDiskSpace;
   /** From the leader of the system shard only. */
   readonly silences?: readonly PeerSilence[];
   /** Likewise. */
@@ -194,7 +194,7 @@ export async function answerHere(
 ): Promise<PeerAnswer> {
   // A disk that fails: the rest still tells.
   const space = await source.space().catch(() => undefined);
-  const room = await parts.leaderRoom().catch(() => undefined);
+  const diskSpace = await parts.leaderDiskSpace().catch(() => undefined);
   const volumes = volumeCountHere(parts);
   const epoch = parts.map.current?.epoch ?? 0;
   const trash = source.trash();
@@ -223,7 +223,7 @@ export async function answerHere(
             ...(failure && { diskFailure: failure }),
           },
         }),
-    ...(room === undefined ? {} : { leaderRoom: room }),
+    ...(diskSpace === undefined ? {} : { leaderDiskSpace: diskSpace }),
     ...(trash === undefined ? {} : { trash }),
     ...(parts.registry.isLeader && !isBrief
       ? {

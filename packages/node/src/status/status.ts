@@ -13,7 +13,7 @@ import {
 } from '@holdfast/protocol';
 import { votersFor } from '@holdfast/registry';
 import { type AbsentData, absentText } from '@holdfast/repair';
-import { BEHIND_ROOM_BYTES } from '@holdfast/state-store';
+import { WRITE_BACK_FREE_BYTES } from '@holdfast/state-store';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
@@ -356,7 +356,7 @@ const SLOW_SHARE_MIN = 0.25;
 function crowded({ number, name, space }: PeerStatus): StatusReason[] {
   if (space === undefined) return [];
   const { freeBytes, totalBytes } = space;
-  const hasSlowed = freeBytes < BEHIND_ROOM_BYTES && totalBytes > BEHIND_ROOM_BYTES;
+  const hasSlowed = freeBytes < WRITE_BACK_FREE_BYTES && totalBytes > WRITE_BACK_FREE_BYTES;
   const share = hasSlowed ? SLOW_SHARE_MIN : FREE_SHARE_MIN;
   if (freeBytes >= FREE_BYTES_MIN || freeBytes >= totalBytes * share) return [];
   return [

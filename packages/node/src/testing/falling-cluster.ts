@@ -120,7 +120,7 @@ export class FallingCluster {
           return this.#step(() => this.#change(change, id));
         },
         view: async (wanted) => {
-          if (wanted.view === 'turn') return { turn: this.registry.turn } as never;
+          if (wanted.view === 'revision') return { revision: this.registry.revision } as never;
           const name = wanted.view === 'volume' ? wanted.name : '';
           const volume = this.registry.volumeNamed(name)?.record;
           return (volume === undefined ? {} : { volume }) as never;

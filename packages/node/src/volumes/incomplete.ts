@@ -17,7 +17,7 @@ import {
   stageAdvice,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import type { LookInShard } from '../leaders/shard-calls.ts';
+import type { QueryShard } from '../leaders/shard-calls.ts';
 
 /** What is in the way of taking a volume for whole. */
 export interface Incompleteness {
@@ -45,7 +45,7 @@ function unfinishedRestore({ name, restore }: VolumeRecord): Incompleteness | un
 
 /** Whether a volume is incomplete now. Throws an outage. */
 export async function incompletenessOf(
-  look: LookInShard,
+  look: QueryShard,
   record: VolumeRecord,
 ): Promise<Incompleteness | undefined> {
   const known = unfinishedRestore(record);
@@ -63,7 +63,7 @@ export async function incompletenessOf(
 
 /** Whether a snapshot shows a volume that was incomplete when it was taken. Throws ESTALE, or an outage. */
 export async function showsIncomplete(
-  look: LookInShard,
+  look: QueryShard,
   record: VolumeRecord,
   generation: number,
 ): Promise<boolean> {
@@ -76,7 +76,7 @@ export async function showsIncomplete(
 
 /** Whether somebody restores into the volume as it is. */
 async function restoring(
-  look: LookInShard,
+  look: QueryShard,
   record: VolumeRecord,
 ): Promise<Incompleteness | undefined> {
   if (!(await isLocked(look, record, RESTORES_AT))) return undefined;
@@ -99,7 +99,7 @@ function staged({ name }: VolumeRecord, stage: string, isUnderWay: boolean): Inc
 }
 
 async function isLocked(
-  look: LookInShard,
+  look: QueryShard,
   { shard, number }: VolumeRecord,
   what: number | 'flock',
   ino: InodeNumber = ROOT_INODE,
@@ -114,7 +114,7 @@ async function isLocked(
 }
 
 async function hasEntry(
-  look: LookInShard,
+  look: QueryShard,
   { shard, number }: VolumeRecord,
   name: string,
   at?: number,
@@ -130,7 +130,7 @@ async function hasEntry(
 }
 
 async function stageIn(
-  look: LookInShard,
+  look: QueryShard,
   { shard, number }: VolumeRecord,
   at?: number,
 ): Promise<{ readonly name: string; readonly ino: InodeNumber } | undefined> {

@@ -106,7 +106,7 @@ describe('a change of options that is held up', () => {
 
   it('does not open a volume to many hosts, not even for a moment', async () => {
     const cluster = await begun();
-    const since = cluster.registry.turn;
+    const since = cluster.registry.revision;
     await set(cluster, { access: 'single' });
     cluster.refuse = 'set-access';
     const late = cluster.lifecycle().update('v', { access: 'many' }, { since });

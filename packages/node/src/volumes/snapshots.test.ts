@@ -127,6 +127,6 @@ describe('snapshots of schedules', () => {
 it('does not say that a snapshot is removed when it has gone to the trash with its volume', async () => {
   const shard = new LossyShard();
   await shard.snapshots.create('v', 's');
-  shard.before = () => void shard.do({ op: 'trash-volume', force: true, turn: 1 });
+  shard.before = () => void shard.do({ op: 'trash-volume', force: true, revision: 1 });
   await expect(shard.snapshots.remove('v', 's')).rejects.toThrow('the volume was removed');
 });

@@ -20,7 +20,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { scheduledName, scheduledTime } from '@holdfast/schedule';
-import type { LookInShard, RunInShard } from '../leaders/shard-calls.ts';
+import type { QueryShard, RunInShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
 import { incompleteError, incompletenessOf, showsIncomplete } from './incomplete.ts';
 
@@ -34,7 +34,7 @@ const MEASURE_MS = 2_000;
 export interface VolumeSnapshotsOptions {
   readonly registry: Pick<Registry, 'view'>;
   readonly run: RunInShard;
-  readonly look: LookInShard;
+  readonly look: QueryShard;
 }
 
 /** How a snapshot is taken. */

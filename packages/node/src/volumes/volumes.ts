@@ -94,7 +94,7 @@ export class VolumeLifecycle {
   }
 
   async #since({ since }: AskedSince): Promise<number> {
-    return since ?? (await this.#registry.view({ view: 'turn' })).turn;
+    return since ?? (await this.#registry.view({ view: 'revision' })).revision;
   }
 
   async #origin(name: string, from: string): Promise<Omit<VolumeOrigin, 'volumeName'>> {
@@ -114,7 +114,7 @@ export class VolumeLifecycle {
   async #finishCreate(volume: VolumeRecord): Promise<VolumeRecord> {
     const { name, number, shard, trash } = volume;
     if (trash !== undefined) {
-      await this.#run(shard, number, { op: 'untrash-volume', name, turn: trash.turn });
+      await this.#run(shard, number, { op: 'untrash-volume', name, revision: trash.revision });
       return this.#ready(volume);
     }
     try {
@@ -137,7 +137,7 @@ export class VolumeLifecycle {
   }
 
   async #ready({ number, name, trash }: VolumeRecord): Promise<VolumeRecord> {
-    const change = { op: 'volume-ready', volume: number, turn: trash?.turn ?? 0 } as const;
+    const change = { op: 'volume-ready', volume: number, revision: trash?.revision ?? 0 } as const;
     const ready = recordOf(await this.#registry.execute(change));
     if (ready.state === 'ready') return ready;
     throw new HoldfastError('CONFLICT', `volume '${name}' is being removed`);
@@ -201,14 +201,14 @@ export class VolumeLifecycle {
 
   async #moveToTrash(
     volume: VolumeRecord,
-    { force, turn, keepMs }: Removal,
+    { force, revision, keepMs }: Removal,
   ): Promise<RemovedVolume> {
-    const operation = { op: 'trash-volume', force, turn } as const;
+    const operation = { op: 'trash-volume', force, revision } as const;
     const answer = await this.#orCancel(volume, operation);
     if (answer === undefined) return this.#forget(volume, 0);
     const { snapshots = 0 } = answer;
     const until = new Date(Date.now() + keepMs).toISOString();
-    const kept = { turn, snapshots, until };
+    const kept = { revision, snapshots, until };
     await this.#registry.execute({ op: 'volume-trashed', volume: volume.number, ...kept });
     return { snapshots, until };
   }
@@ -255,18 +255,18 @@ export class VolumeLifecycle {
       // ENOSPC is of the leader's log, not of the shard: another try may take effect, or may have.
       if (error.kind !== 'refusal' || error.code === 'ENOSPC')
         throw unfinished(`the removal of volume '${name}' is not finished`, error);
-      const { turn } = operation;
+      const { revision } = operation;
       await this.#registry.execute({
         op: 'cancel-remove',
         volume: number,
-        ...(turn !== undefined && { turn }),
+        ...(revision !== undefined && { revision }),
       });
       throw error;
     }
   }
 
-  async #destroy(volume: VolumeRecord, { force, turn }: Removal): Promise<RemovedVolume> {
-    const operation = { op: 'destroy-volume', force, turn } as const;
+  async #destroy(volume: VolumeRecord, { force, revision }: Removal): Promise<RemovedVolume> {
+    const operation = { op: 'destroy-volume', force, revision } as const;
     const answer = await this.#orCancel(volume, operation);
     return this.#forget(volume, answer?.snapshots ?? 0);
   }
@@ -347,7 +347,7 @@ export class VolumeLifecycle {
   async noteDatabase(name: string, database: Database, runsOn?: string): Promise<VolumeRecord> {
     const where = runsOn === undefined ? {} : { runsOn };
     const answer = await this.#registry.execute({ op: 'note-database', name, database, ...where });
-    if (answer.turn !== undefined) await this.#tell(answer);
+    if (answer.revision !== undefined) await this.#tell(answer);
     return recordOf(answer);
   }
 
@@ -364,27 +364,27 @@ export class VolumeLifecycle {
     if (volume?.policy.access !== 'single') return undefined;
     const { shard, number, attachedTo: attached } = volume;
     if (wanted !== undefined && wanted !== number) return undefined;
-    const { turn = 0 } = await this.#registry.execute({
+    const { revision = 0 } = await this.#registry.execute({
       op: 'doubt-policy',
       volume: number,
       ...asked,
     });
-    await this.#run(shard, number, { op: 'set-access', access: 'many', attached, turn });
+    await this.#run(shard, number, { op: 'set-access', access: 'many', attached, revision });
     return number;
   }
 
   /** Tells the shard the quota and access that the registry has answered. */
   async #tell(answer: RegistryAnswer): Promise<void> {
-    const { turn = 0 } = answer;
+    const { revision = 0 } = answer;
     const volume = recordOf(answer);
     const { name, shard, number, policy } = volume;
     const { quotaBytes, quotaInodes } = policy;
-    await this.#run(shard, number, { op: 'set-quota', quotaBytes, quotaInodes, turn });
+    await this.#run(shard, number, { op: 'set-quota', quotaBytes, quotaInodes, revision });
     // That may have waited for a holder, while containers ended.
     const { volume: now } = await this.#registry.view({ view: 'volume', name });
     const { attachedTo } = now?.number === number ? now : volume;
-    await this.#setAccess({ ...volume, attachedTo }, turn);
-    await this.#registry.execute({ op: 'policy-told', volume: number, turn });
+    await this.#setAccess({ ...volume, attachedTo }, revision);
+    await this.#registry.execute({ op: 'policy-told', volume: number, revision });
   }
 
   /** In a new turn, which shuts out whatever is still on its way to the shard. */
@@ -395,11 +395,11 @@ export class VolumeLifecycle {
   /** Tells the shard how many hosts may use the volume, as the registry said in that turn. */
   async #setAccess(
     { shard, number, policy, attachedTo: attached, databaseHost }: VolumeRecord,
-    turn: number,
+    revision: number,
   ): Promise<void> {
     const { access = 'many' } = policy;
     const kept = databaseHost === undefined ? {} : { keptBy: databaseHost };
-    await this.#run(shard, number, { op: 'set-access', access, attached, ...kept, turn });
+    await this.#run(shard, number, { op: 'set-access', access, attached, ...kept, revision });
   }
 
   /**
@@ -410,13 +410,13 @@ export class VolumeLifecycle {
     const change = { op: 'attach', name, host, ...(attempt !== undefined && { attempt }) } as const;
     const answer = await this.#registry.execute(change);
     const { use } = answer;
-    const turn = use ?? 0;
+    const revision = use ?? 0;
     const volume = recordOf(answer);
     if (volume.policy.access !== 'single') return use;
     try {
       // Whoever changed the policy may have died before the shard knew.
-      await this.#setAccess(volume, turn);
-      await this.#run(volume.shard, volume.number, { op: 'attach-volume', host, turn });
+      await this.#setAccess(volume, revision);
+      await this.#run(volume.shard, volume.number, { op: 'attach-volume', host, revision });
     } catch (error) {
       if (isRefusal(error)) await this.detach(name, host, use);
       throw withDatabaseAdvice(error, volume);
@@ -442,14 +442,14 @@ export class VolumeLifecycle {
   }
 
   async #detached(answer: RegistryAnswer, host: string): Promise<VolumeRecord> {
-    const { turn } = answer;
+    const { revision } = answer;
     const volume = recordOf(answer);
     const { shard, number, policy, attachedTo } = volume;
     if (policy.access === 'single' && !attachedTo.includes(host))
       await this.#run(shard, number, {
         op: 'detach-volume',
         host,
-        ...(turn !== undefined && { turn, isNoted: true }),
+        ...(revision !== undefined && { revision, isNoted: true }),
       });
     return volume;
   }
@@ -478,11 +478,11 @@ export class VolumeLifecycle {
     if (failures.length > 0) throw failures[0];
   }
 
-  async #stepForward({ record, removal, doubtTurn }: StoredVolume): Promise<void> {
+  async #stepForward({ record, removal, doubtRevision }: StoredVolume): Promise<void> {
     if (record.state === 'creating') await this.#finishCreate(record);
     else if (record.state === 'removing') await this.#finishRemove(record);
     else if (removal !== undefined) await this.#remove(record, removal).catch(passRefusal);
-    else if (record.state === 'ready' && doubtTurn !== undefined)
+    else if (record.state === 'ready' && doubtRevision !== undefined)
       await this.#tellAgain(record.number).catch(passRefusal);
   }
 }

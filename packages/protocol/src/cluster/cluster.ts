@@ -170,7 +170,7 @@ export interface VolumeRecord {
   /** Present if the volume was made from a backup. */
   readonly restore?: VolumeRestore;
   /** Present once its number of copies, or that of a clone, was changed: see CopyGoal. */
-  readonly copiesTurn?: number;
+  readonly copiesRevision?: number;
   /**
    * The database server whose files were detected, which is then why the access is 'single'.
    * Cleared when somebody chooses the access.

@@ -7,11 +7,11 @@ export interface CopyGoal {
   readonly shard: ShardId;
   readonly copies: number;
   /** A revision that changes whenever somebody changes the number. */
-  readonly turn: number;
+  readonly revision: number;
 }
 
 /** What a peer still has to do for a {@link CopyGoal}. */
-export interface CopyProgress extends Pick<CopyGoal, 'volume' | 'copies' | 'turn'> {
+export interface CopyProgress extends Pick<CopyGoal, 'volume' | 'copies' | 'revision'> {
   /** Bytes that the peer should have but lacks. */
   readonly missingBytes: number;
   /** Bytes that the peer has but no longer needs. */

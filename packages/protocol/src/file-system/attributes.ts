@@ -32,7 +32,7 @@ export interface Attributes {
    * The inode is in a no-cache subtree, where other hosts change it without a recall. Do not cache
    * its attributes, content or name, nor failed lookups in it.
    */
-  readonly isUncached?: true;
-  /** With `isUncached`, in the reply to a lookup: the name may still be cached. */
+  readonly isNoCache?: true;
+  /** With `isNoCache`, in the reply to a lookup: the name may still be cached. */
   readonly isNameCached?: true;
 }

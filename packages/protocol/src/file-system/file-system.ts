@@ -43,9 +43,9 @@ export interface RequestContext {
   readonly asOwner?: number | undefined;
   /**
    * For a listing: the caller does not need the attributes of write-delegated entries. See {@link
-   * ListedEntry.isHeld}.
+   * ListedEntry.isDelegated}.
    */
-  readonly leavesHolds?: boolean | undefined;
+  readonly leavesDelegations?: boolean | undefined;
   /** Aborted when the kernel interrupts the request: the call then throws EINTR, unless it took effect already. */
   readonly signal?: AbortSignal;
   /**
@@ -68,7 +68,7 @@ export interface ListedPage {
 
 /**
  * A node's attributes, and how long the kernel may cache them and its name (milliseconds; 0: not at
- * all). If the attributes say `isUncached`, the time applies only to the name.
+ * all). If the attributes say `isNoCache`, the time applies only to the name.
  */
 export interface NodeAnswer {
   readonly node: NodeReference;
@@ -82,10 +82,10 @@ export interface ListedEntry extends NodeAnswer {
   /** Opaque, > 0. A later call resumes after it. */
   readonly cookie: number;
   /**
-   * Only with {@link RequestContext.leavesHolds}: the entry is write-delegated, so only its node
+   * Only with {@link RequestContext.leavesDelegations}: the entry is write-delegated, so only its node
    * and kind are valid. A lookup returns the rest.
    */
-  readonly isHeld?: true | undefined;
+  readonly isDelegated?: true | undefined;
 }
 
 export interface AttributeChange {
@@ -262,14 +262,14 @@ export interface FileSystem {
   /**
    * Writes pages that were dirtied through mmap(2): all pieces or an error. As on a local disk,
    * this never grows the file, even if its size has changed meanwhile, and it keeps set-id bits and
-   * capabilities. If `hold` (from {@link holdOf}) is given, that same write delegation must still
+   * capabilities. If `delegationEpoch` (from {@link delegationEpochOf}) is given, that same write delegation must still
    * be valid and accept the change. Otherwise the call writes nothing and throws EAGAIN.
    */
   writeBack(
     node: NodeReference,
     pieces: readonly PlacedBytes[],
     context: RequestContext,
-    hold?: number,
+    delegationEpoch?: number,
   ): Promise<void>;
   /** Called on close(2) of a descriptor. Reports a failed write-back. */
   flush(node: NodeReference, context: RequestContext): Promise<void>;
@@ -351,7 +351,7 @@ export interface FileSystem {
    * the same, no other host changes the inode. `mustLast` counts only a delegation whose end {@link
    * onInvalidate} has yet to announce. Call it again after the inode gains or loses a name.
    */
-  holdOf(node: NodeReference, mustLast?: boolean): number | undefined;
+  delegationEpochOf(node: NodeReference, mustLast?: boolean): number | undefined;
   /**
    * Registers the listener that invalidates kernel caches and then resolves. Invalidation is
    * inherently asynchronous (fuse.md: never before a reply).
@@ -400,7 +400,7 @@ export type Invalidation =
    * A write delegation in the volume ends when the listener resolves. The listener may still write
    * until then, and must not reject.
    */
-  | { readonly what: 'hold'; readonly volume: VolumeNumber }
+  | { readonly what: 'delegation-ends'; readonly volume: VolumeNumber }
   /**
    * A recall has stopped waiting for the 'hold' listener. Others may change the volume once this
    * listener resolves. If it rejects, the recall is repeated.
@@ -410,11 +410,11 @@ export type Invalidation =
   | {
       readonly what: 'handles';
       readonly volume: VolumeNumber;
-      readonly why: WhyVoid;
+      readonly why: WhyStale;
     };
 
 /**
  * Why handles are stale: the volume was rolled back, the session with its shard has ended, or
  * another host has taken the volume (access 'single').
  */
-export type WhyVoid = 'rollback' | 'session-ended' | 'taken';
+export type WhyStale = 'rollback' | 'session-ended' | 'taken';

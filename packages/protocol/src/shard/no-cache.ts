@@ -14,12 +14,12 @@ export interface NoCacheSubtree {
 }
 
 /** Internal operations, issued by the leader. */
-export type UncachedOperation =
+export type NoCacheOperation =
   /**
-   * From now on, replies about the subtree say `isUncached`, and changes within such subtrees
+   * From now on, replies about the subtree say `isNoCache`, and changes within such subtrees
    * recall no delegations. Refused with DELEGATED until all read delegations, and the write
    * delegations in the subtree, are returned. Has no effect if the volume already has
-   * LIMITS.uncachedPartsMax, has access 'single', or is a clone that is still being copied.
+   * LIMITS.noCacheSubtreesMax, has access 'single', or is a clone that is still being copied.
    */
   | ({ readonly op: 'stop-caching' } & NoCacheSubtree)
   /** Allows caching in the subtree again. No session has to be notified. */

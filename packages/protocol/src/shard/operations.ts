@@ -11,7 +11,7 @@ import type {
 import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from '../ids.ts';
 import type { UseOperation } from '../volumes/single-host.ts';
 import type { TrashOperation } from '../volumes/trash.ts';
-import type { UncachedOperation } from './no-cache.ts';
+import type { NoCacheOperation } from './no-cache.ts';
 import type { OwnerOperation } from './owner-operations.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
 
@@ -53,20 +53,20 @@ export type Operation =
       readonly quotaInodes: number;
     }
   /**
-   * 0 means no limit. `turn` is the registry's revision, counted from 0. A command that arrives
+   * 0 means no limit. `revision` is the registry's revision, counted from 0. A command that arrives
    * after one with a higher revision has no effect.
    */
   | {
       readonly op: 'set-quota';
       readonly quotaBytes: number;
       readonly quotaInodes: number;
-      readonly turn?: number;
+      readonly revision?: number;
     }
   /**
    * Removes the volume, whose space is then freed incrementally. Refused with ENOTEMPTY if it has
-   * content, unless `force` is set. For `turn`, see {@link TrashOperation}.
+   * content, unless `force` is set. For `revision`, see {@link TrashOperation}.
    */
-  | { readonly op: 'destroy-volume'; readonly force: boolean; readonly turn?: number }
+  | { readonly op: 'destroy-volume'; readonly force: boolean; readonly revision?: number }
   | TrashOperation
   /**
    * Pins the volume as it is now under a name, in constant time. Names are like those of volumes:
@@ -170,7 +170,7 @@ export type Operation =
    * file, and keeps the file's capabilities (security.capability), which are otherwise removed.
    *
    * Takes at most LIMITS.writeExtentsMax ranges and LIMITS.allocateBytesMax bytes. A chunk must not
-   * have been freed or be rejected by the GC watermark (CHUNK_FREED, see fenceOf), and no other
+   * have been freed or be rejected by the GC watermark (CHUNK_FREED, see gcWatermarkOf), and no other
    * volume may use it.
    */
   | {
@@ -217,7 +217,7 @@ export type Operation =
     }
   | AccessOperation
   | UseOperation
-  | UncachedOperation
+  | NoCacheOperation
   /**
    * Never waits. A conflict is refused with EAGAIN, whose detail has the holder (`session`,
    * `lock`), and `isOnOtherHost` if another session uses this shared memory file. As in flock(2), a
@@ -286,7 +286,7 @@ export type Operation =
        */
       readonly around?: InodeNumber;
       /**
-       * With `around`: at most heldDirectoriesMax directories and files that others are known to
+       * With `around`: at most delegatedDirectoriesMax directories and files that others are known to
        * use. A subtree beside or below them is preferred.
        */
       readonly shared?: readonly InodeNumber[];
@@ -295,8 +295,8 @@ export type Operation =
        */
       readonly orFile?: boolean;
       /**
-       * With `around`: the hot set, at most heldDirectoriesMax further directories and files to
-       * delegate. They may exceed heldOnTrialMax. Those in `shared` are skipped.
+       * With `around`: the hot set, at most delegatedDirectoriesMax further directories and files to
+       * delegate. They may exceed delegatedOnTrialMax. Those in `shared` are skipped.
        */
       readonly steady?: readonly InodeNumber[];
     }
@@ -322,7 +322,7 @@ export type Operation =
       readonly of?: SessionId;
       readonly intents?: number;
       readonly directory?: InodeNumber;
-      /** With `directory`: further ones, heldDirectoriesMax at most. */
+      /** With `directory`: further ones, delegatedDirectoriesMax at most. */
       readonly also?: readonly InodeNumber[];
       /**
        * Ends only the volume's write delegation, whose unsent changes are lost. Their inode numbers
@@ -344,7 +344,7 @@ export type Operation =
    * Internal: raises the GC watermark. From now on, unknown chunks that were made before this
    * second (see madeAtOf) are refused with CHUNK_FREED. A lower value has no effect.
    */
-  | { readonly op: 'fence-chunks'; readonly before: number };
+  | { readonly op: 'raise-gc-watermark'; readonly before: number };
 
 export type OperationName = Operation['op'];
 
@@ -363,7 +363,7 @@ export const BESIDE_DELEGATION: ReadonlySet<OperationName> = new Set<OperationNa
   'set-lock',
 ]);
 
-const HELD_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
+const DELEGATED_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'create',
   'link',
   'unlink',
@@ -384,7 +384,7 @@ const HELD_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
  * Whether the holder of a write delegation may apply an operation locally and write it back later.
  */
 export function mayBeSentLater(operation: Operation): boolean {
-  return HELD_OPERATIONS.has(operation.op);
+  return DELEGATED_OPERATIONS.has(operation.op);
 }
 
 /** An operation that {@link mayBeSentLater}, with the time at which it was done. */
@@ -442,8 +442,8 @@ export interface OperationAnswer extends LockAnswer {
      * Added by the leader: the locks that other sessions wait for within the new write delegation.
      */
     readonly awaited?: readonly AwaitedLock[];
-    /** The volume has no-cache subtrees, so replies may say `isUncached` despite the delegation. */
-    readonly hasUncached?: boolean;
+    /** The volume has no-cache subtrees, so replies may say `isNoCache` despite the delegation. */
+    readonly hasNoCache?: boolean;
   };
   /** Added by the leader to a change of files: the `placeOf` of other sessions' recent changes. */
   readonly othersAt?: readonly InodeNumber[];
@@ -453,7 +453,7 @@ export interface OperationAnswer extends LockAnswer {
    */
   readonly steady?: readonly InodeNumber[];
   /** Added by the leader to a batch: the roots of the volume's no-cache subtrees. */
-  readonly uncached?: readonly InodeNumber[];
+  readonly noCache?: readonly InodeNumber[];
   /** leave-volume: see there. */
   readonly isUsed?: boolean;
   /** use-alone: see there. */
@@ -504,23 +504,23 @@ type IntentOperation =
   /**
    * Registers intent logs. From now on, changes that the session has fsynced may exist only in the
    * logs of these peers, each of which has all of them. The peers are a majority of the shard's
-   * voters, so one is reachable whenever the shard is. `turn` is the logs' epoch. Everything in the
+   * voters, so one is reachable whenever the shard is. `epoch` is the logs' epoch. Everything in the
    * logs of earlier epochs has already reached the shard.
    */
-  | { readonly op: 'keep-intents'; readonly peers: readonly PeerNumber[]; readonly turn: number }
+  | { readonly op: 'keep-intents'; readonly peers: readonly PeerNumber[]; readonly epoch: number }
   /**
    * Issued by the leader: replays, in order, those batches from a silent session's intent logs that
    * the shard lacks, then revokes the session's delegations in the volume. Refused with CONFLICT if
-   * `turn` is not the epoch of its logs. If the session later sends one of these batches itself,
+   * `epoch` is not the epoch of its logs. If the session later sends one of these batches itself,
    * that is refused, because the batch may have grown since.
    */
   | {
       readonly op: 'replay-intents';
       readonly of: SessionId;
-      readonly turn: number;
+      readonly epoch: number;
       readonly batches: readonly IntendedBatch[];
       /** Revokes nothing, because the session is about to be ended. */
-      readonly keepsHold?: boolean;
+      readonly keepsDelegation?: boolean;
     };
 
 /** The part of a batch that was fsynced. */
@@ -530,7 +530,7 @@ export type IntendedBatch = Omit<Intent, 'volume'>;
 export interface IntentLogId {
   readonly shard: ShardId;
   readonly session: SessionId;
-  readonly turn: number;
+  readonly epoch: number;
 }
 
 /** An entry of an intent log: steps of the batch that the shard will get, or has got, under `sequence`. */

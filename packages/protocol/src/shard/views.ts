@@ -13,19 +13,19 @@ export interface DirectoryEntry {
   readonly cookie: number;
   readonly attributes: Attributes;
   /**
-   * Only with `leavesHolds`: the inode is write-delegated. Its number and kind are correct, but its
+   * Only with `leavesDelegations`: the inode is write-delegated. Its number and kind are correct, but its
    * other attributes may be stale.
    */
-  readonly isHeld?: true;
+  readonly isDelegated?: true;
 }
 
 /**
  * A linearizable query of one volume's current state, or with `at` of the snapshot of that
  * generation. Throws ESTALE if there is no such snapshot.
  */
-export type View = LookAt & { readonly at?: number };
+export type View = ViewQuery & { readonly at?: number };
 
-type LookAt =
+type ViewQuery =
   | { readonly view: 'lookup'; readonly parent: InodeNumber; readonly name: string }
   /**
    * With `volumeName`: throws ENOENT unless the volume has that name. A volume can be restored from
@@ -40,10 +40,10 @@ type LookAt =
       /** The query is a prefetch. If it would need a recall, the page is empty and not the last. */
       readonly isAhead?: boolean;
       /**
-       * Write-delegated entries are marked with `isHeld` instead of being recalled. A delegation of
+       * Write-delegated entries are marked with `isDelegated` instead of being recalled. A delegation of
        * the directory itself is still recalled.
        */
-      readonly leavesHolds?: boolean;
+      readonly leavesDelegations?: boolean;
     }
   | { readonly view: 'read-link'; readonly ino: InodeNumber }
   | { readonly view: 'xattr'; readonly ino: InodeNumber; readonly name: string }

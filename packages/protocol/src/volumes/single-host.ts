@@ -13,7 +13,7 @@ export type UseOperation =
   /**
    * Sets the access. `attached` lists the hosts that now have the volume mounted for containers;
    * all others are detached. A change to 'many' is refused while a session uses the volume alone:
-   * DELEGATED, with {@link UsedBy} in its detail. `turn` is as in 'set-quota'. `keptBy` is the host
+   * DELEGATED, with {@link UsedBy} in its detail. `revision` is as in 'set-quota'. `keptBy` is the host
    * that keeps the volume if this makes it 'single', by default the first of `attached`.
    */
   | {
@@ -21,16 +21,16 @@ export type UseOperation =
       readonly access: VolumeAccess;
       readonly attached: readonly string[];
       readonly keptBy?: string;
-      readonly turn?: number;
+      readonly revision?: number;
     }
   /**
    * A host is about to mount the volume for containers. Refused with DELEGATED, with {@link UsedBy}
    * in its detail, while another host uses a volume with access 'single'. Has no effect if a
-   * 'detach-volume' of that host with a later revision (`turn`) is recorded.
+   * 'detach-volume' of that host with a later revision (`revision`) is recorded.
    */
-  | { readonly op: 'attach-volume'; readonly host: string; readonly turn?: number }
+  | { readonly op: 'attach-volume'; readonly host: string; readonly revision?: number }
   /**
-   * As of the registry's revision `turn`, no container of the host has the volume mounted. Has no
+   * As of the registry's revision `revision`, no container of the host has the volume mounted. Has no
    * effect after a 'set-access' of a later revision, whose list of attached hosts is newer. With
    * `isNoted`, the revision is recorded either way. Entries of older logs lack that flag, and must
    * still produce the state that they did.
@@ -38,7 +38,7 @@ export type UseOperation =
   | {
       readonly op: 'detach-volume';
       readonly host: string;
-      readonly turn?: number;
+      readonly revision?: number;
       readonly isNoted?: boolean;
     }
   /**

@@ -3,7 +3,7 @@ import { bytesText, countText } from '../text/texts.ts';
 
 /**
  * Operations that move a volume into and out of the trash. All are internal and idempotent. The
- * revision `turn` grows with each removal, restore or final deletion. A command that arrives after
+ * revision `revision` grows with each removal, restore or final deletion. A command that arrives after
  * a later one is refused (CONFLICT). A refused removal stays refused for its revision.
  */
 export type TrashOperation =
@@ -11,9 +11,9 @@ export type TrashOperation =
    * Makes the volume unreachable but keeps its content. Errors: ENOTEMPTY as for 'destroy-volume',
    * and DELEGATED. Clones do not prevent it.
    */
-  | { readonly op: 'trash-volume'; readonly force: boolean; readonly turn: number }
+  | { readonly op: 'trash-volume'; readonly force: boolean; readonly revision: number }
   /** Makes it reachable again, under this name. */
-  | { readonly op: 'untrash-volume'; readonly name: string; readonly turn: number };
+  | { readonly op: 'untrash-volume'; readonly name: string; readonly revision: number };
 
 /** A volume's time in the trash. Times are ISO 8601. */
 export interface TrashRecord {
@@ -23,7 +23,7 @@ export interface TrashRecord {
   /** Snapshots that it has. */
   readonly snapshots: number;
   /** The revision of its last move into or out of the trash: see {@link TrashOperation}. */
-  readonly turn: number;
+  readonly revision: number;
   /** The bytes that deleting it frees, counting one copy. Absent until it is measured. */
   readonly bytes?: number;
 }

@@ -66,7 +66,7 @@ describe('a search for chunks that nobody names', () => {
       fence: async (shard, before) => {
         fences.push([shard, before]);
         const head = { v: 1, session: INTERNAL_SESSION, sequence: 1, answeredBelow: 0 } as const;
-        const operation = { op: 'fence-chunks', before } as const;
+        const operation = { op: 'raise-gc-watermark', before } as const;
         const command = { ...head, timeNs: 0n, volume: ROOT_VOLUME, operation };
         apply(states.get(shard) as MemoryState, command);
       },
@@ -112,7 +112,7 @@ describe('a search for chunks that nobody names', () => {
     const search = searcher({
       look: async (_, chunks) => {
         if (asked.push(chunks.length) === 2) throw new HoldfastError('NO_QUORUM');
-        return { known: chunks, inUse: chunks, fencedBefore: 0 };
+        return { known: chunks, inUse: chunks, gcWatermark: 0 };
       },
     });
     await expect(search.run()).rejects.toMatchObject({ code: 'NO_QUORUM' });

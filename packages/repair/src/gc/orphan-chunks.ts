@@ -33,7 +33,7 @@ export interface OrphanSearchParts {
   readonly look: Look;
   /** The same query to each replica. A chunk counts as known if any of them knows it. */
   readonly lookAtAll: Look;
-  /** Raises a shard's GC watermark with 'fence-chunks'. */
+  /** Raises a shard's GC watermark with 'raise-gc-watermark'. */
   readonly fence: (shard: ShardId, before: number) => Promise<unknown>;
   /** Deletes chunks on all peers that may hold them, as far as these can be reached. */
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<unknown>;
@@ -101,8 +101,8 @@ export class OrphanSearch {
     await Promise.all(shards().map((shard) => fence(shard, before)));
     // A chunk that a command has named meanwhile is known by now, and the GC watermark rejects
     // later commands. Ask all replicas: a leader with a damaged state may know too few chunks.
-    const { unknown: left, fencedBefore } = await this.#findUnknown(unknown, lookAtAll);
-    const orphans = left.filter(({ chunk }) => madeAtOf(chunk) < fencedBefore);
+    const { unknown: left, gcWatermark } = await this.#findUnknown(unknown, lookAtAll);
+    const orphans = left.filter(({ chunk }) => madeAtOf(chunk) < gcWatermark);
     if (orphans.length === 0) return;
     const ids = orphans.map(({ chunk }) => chunk);
     // Delete them locally too, in case the map places them elsewhere.
@@ -128,23 +128,23 @@ export class OrphanSearch {
     return Math.floor(Math.min(...clocks.map(({ second }) => second)) - ageMs / 1000);
   }
 
-  /** The chunks that no shard knows. Those made before `fencedBefore` will never become known. */
+  /** The chunks that no shard knows. Those made before `gcWatermark` will never become known. */
   async #findUnknown(
     chunks: readonly ListedChunk[],
     look: Look,
-  ): Promise<{ unknown: readonly ListedChunk[]; fencedBefore: number }> {
+  ): Promise<{ unknown: readonly ListedChunk[]; gcWatermark: number }> {
     const all = this.#parts.shards();
     let unknown = all.length === 0 ? [] : chunks;
-    let fencedBefore = Number.POSITIVE_INFINITY;
+    let gcWatermark = Number.POSITIVE_INFINITY;
     for (const shard of all) {
       if (unknown.length === 0) break;
       const ids = unknown.map(({ chunk }) => chunk);
       const answer = await look(shard, ids);
       const known = new Set(answer.known);
       unknown = unknown.filter(({ chunk }) => !known.has(chunk));
-      fencedBefore = Math.min(fencedBefore, answer.fencedBefore);
+      gcWatermark = Math.min(gcWatermark, answer.gcWatermark);
     }
-    return { unknown, fencedBefore };
+    return { unknown, gcWatermark };
   }
 }
 

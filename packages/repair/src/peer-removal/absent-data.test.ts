@@ -39,7 +39,7 @@ async function lostWith(
   const find = absentDataFinder({
     map: () => cluster.map,
     registry: { view } as AbsentDataParts['registry'],
-    lookInShard: look as AbsentDataParts['lookInShard'],
+    queryShard: look as AbsentDataParts['queryShard'],
     call: (peer, ...rest) =>
       peer === o.silent
         ? Promise.reject(new Error('cut'))

@@ -36,7 +36,7 @@ export interface AbsentDataParts {
     view(view: { view: 'volumes' | 'trash' }): Promise<{ volumes: readonly VolumeRecord[] }>;
   };
   /** Queries a volume at its shard's leader. */
-  readonly lookInShard: <V extends View>(
+  readonly queryShard: <V extends View>(
     shard: ShardId,
     volume: VolumeNumber,
     view: V,
@@ -103,7 +103,7 @@ async function absentBytes(search: Search, volume: VolumeRecord): Promise<number
     search.signal.throwIfAborted();
     let page: ViewAnswers['chunks'];
     try {
-      page = await search.lookInShard(volume.shard, volume.number, {
+      page = await search.queryShard(volume.shard, volume.number, {
         view: 'chunks',
         after,
         count,
@@ -153,7 +153,7 @@ async function absentAmong(
   const chunks = (leaving && (await keptBy(search, leaving, [...left]))) ?? [...left];
   if (chunks.length === 0) return new Set();
   // Ask the shard last: it frees a chunk before any peer deletes it.
-  const { inUse } = await search.lookInShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks });
+  const { inUse } = await search.queryShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks });
   const silent = others.find(({ number }) => search.silent.has(number));
   if (inUse.length > 0 && silent !== undefined)
     throw new HoldfastError('UNREACHABLE', `peer '${silent.name}' does not say what it has`);

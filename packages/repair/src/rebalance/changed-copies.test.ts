@@ -194,8 +194,8 @@ it('gives up the spare copies of one volume while there is no free space for the
       wantedCopies: { set: async () => {} },
     },
     goals: async () => [
-      { volume: 1, copies: 3, turn: 1 },
-      { volume: 2, copies: 2, turn: 2 },
+      { volume: 1, copies: 3, revision: 1 },
+      { volume: 2, copies: 2, revision: 2 },
     ],
     chunks: async ({ volume }: { volume: number }) => ({
       chunks: [{ chunk: volume === 1 ? missing : spare, length: BYTES }],
@@ -220,7 +220,7 @@ it('rests when there is no free space for the copies of one volume, also if anot
   });
   const follower = new ChangedCopies({
     map: () => undefined,
-    goals: async () => [1, 2].map((volume) => ({ volume, copies: 3, turn: 1 })),
+    goals: async () => [1, 2].map((volume) => ({ volume, copies: 3, revision: 1 })),
     chunks,
     log: SILENT,
     intervalMs: REPAIR_LIMITS.fullMs / 10,

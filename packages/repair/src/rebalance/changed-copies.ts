@@ -122,11 +122,11 @@ export class ChangedCopies {
     }
   }
 
-  #isDue({ volume, copies, turn }: CopyGoal, layout: string): boolean {
+  #isDue({ volume, copies, revision }: CopyGoal, layout: string): boolean {
     const scan = this.#scans.get(volume);
     if (scan === undefined) return true;
     const { progress, atMs, tookMs, firstMs } = scan;
-    if (progress.copies !== copies || progress.turn !== turn) return true;
+    if (progress.copies !== copies || progress.revision !== revision) return true;
     const restMs = this.#parts.nowMs() - atMs;
     const isDone = progress.missingBytes + progress.surplusBytes === 0;
     // The status warns until this next scan, so do not wait longer after a slow one.
@@ -138,10 +138,10 @@ export class ChangedCopies {
   }
 
   async #follow(goal: CopyGoal, layout: string): Promise<void> {
-    const { volume, copies, turn } = goal;
+    const { volume, copies, revision } = goal;
     const beganMs = this.#parts.nowMs();
     const before = this.#scans.get(volume);
-    const isSame = before?.progress.turn === turn && before.progress.copies === copies;
+    const isSame = before?.progress.revision === revision && before.progress.copies === copies;
     const firstMs = isSame ? before.firstMs : beganMs;
     const layoutMs = isSame && before.layout === layout ? before.layoutMs : beganMs;
     const isEarly = beganMs - firstMs < SETTLED_MS;
@@ -149,7 +149,7 @@ export class ChangedCopies {
     let surplusBytes = 0;
     const note = (): void => {
       const atMs = this.#parts.nowMs();
-      const progress = { volume, copies, turn, missingBytes, surplusBytes, isEarly };
+      const progress = { volume, copies, revision, missingBytes, surplusBytes, isEarly };
       this.#scans.set(volume, {
         progress,
         atMs,

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ChunkStore, type PromiseLimits, serveChunks } from '@holdfast/chunk-store';
+import { ChunkStore, type ReservationLimits, serveChunks } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   type ClusterMap,
@@ -44,9 +44,9 @@ export interface ChunkPeer {
 }
 
 /** The capacity and space reservation limits of a peer's store. */
-interface StoreRoom {
+interface StoreCapacity {
   readonly capacityBytes?: number;
-  readonly promises?: Partial<PromiseLimits>;
+  readonly promises?: Partial<ReservationLimits>;
 }
 
 /** Stores on real disks and connections in one process; the registry is a state without a log. */
@@ -100,7 +100,7 @@ export class TestChunkPeers {
     repairs,
     limits = {},
     ...room
-  }: StoreRoom & {
+  }: StoreCapacity & {
     readonly repairs?: boolean;
     readonly limits?: Partial<RepairLimits>;
   } = {}): Promise<ChunkPeer> {
@@ -131,7 +131,7 @@ export class TestChunkPeers {
 
   async #start(
     number: PeerNumber,
-    room: StoreRoom,
+    room: StoreCapacity,
     limits: Partial<RepairLimits>,
   ): Promise<ChunkPeer> {
     const holder: { peer?: ChunkPeer } = {};

@@ -17,7 +17,7 @@ export interface PluginReply {
 }
 
 /** Answered by `holdfast run` itself, whatever its driver does. */
-export const SIGN_OF_LIFE: PluginCall = { method: 'GET', path: '/front', body: '' };
+export const HEARTBEAT: PluginCall = { method: 'GET', path: '/front', body: '' };
 
 /** Answered by the driver itself, without the cluster. */
 export const HEALTH_CHECK: PluginCall = { method: 'GET', path: '/healthz', body: '' };

@@ -10,11 +10,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   callServer,
   HEALTH_CHECK,
+  HEARTBEAT,
   isGranted,
   json,
   type PluginCall,
   type PluginReply,
-  SIGN_OF_LIFE,
   sendCall,
 } from './calls.ts';
 import { DriverWatch, type WatchedDriver } from './driver-watch.ts';
@@ -78,7 +78,7 @@ export class DriverFront {
   }
 
   async #answer(call: PluginCall): Promise<PluginReply> {
-    if (call.path === SIGN_OF_LIFE.path) return json({});
+    if (call.path === HEARTBEAT.path) return json({});
     // Health and metrics are the driver's own.
     if (call.method !== 'POST') return (await this.#send(call)) ?? json(refusal(call.path), 503);
     this.#watch?.lookNow();

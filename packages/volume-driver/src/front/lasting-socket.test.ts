@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { callPlugin } from '../testing/plugin-client.ts';
-import { callServer, json, type PluginCall, SIGN_OF_LIFE } from './calls.ts';
+import { callServer, HEARTBEAT, json, type PluginCall } from './calls.ts';
 import { LastingSocket } from './lasting-socket.ts';
 import { CATALOGUE_FILE, MOUNT, UNMOUNT } from './local-answers.ts';
 import { SocketName, type SocketPaths } from './socket-name.ts';
@@ -21,7 +21,7 @@ async function listen(path: string, before = async (_call: PluginCall) => {}): P
   const heard: string[] = [];
   const server = callServer(async (call) => {
     await before(call);
-    if (call.path !== SIGN_OF_LIFE.path) heard.push(`${call.path} ${call.body}`);
+    if (call.path !== HEARTBEAT.path) heard.push(`${call.path} ${call.body}`);
     return json({ Mountpoint: path });
   });
   onTestFinished(() => server.close().closeAllConnections());

@@ -7,11 +7,11 @@ import { chmodSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   callServer,
+  HEARTBEAT,
   isGranted,
   json,
   type PluginCall,
   type PluginReply,
-  SIGN_OF_LIFE,
   sendCall,
 } from './calls.ts';
 import { ACTIVATE, localAnswer, MOUNT, refusalWhileStopped, UNMOUNT } from './local-answers.ts';
@@ -28,7 +28,7 @@ export class LastingSocket {
   readonly #closed = new AbortController();
   readonly #server = callServer((call) => this.#answer(call));
   #probe: Promise<boolean> | undefined;
-  #signsOfLife = 0;
+  #heartbeats = 0;
   #isAway = false;
   /** What the engine will not say again and the driver has yet to hear, in order. It must, before the next Mount. */
   #owed: Promise<unknown> = Promise.resolve();
@@ -96,25 +96,25 @@ export class LastingSocket {
   /** Resolves when `holdfast run` is away, or nobody waits any more. */
   async #silence(until: AbortSignal): Promise<undefined> {
     for (let silent = 0; ; ) {
-      const before = this.#signsOfLife;
+      const before = this.#heartbeats;
       await delay(TICK_MS);
       if (until.aborted) return undefined;
-      silent = this.#signsOfLife === before ? silent + 1 : 0;
+      silent = this.#heartbeats === before ? silent + 1 : 0;
       if (this.#isAway) return undefined;
       if (silent >= SILENT_TICKS) break;
       void this.#isAlive(); // never throws
     }
     this.#isAway = true;
-    void this.#handOn(SIGN_OF_LIFE); // until it is back
+    void this.#handOn(HEARTBEAT); // until it is back
     return undefined;
   }
 
   /** Does not resolve while it is paused. */
   #isAlive(): Promise<boolean> {
-    this.#probe ??= sendCall(this.#frontPath, SIGN_OF_LIFE, this.#closed.signal).then((reply) => {
+    this.#probe ??= sendCall(this.#frontPath, HEARTBEAT, this.#closed.signal).then((reply) => {
       this.#probe = undefined;
       if (reply === undefined) return false;
-      this.#signsOfLife += 1;
+      this.#heartbeats += 1;
       this.#isAway = false;
       return true;
     });

@@ -2,7 +2,7 @@
 import {
   type BatchStep,
   type ChunkId,
-  fenceOf,
+  gcWatermarkOf,
   HoldfastError,
   type Operation,
   type VolumeNumber,
@@ -59,8 +59,8 @@ export class NextBatch {
         return operation;
       } catch (error) {
         // Its chunks are below the GC watermark, as when this host's clock is slow. Rewrite them.
-        if (!(error instanceof HoldfastError) || fenceOf(error.detail) <= fence) throw error;
-        fence = fenceOf(error.detail);
+        if (!(error instanceof HoldfastError) || gcWatermarkOf(error.detail) <= fence) throw error;
+        fence = gcWatermarkOf(error.detail);
         this.#options.contents.fenced(fence);
         this.#packed = undefined;
       }

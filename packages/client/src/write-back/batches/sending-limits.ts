@@ -1,7 +1,7 @@
 /** Thresholds and delays of write-back. */
 
 /** Milliseconds after which a change is sent if nobody waits for it. */
-export const BEHIND_MS = 300;
+export const WRITE_BACK_DELAY_MS = 300;
 /** This many unsent bytes are sent without delay. */
 export const SEND_BYTES_MIN = 2 * 2 ** 20;
 /**

@@ -9,7 +9,7 @@ import { hasNoVerdict, isConflict, leaveRefusal } from '../outcomes.ts';
 import type { VolumeChangesOptions } from '../volume-changes-options.ts';
 import { NextBatch } from './next-batch.ts';
 import { RETRY_MS } from './send-all.ts';
-import { BEHIND_MS, SEND_BYTES_MIN, SYNCED_BYTES_MIN } from './sending-limits.ts';
+import { SEND_BYTES_MIN, SYNCED_BYTES_MIN, WRITE_BACK_DELAY_MS } from './sending-limits.ts';
 
 /** What {@link VolumeSender} works with. `onLost` has to call {@link VolumeSender.lost}. */
 export interface VolumeSenderOptions extends VolumeChangesOptions {
@@ -74,18 +74,18 @@ export class VolumeSender {
     return isTooMuch || log.isLate(address.volume, nowNs());
   }
 
-  /** Logs a step, to be sent within BEHIND_MS. Returns as ChangeLog.append. */
+  /** Logs a step, to be sent within WRITE_BACK_DELAY_MS. Returns as ChangeLog.append. */
   add(step: Parameters<ChangeLog['append']>[1]): boolean {
     const { log, address, contents } = this.#options;
     const chunks = contents.notesOf(step.operation);
     const isSafe = log.append(address, chunks.length === 0 ? step : { ...step, chunks });
     this.#done += 1;
-    this.#sendAfter(BEHIND_MS);
+    this.#sendAfter(WRITE_BACK_DELAY_MS);
     return isSafe;
   }
 
   /** Like {@link sync}, but resolves as soon as the changes are durable in intent logs. */
-  async secure(): Promise<void> {
+  async makeDurable(): Promise<void> {
     const losses = this.#losses;
     if (this.#isStuck || !(await this.#intents.add(this.#done))) return this.sync();
     if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
@@ -172,12 +172,12 @@ export class VolumeSender {
     beforeBatch();
     const batch = this.#next.take();
     if (batch === undefined) return;
-    const { moment } = session;
+    const { generation } = session;
     const { request, steps } = batch;
     const context = { uid: 0, gid: 0, pid: 0, requestId: request };
     const losses = this.#losses;
     try {
-      const sending = this.#next.send(batch, (one) => tell(one, context, { moment }));
+      const sending = this.#next.send(batch, (one) => tell(one, context, { generation }));
       const bytes = steps.reduce((sum, step) => sum + step.bytes, 0);
       contents.forget(await this.#window.count(bytes, sending));
     } catch (error) {
@@ -205,6 +205,6 @@ export class VolumeSender {
     this.#intents.settled(request);
     // The log must record it first, or the next process would resend it under another number.
     session.answered(request);
-    this.#sendAfter(BEHIND_MS);
+    this.#sendAfter(WRITE_BACK_DELAY_MS);
   }
 }

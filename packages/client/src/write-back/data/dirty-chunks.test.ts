@@ -22,8 +22,8 @@ describe('dirty chunks', () => {
   let stored: Map<ChunkId, string>;
   /** The memory of chunks that were handed over, and what tells that all peers have them. */
   let handedOver: Map<ChunkId, { bytes: Uint8Array; onTaken: (() => void) | undefined }>;
-  let isBehind: boolean;
-  let hasAmpleRoom: boolean;
+  let isWriteBack: boolean;
+  let hasAmpleSpace: boolean;
   let made: number;
 
   beforeEach(() => {
@@ -31,8 +31,8 @@ describe('dirty chunks', () => {
     storing = new Map();
     stored = new Map();
     handedOver = new Map();
-    isBehind = true;
-    hasAmpleRoom = true;
+    isWriteBack = true;
+    hasAmpleSpace = true;
     made = 0;
   });
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
@@ -45,7 +45,7 @@ describe('dirty chunks', () => {
   ): DirtyChunks {
     return new DirtyChunks({
       directory,
-      isBehind: () => isBehind,
+      isWriteBack: () => isWriteBack,
       policyOf,
       notes,
       nowMs: () => 0,
@@ -59,7 +59,7 @@ describe('dirty chunks', () => {
       },
       writer: {
         newChunk: () => idOf(++made),
-        hasAmpleRoom: () => hasAmpleRoom,
+        hasAmpleSpace: () => hasAmpleSpace,
         isShort: false,
         fenced: () => {},
         write: async (bytes) => {
@@ -262,7 +262,7 @@ describe('dirty chunks', () => {
     const { chunk } = await dirty.write(Buffer.alloc(32 * MiB), VOLUME);
     const waiting = dirty.write(Buffer.from('bytes'), VOLUME);
     expect(await isPending(waiting)).toBe(true);
-    hasAmpleRoom = false;
+    hasAmpleSpace = false;
     storing.get(chunk)?.resolve(chunk);
     expect(await isPending(waiting)).toBe(true);
     storing.get(idOf(2))?.reject(new HoldfastError('ENOSPC'));
@@ -271,14 +271,14 @@ describe('dirty chunks', () => {
 
   it('do not exist where changes are not sent later, or space is short', async () => {
     const dirty = open();
-    isBehind = false;
+    isWriteBack = false;
     const { chunk } = await dirty.write(Buffer.from('bytes'), VOLUME);
     expect(stored.get(chunk)).toBe('bytes');
-    isBehind = true;
-    hasAmpleRoom = false;
+    isWriteBack = true;
+    hasAmpleSpace = false;
     const { chunk: second } = await dirty.write(Buffer.from('other'), VOLUME);
     expect(stored.get(second)).toBe('other');
-    hasAmpleRoom = true;
+    hasAmpleSpace = true;
     rmSync(directory, { recursive: true }); // as when nothing can be noted
     const third = dirty.write(Buffer.from('third'), VOLUME);
     expect(await isPending(third)).toBe(true);

@@ -41,7 +41,7 @@ interface DirtyChunk {
   readonly checksums: readonly number[];
   readonly policy: CopyPolicy;
   /** Whether the write was acknowledged. If not, its program waits until the chunk is stored. */
-  readonly isPromised: boolean;
+  readonly usesReservation: boolean;
   /** Resolves with the id under which it is stored. */
   stored: Promise<ChunkId>;
   hasFailed: boolean;
@@ -57,12 +57,12 @@ export interface DirtyChunksOptions {
   readonly directory: string | undefined;
   readonly writer: Pick<
     ChunkWriter,
-    'write' | 'store' | 'newChunk' | 'hasAmpleRoom' | 'isShort' | 'fenced'
+    'write' | 'store' | 'newChunk' | 'hasAmpleSpace' | 'isShort' | 'fenced'
   >;
   /** Reads chunks that are already stored. */
   readonly source: ChunkSource;
   /** Whether a volume uses write-back. If not, its bytes are stored at once. */
-  readonly isBehind: (volume: VolumeRecord) => boolean;
+  readonly isWriteBack: (volume: VolumeRecord) => boolean;
   /** As Volumes.policyOf. Returns a promise only if the policy has to be fetched. */
   readonly policyOf: (volume: VolumeNumber) => CopyPolicy | Promise<CopyPolicy>;
   /** ChangeLog.chunkNotes of an earlier process. */
@@ -119,9 +119,9 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   /** Whether a write may be acknowledged now, before any peer has its bytes. */
-  isWrittenBehind(volume: VolumeRecord, policy: CopyPolicy = volume.policy): boolean {
-    const { writer, isBehind } = this.#options;
-    return this.#files !== undefined && isBehind(volume) && writer.hasAmpleRoom(policy);
+  usesWriteBack(volume: VolumeRecord, policy: CopyPolicy = volume.policy): boolean {
+    const { writer, isWriteBack } = this.#options;
+    return this.#files !== undefined && isWriteBack(volume) && writer.hasAmpleSpace(policy);
   }
 
   /**
@@ -147,7 +147,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     signal: AbortSignal | undefined,
   ): Promise<{ chunk: ChunkId; chunkLength: number }> {
     const { writer } = this.#options;
-    if (this.#files === undefined || !this.isWrittenBehind(volume, policy))
+    if (this.#files === undefined || !this.usesWriteBack(volume, policy))
       return writer.write(bytes, policy, signal);
     // Copy before any wait, because the caller may reuse its buffer once it has the promise.
     const own = this.#buffers.copyOf(bytes);
@@ -155,7 +155,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     await this.#room(own.length, policy, signal);
     // Check again: the space reservation covers the dirty chunks, not all writers queued after
     // them.
-    const isNoted = writer.hasAmpleRoom(policy) && this.#files.add({ chunk, bytes: own, policy });
+    const isNoted = writer.hasAmpleSpace(policy) && this.#files.add({ chunk, bytes: own, policy });
     const { stored } = this.#add(chunk, own, policy, isNoted);
     if (isNoted) return { chunk, chunkLength: own.length };
     try {
@@ -173,7 +173,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   async grow(volume: VolumeNumber, signal?: AbortSignal): Promise<GrowingChunk | undefined> {
     const { writer, policyOf } = this.#options;
     const policy = await policyOf(volume);
-    if (this.#files === undefined || !writer.hasAmpleRoom(policy)) return undefined;
+    if (this.#files === undefined || !writer.hasAmpleSpace(policy)) return undefined;
     const chunk = writer.newChunk(policy);
     await this.#room(GROWN_BYTES_MAX, policy, signal);
     const file = this.#files.grow(chunk, policy);
@@ -190,7 +190,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
         memory.set(part, end);
         end += part.length;
       }
-      return writer.hasAmpleRoom(policy) && file.write(memory.subarray(offset, end), offset);
+      return writer.hasAmpleSpace(policy) && file.write(memory.subarray(offset, end), offset);
     };
     const close = (length: number): void => {
       const bytes = this.#buffers.shortened(memory, length);
@@ -272,7 +272,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   /** Makes acknowledged bytes durable as one chunk. */
   async store(bytes: Uint8Array, volume: VolumeNumber): Promise<ChunkId> {
     const { writer, policyOf } = this.#options;
-    return writer.store(bytes, await policyOf(volume), { isPromised: true });
+    return writer.store(bytes, await policyOf(volume), { usesReservation: true });
   }
 
   /** Drops the chunks of an operation that the shard has applied, or never will. */
@@ -284,7 +284,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     chunk: ChunkId,
     bytes: Uint8Array,
     policy: CopyPolicy,
-    isPromised: boolean,
+    usesReservation: boolean,
     checksums: readonly number[] = blockChecksums(bytes),
   ): DirtyChunk {
     const stored = Promise.resolve(chunk);
@@ -292,7 +292,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
       bytes,
       checksums,
       policy,
-      isPromised,
+      usesReservation,
       stored,
       hasFailed: false,
       readers: 1,
@@ -303,14 +303,14 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   #begin(chunk: ChunkId, dirty: DirtyChunk): void {
-    const { bytes, checksums, policy, isPromised } = dirty;
+    const { bytes, checksums, policy, usesReservation } = dirty;
     const { writer } = this.#options;
     dirty.hasFailed = false;
     dirty.readers += 1;
     // This is never called after a failure, because a connection may still be using the bytes.
     const onTaken = (): void => this.#unread(dirty);
     const storing = this.#storing.run(
-      () => writer.store(bytes, policy, { chunk, checksums, isPromised, onTaken }),
+      () => writer.store(bytes, policy, { chunk, checksums, usesReservation, onTaken }),
       { bytes: bytes.length },
     );
     dirty.stored = this.#windowOf(policy).count(bytes.length, storing);

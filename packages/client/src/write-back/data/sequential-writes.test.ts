@@ -38,7 +38,7 @@ interface Daemon {
 let shard: SessionShard;
 let directory: string;
 let stored: Map<ChunkId, Buffer>;
-let hasAmpleRoom: boolean;
+let hasAmpleSpace: boolean;
 let numbers: number;
 
 beforeEach(() => {
@@ -46,7 +46,7 @@ beforeEach(() => {
   shard = new SessionShard();
   directory = mkdtempSync(join(tmpdir(), 'holdfast-sequential-'));
   stored = new Map();
-  hasAmpleRoom = true;
+  hasAmpleSpace = true;
   numbers = 0;
 });
 afterEach(() => {
@@ -80,12 +80,12 @@ function start(): Daemon {
   const contents = new DirtyChunks({
     directory: join(directory, 'dirty'),
     source: peers,
-    isBehind: () => true,
+    isWriteBack: () => true,
     policyOf: async () => ({ replicas: 3, minReplicas: 2 }),
     notes: log.chunkNotes,
     writer: {
       newChunk,
-      hasAmpleRoom: () => hasAmpleRoom,
+      hasAmpleSpace: () => hasAmpleSpace,
       isShort: false,
       fenced: () => {},
       write: () => Promise.reject(new RangeError('not used')),
@@ -261,7 +261,7 @@ describe('writes that follow each other', () => {
   it('get no chunk when the peers have little space', async () => {
     const daemon = await holding();
     await write(daemon, 0, 640 * KIB);
-    hasAmpleRoom = false;
+    hasAmpleSpace = false;
     await write(daemon, 640 * KIB, 2 * MIB);
     expect(storedKiB()).toEqual([128]);
     await expectNoise(daemon, 2 * MIB);
@@ -279,7 +279,7 @@ describe('writes that follow each other', () => {
   it('begin a new run after fsync, so that the next ones can go to intent logs', async () => {
     const daemon = await holding();
     await write(daemon, 0, 640 * KIB);
-    await daemon.changes.secure();
+    await daemon.changes.makeDurable();
     await write(daemon, 640 * KIB, 672 * KIB);
     expect(daemon.contents.dirtyBytes).toBe(0);
   });
@@ -288,7 +288,7 @@ describe('writes that follow each other', () => {
     const daemon = await holding();
     await write(daemon, 0, 512 * KIB);
     await daemon.changes.sync();
-    vi.spyOn(daemon.session, 'refuseVoid').mockImplementation(() => {
+    vi.spyOn(daemon.session, 'refuseStale').mockImplementation(() => {
       throw new RangeError('void');
     });
     const source = { kind: 'inline', bytes: NOISE.subarray(0, 4 * KIB) } as const;
@@ -300,7 +300,7 @@ describe('writes that follow each other', () => {
       append: true,
       killPrivileges: false,
     } as const;
-    await expect(daemon.changes.execute(operation, request(2), { moment: 0 })).rejects.toThrow(
+    await expect(daemon.changes.execute(operation, request(2), { generation: 0 })).rejects.toThrow(
       'void',
     );
     expect(daemon.contents.dirtyBytes).toBe(MIB);

@@ -49,9 +49,9 @@ const RESTORE = z.strictObject({
   withPolicy: z.boolean(),
 });
 /** The registry's turn before the caller's first try. */
-const TURN = z.int().min(0).optional();
+const REVISION = z.int().min(0).optional();
 const CREATE = NAMED.extend({
-  since: TURN,
+  since: REVISION,
   policy: ASKED_POLICY,
   from: z.string().optional(),
   restore: RESTORE.optional(),
@@ -70,7 +70,7 @@ const REMOVE = z.object({
   force: z.boolean(),
   forGood: z.boolean().optional(),
   request: z.uuid().optional(),
-  since: TURN,
+  since: REVISION,
 });
 const ON_HOST = z.object({ name: z.string(), host: z.string() });
 const ATTACH = ON_HOST.extend({
@@ -157,7 +157,7 @@ export function serveRegistry(server: WireServer, options: RegistryServiceOption
       volumePage((await registry.viewHere({ view })).volumes, after),
     );
   on('registry.volume', NAMED, ({ name }) => registry.viewHere({ view: 'volume', name }));
-  on('registry.turn', z.unknown(), () => registry.viewHere({ view: 'turn' }));
+  on('registry.revision', z.unknown(), () => registry.viewHere({ view: 'revision' }));
   onChange('registry.volume-create', CREATE, ({ name, policy, ...beginning }, peer) => {
     // The host that is named copies its local volume by itself, whoever has asked.
     const importer = beginning.restore?.source.host;

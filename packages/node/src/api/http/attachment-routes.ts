@@ -9,7 +9,7 @@ export function addAttachments(api: Api, volumes: VolumeLifecycle): void {
     summary: 'Forget that a host uses a volume; refused unless that host is known to be down',
     tags: ['volumes'],
     params: schemas.ATTACHMENT,
-    querystring: schemas.FORCE.extend(schemas.SINCE_TURN.shape),
+    querystring: schemas.FORCE.extend(schemas.SINCE_REVISION.shape),
     response: schemas.answers(schemas.ONE_VOLUME),
   };
   api.delete(

@@ -7,7 +7,7 @@ import {
   refuseForgetting,
   refuseOverfilling,
   refuseWhileCopying,
-  refuseWithoutRoom,
+  refuseWithoutSpace,
 } from './drain-routes.ts';
 
 /** Peer 1 has 6 bytes, and peer 2 room for 4. */
@@ -22,8 +22,8 @@ function statusOf(drained: { readonly isDrained?: true }): ClusterStatus {
 describe('the room that others need to empty a peer', () => {
   it('is asked for once: when part of the data has left, there is less', () => {
     const one = 1 as PeerNumber;
-    expect(() => refuseWithoutRoom(statusOf({}), one)).toThrow(/others together have room for 4/);
-    expect(() => refuseWithoutRoom(statusOf({ isDrained: true }), one)).not.toThrow();
+    expect(() => refuseWithoutSpace(statusOf({}), one)).toThrow(/others together have room for 4/);
+    expect(() => refuseWithoutSpace(statusOf({ isDrained: true }), one)).not.toThrow();
   });
 
   it('is needed on each of them: of three peers that keep three copies, the smallest gets all', () => {

@@ -64,7 +64,7 @@ export function addDrains(
     const { force } = body;
     if (!force) {
       const known = await statusOfAll(status, peer);
-      refuseWithoutRoom(known, peer);
+      refuseWithoutSpace(known, peer);
       const { volumes } = await registry.view({ view: 'volumes' });
       refuseOverfilling(known, peer, new Set(volumes.map(({ policy }) => policy.replicas)));
       refuseWhileCopying(known, peer);
@@ -204,7 +204,7 @@ async function statusOfAll(
 }
 
 /** Throws CONFLICT when the other peers cannot take what a peer has. */
-export function refuseWithoutRoom({ nodes }: ClusterStatus, number: PeerNumber): void {
+export function refuseWithoutSpace({ nodes }: ClusterStatus, number: PeerNumber): void {
   const peer = nodes.find((node) => node.number === number);
   // Asked for before: the others have part of its data by now, and less room for that.
   if (peer?.isDrained === true) return;

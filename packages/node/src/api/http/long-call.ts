@@ -2,7 +2,7 @@
 import type { ServerResponse } from 'node:http';
 
 /** Milliseconds between signs of life: the command gives up after 45 s of silence. */
-const SIGN_MS = 15_000;
+const HEARTBEAT_MS = 15_000;
 
 /**
  * Keeps the caller waiting during `work`, with "100 Continue", which clients pass over (RFC 9110, 15.2). The signal says
@@ -14,7 +14,7 @@ export async function longCall<T>(
 ): Promise<T> {
   const gone = new AbortController();
   response.once('close', () => gone.abort());
-  const timer = setInterval(() => response.writeContinue(), SIGN_MS);
+  const timer = setInterval(() => response.writeContinue(), HEARTBEAT_MS);
   try {
     return await work(gone.signal);
   } finally {

@@ -9,8 +9,8 @@ import {
 } from '@holdfast/protocol';
 import type { FindAbsentData } from '@holdfast/repair';
 import { isSerial } from '@holdfast/rpc/certificates';
-import { type PeerRoom, withRisk } from '../../jobs/trash-space.ts';
-import type { LookInShard } from '../../leaders/shard-calls.ts';
+import { type PeerDataSpace, withRisk } from '../../jobs/trash-space.ts';
+import type { QueryShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { type CreateToken, defaultExpiry } from '../../membership/tokens.ts';
 import { shownStatus } from '../../status/shown-status.ts';
@@ -34,10 +34,10 @@ export interface AdminOperations extends ProbeOperations {
   readonly registry: Registry;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
-  readonly look: LookInShard;
+  readonly look: QueryShard;
   readonly status: () => Promise<ClusterStatus>;
   /** Of the peers that answer, and are not drained. */
-  readonly rooms: () => Promise<readonly PeerRoom[]>;
+  readonly spaces: () => Promise<readonly PeerDataSpace[]>;
   /** Throws NO_QUORUM while there is none. */
   readonly map: () => ClusterMap;
   readonly createToken: CreateToken;
@@ -157,10 +157,12 @@ function addTurn(api: Api, { registry }: AdminOperations): void {
     querystring: schemas.NO_QUERY,
     response: schemas.answers(schemas.TURN),
   };
-  api.get('/v1/turn', { schema }, () => registry.view({ view: 'turn' }));
+  api.get('/v1/turn', { schema }, async () => ({
+    turn: (await registry.view({ view: 'revision' })).revision,
+  }));
 }
 
-function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): void {
+function addVolumes(api: Api, { registry, volumes, spaces }: AdminOperations): void {
   const tags = ['volumes'];
   const querystring = schemas.NO_QUERY;
   const params = schemas.NAME;
@@ -182,7 +184,7 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
   const create = {
     summary: 'Make a volume; success when it exists with the same policy and origin',
     tags,
-    querystring: schemas.SINCE_TURN,
+    querystring: schemas.SINCE_REVISION,
     body: schemas.NEW_VOLUME,
     response,
   };
@@ -195,7 +197,7 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
   const update = {
     summary: "Change a volume's policy",
     tags,
-    querystring: schemas.SINCE_TURN,
+    querystring: schemas.SINCE_REVISION,
     params,
     body: schemas.VOLUME_CHANGE,
     response,
@@ -211,7 +213,7 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
     summary: 'Remove a volume: it goes to the trash, with its snapshots',
     tags,
     params,
-    querystring: schemas.FORCE.extend(schemas.SINCE_TURN.shape),
+    querystring: schemas.FORCE.extend(schemas.SINCE_REVISION.shape),
     response: schemas.answers(schemas.REMOVED),
   };
   api.delete('/v1/volumes/:name', { schema: remove }, async (request) => {
@@ -219,7 +221,7 @@ function addVolumes(api: Api, { registry, volumes, rooms }: AdminOperations): vo
     const { force, since } = request.query;
     const removed = await volumes.remove(request.params.name, force, { since });
     // It is removed, whether or not the peers tell their room.
-    return withRisk(removed, await rooms().catch(() => []), nowMs);
+    return withRisk(removed, await spaces().catch(() => []), nowMs);
   });
 }
 

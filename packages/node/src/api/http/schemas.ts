@@ -40,7 +40,7 @@ export const ID = z.object({ id: z.string() });
 /** How many commands the registry has answered. */
 export const TURN = z.object({ turn: z.int().min(0) });
 /** Query of what makes, changes, releases, removes or brings back a volume. */
-export const SINCE_TURN = z.strictObject({
+export const SINCE_REVISION = z.strictObject({
   since: z.coerce
     .number()
     .int()

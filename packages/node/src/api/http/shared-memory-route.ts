@@ -1,7 +1,7 @@
 /** The route of the admin API that tells which hosts use the shared memory files of a volume. */
 import { HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
-import type { LookInShard } from '../../leaders/shard-calls.ts';
+import type { QueryShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { Api } from './api.ts';
 import { answers, NAME, NO_QUERY } from './schemas.ts';
@@ -9,7 +9,7 @@ import { answers, NAME, NO_QUERY } from './schemas.ts';
 /** Adds the route. */
 export function addSharedMemory(
   api: Api,
-  { registry, look }: { readonly registry: Registry; readonly look: LookInShard },
+  { registry, look }: { readonly registry: Registry; readonly look: QueryShard },
 ): void {
   const file = z.object({ path: z.string(), host: z.string() });
   const schema = {

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
-import { answers, NO_QUERY, NOTHING, NUMBER, ONE_VOLUME, SINCE_TURN } from './schemas.ts';
+import { answers, NO_QUERY, NOTHING, NUMBER, ONE_VOLUME, SINCE_REVISION } from './schemas.ts';
 
 const COUNT = z.int().min(0);
 const TRASHED = z
@@ -26,7 +26,7 @@ const RESTORE = z.strictObject({
 
 function shown({ number, name, createdAt, trash }: VolumeRecord): z.infer<typeof TRASHED> {
   if (trash === undefined) throw new HoldfastError('INTERNAL', 'a volume that was never removed');
-  const { turn: _, ...times } = trash;
+  const { revision: _, ...times } = trash;
   return { number, name, createdAt, ...times };
 }
 
@@ -48,7 +48,7 @@ export function addTrash(
     ...about,
     summary: 'Bring a removed volume back, with all that it had',
     params: NUMBER,
-    querystring: SINCE_TURN,
+    querystring: SINCE_REVISION,
     body: RESTORE,
     response: answers(ONE_VOLUME),
   };
@@ -61,7 +61,7 @@ export function addTrash(
     ...about,
     summary: 'Delete a removed volume for good; refused while clones show its data',
     params: NUMBER,
-    querystring: SINCE_TURN,
+    querystring: SINCE_REVISION,
     response: answers(NOTHING),
   };
   const config = { roles: ['node', 'admin'] as const };

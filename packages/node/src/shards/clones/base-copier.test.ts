@@ -1,4 +1,4 @@
-import { apply, type LookAtBase, MemoryState, partialRemoteBases, view } from '@holdfast/metadata';
+import { apply, MemoryState, partialRemoteBases, type QueryBase, view } from '@holdfast/metadata';
 import {
   HoldfastError,
   INTERNAL_SESSION,
@@ -34,7 +34,7 @@ it('goes on with other clones while the shard of one cannot be reached', async (
     run(state, by, { op: 'clone-remote', name: `c${by}`, ...where, ...BOUNDS });
   }
   let [silent, failures] = [2, 0];
-  const look: LookAtBase = async ({ shard, volume }, wanted) => {
+  const look: QueryBase = async ({ shard, volume }, wanted) => {
     if (shard !== silent) return view(base, { session: INTERNAL_SESSION, volume, view: wanted });
     failures++;
     throw new HoldfastError('NO_QUORUM');

@@ -1,8 +1,8 @@
 /** Queries of snapshots in other shards that have clones in this one. */
-import type { LookAtBase } from '@holdfast/metadata';
+import type { QueryBase } from '@holdfast/metadata';
 import { HoldfastError } from '@holdfast/protocol';
 
-const nobody: LookAtBase = async () => {
+const nobody: QueryBase = async () => {
   throw new HoldfastError('NO_QUORUM', 'this peer reaches no other shards');
 };
 
@@ -10,7 +10,7 @@ const nobody: LookAtBase = async () => {
  * Reports every outage of the other shard as NO_QUORUM. Its leader hints would be of no use to this
  * shard's callers.
  */
-export function toldAsOutage(look: LookAtBase = nobody): LookAtBase {
+export function toldAsOutage(look: QueryBase = nobody): QueryBase {
   return async (origin, wanted) => {
     try {
       return await look(origin, wanted);

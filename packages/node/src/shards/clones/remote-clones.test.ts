@@ -57,7 +57,7 @@ class World {
           (await VolumeShards.open(join(directory, 'volumes'), {
             host: peer.driver,
             deleteChunks: async (chunks) => chunks,
-            lookAtBase: async ({ shard: other, volume }, view) => {
+            queryBase: async ({ shard: other, volume }, view) => {
               if (way.isCut)
                 throw new HoldfastError('NOT_LEADER', undefined, { detail: { leader: 9 } });
               return (await volumes.look({ shard: other, volume, view })) as never;

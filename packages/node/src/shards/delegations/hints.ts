@@ -1,7 +1,7 @@
 /**
  * Hints that the leader adds to its replies. They are not in the log, and no guarantee needs them.
  */
-import { delegationsOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
+import { delegationsOf, noCacheSubtreesOf, type StateReader } from '@holdfast/metadata';
 import type { Command, CommandResult, InodeNumber } from '@holdfast/protocol';
 import type { LockWaits } from '../sessions/lock-waits.ts';
 import type { RecentWriters } from './recent-writers.ts';
@@ -20,7 +20,7 @@ export function withSteady(
     result.ok && steady.length > 0 ? { ok: true, answer: { ...result.answer, steady } } : result;
 }
 
-/** The result with `delegation.isShared`, `delegation.awaited`, `othersAt` or `uncached`, where they apply. */
+/** The result with `delegation.isShared`, `delegation.awaited`, `othersAt` or `noCache`, where they apply. */
 export function withHints(
   { state, writers, lockWaits }: HintSources,
   command: Command,
@@ -29,8 +29,8 @@ export function withHints(
   if (!result.ok) return result;
   const { answer } = result;
   if (command.operation.op === 'batch') {
-    const uncached = uncachedPartsOf(state, command.volume).map(({ ino }) => ino);
-    return { ok: true, answer: { ...answer, uncached } };
+    const noCache = noCacheSubtreesOf(state, command.volume).map(({ ino }) => ino);
+    return { ok: true, answer: { ...answer, noCache } };
   }
   const { delegation } = answer;
   if (delegation?.directories !== undefined) writers.movedOn(command);

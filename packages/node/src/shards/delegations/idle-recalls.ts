@@ -2,7 +2,7 @@
  * Recalls the delegations that finished tasks left behind. These would otherwise keep busy hosts
  * from ever getting the write delegations that they need.
  */
-import { blockingHolds, cachingSessions, type StateReader } from '@holdfast/metadata';
+import { blockingDelegations, cachingSessions, type StateReader } from '@holdfast/metadata';
 import {
   type Command,
   type CommandResult,
@@ -91,7 +91,7 @@ export class IdleRecalls {
   }
 
   #askHolders(volume: VolumeNumber, busy: SessionId, wanted: InodeNumber): void {
-    for (const { session, directory } of blockingHolds(this.#state, volume, wanted))
+    for (const { session, directory } of blockingDelegations(this.#state, volume, wanted))
       if (session !== busy)
         this.#leases.notify(session, { notice: 'recall-if-idle', volume, directory });
   }

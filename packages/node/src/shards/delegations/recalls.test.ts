@@ -81,12 +81,12 @@ it('of two hosts that have cached a volume and change it, each waits only for th
   const goOn: SessionId[] = [];
   void recalls.wait({ volume: VOLUME }, [b], patience).then(() => goOn.push(a));
   void recalls.wait({ volume: VOLUME }, [a], patience).then(() => goOn.push(b));
-  const giveBack = async (session: SessionId): Promise<void> => {
+  const returnDelegation = async (session: SessionId): Promise<void> => {
     recalls.applied({ volume: VOLUME, session, operation: { op: 'return-delegation' } } as Command);
     await setImmediate();
   };
-  await giveBack(b);
+  await returnDelegation(b);
   expect([goOn, recalls.isWanted(VOLUME)]).toEqual([[a], true]);
-  await giveBack(a);
+  await returnDelegation(a);
   expect([goOn, recalls.isWanted(VOLUME)]).toEqual([[a, b], false]);
 });

@@ -1,5 +1,5 @@
 /** Recalls the delegations of a volume before another session reads or changes it. */
-import type { DirectoryHold } from '@holdfast/metadata';
+import type { SubtreeDelegation } from '@holdfast/metadata';
 import type { Command, InodeNumber, SessionId, VolumeNumber } from '@holdfast/protocol';
 
 /** Milliseconds between repeats of an unanswered recall, which can be lost with its connection. */
@@ -80,7 +80,7 @@ export class DelegationRecalls {
    */
   async waitForDirectories(
     volume: VolumeNumber,
-    holds: readonly DirectoryHold[],
+    holds: readonly SubtreeDelegation[],
     o: Patience,
   ): Promise<void> {
     const holders = [...new Set(holds.map(({ session }) => session))];

@@ -110,7 +110,7 @@ export class RecentWriters {
   }
 
   /**
-   * For a change of files: where other hosts are active, at most LIMITS.heldDirectoriesMax places.
+   * For a change of files: where other hosts are active, at most LIMITS.delegatedDirectoriesMax places.
    */
   othersAt({ operation, volume, session }: Noted): readonly InodeNumber[] {
     if (!CHANGES.has(operation.op)) return [];
@@ -118,7 +118,7 @@ export class RecentWriters {
     const places = [...(this.#volumes.get(volume) ?? [])]
       .filter(([other]) => other !== session && other !== INTERNAL_SESSION)
       .flatMap(([, { changedAtMs, place }]) => (changedAtMs > sinceMs ? (place ?? []) : []));
-    return places.slice(0, LIMITS.heldDirectoriesMax);
+    return places.slice(0, LIMITS.delegatedDirectoriesMax);
   }
 
   /** Whether this session and another are both active in a volume, or another is about to write. */

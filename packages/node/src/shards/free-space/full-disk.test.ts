@@ -32,7 +32,7 @@ function fill(): () => void {
 
 function openStore(): Promise<LevelStore> {
   const onFatal = (error: unknown): void => void failures.push(error);
-  return LevelStore.open(join(directory, 'state'), { writeBehindMs: 1, onFatal });
+  return LevelStore.open(join(directory, 'state'), { writeBackMs: 1, onFatal });
 }
 
 /** Whether a promise is settled after all that is due now. */

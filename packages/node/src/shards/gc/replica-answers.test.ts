@@ -19,7 +19,7 @@ function replicas(...knowing: ('knows' | 'has freed' | 'is away')[]): AskReplica
       peer: self as PeerNumber,
       applied: 70,
       voters: [1, 2, 3] as PeerNumber[],
-      chunks: { known, inUse: known, fencedBefore: self },
+      chunks: { known, inUse: known, gcWatermark: self },
       freed: how === 'has freed' ? freed.map(({ place }) => place) : [],
     };
   };
@@ -34,7 +34,7 @@ describe('what replicas say of a chunk', () => {
       question,
       'majority',
     );
-    expect(knownToAny(words)).toEqual({ known: [CHUNK], inUse: [CHUNK], fencedBefore: 2 });
+    expect(knownToAny(words)).toEqual({ known: [CHUNK], inUse: [CHUNK], gcWatermark: 2 });
     expect([...freedByAll(words)]).toEqual([]);
   });
 
@@ -64,7 +64,7 @@ describe('what replicas say of a chunk', () => {
         peer: (peer === 0 ? LEADER : peer) as PeerNumber,
         applied: 0,
         voters: [1, 2, 3] as PeerNumber[],
-        chunks: { known: [], inUse: [], fencedBefore: 0 },
+        chunks: { known: [], inUse: [], gcWatermark: 0 },
         freed: [],
       };
     };
@@ -88,6 +88,6 @@ it("a replica says what time it is by its peer's clock", async () => {
   onTestFinished(() => clock.mockRestore());
   const question = { shard: SHARD, applied: 0, chunks: [], freed: [] };
   const replica = on.shards.get(1 as PeerNumber)!;
-  const word = await replica.replicaWord(question, new AbortController().signal);
+  const word = await replica.replicaReply(question, new AbortController().signal);
   expect(word.second).toBe(4_000_000_000);
 });

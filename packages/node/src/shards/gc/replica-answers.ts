@@ -20,7 +20,7 @@ export interface ReplicaQuestion {
 }
 
 /** The answer to a {@link ReplicaQuestion}. */
-export interface ReplicaWord {
+export interface ReplicaReply {
   /** The peer that replied. */
   readonly peer: PeerNumber;
   /** The replica had applied the log at least up to this index. */
@@ -35,7 +35,7 @@ export interface ReplicaWord {
 }
 
 /** Asks the replica on a peer, or the leader if `peer` is 0. Throws an outage. */
-export type AskReplica = (peer: PeerNumber | 0, question: ReplicaQuestion) => Promise<ReplicaWord>;
+export type AskReplica = (peer: PeerNumber | 0, question: ReplicaQuestion) => Promise<ReplicaReply>;
 
 /** What is asked of all replicas of a shard. */
 export type AgreementQuestion = Omit<ReplicaQuestion, 'applied'>;
@@ -49,7 +49,7 @@ export async function askReplicas(
   ask: AskReplica,
   question: AgreementQuestion,
   needed: 'majority' | 'all',
-): Promise<readonly ReplicaWord[]> {
+): Promise<readonly ReplicaReply[]> {
   // The caller's objects may have more fields, which a peer's input validation would refuse.
   const freed = question.freed.map(({ place, chunk }) => ({ place, chunk }));
   const first = await ask(0, { ...question, freed, applied: 0 });
@@ -76,16 +76,16 @@ export async function askReplicas(
 /**
  * Merges replies: a chunk is known or in use if any replica says so. The lowest GC watermark wins.
  */
-export function knownToAny(replies: readonly ReplicaWord[]): ViewAnswers['known-chunks'] {
+export function knownToAny(replies: readonly ReplicaReply[]): ViewAnswers['known-chunks'] {
   return {
     known: [...new Set(replies.flatMap(({ chunks }) => chunks.known))],
     inUse: [...new Set(replies.flatMap(({ chunks }) => chunks.inUse))],
-    fencedBefore: Math.min(...replies.map(({ chunks }) => chunks.fencedBefore)),
+    gcWatermark: Math.min(...replies.map(({ chunks }) => chunks.gcWatermark)),
   };
 }
 
 /** The places of the chunks that every replica which replied has freed. */
-export function freedByAll(replies: readonly ReplicaWord[]): ReadonlySet<number> {
+export function freedByAll(replies: readonly ReplicaReply[]): ReadonlySet<number> {
   const [first, ...others] = replies.map(({ freed }) => new Set(freed));
   return new Set([...(first ?? [])].filter((place) => others.every((other) => other.has(place))));
 }

@@ -13,7 +13,7 @@ describe('intent logs on a peer that was away', () => {
     const leader = await on.cluster.leader(SHARD);
     const away = [1, 2, 3].find((peer) => peer !== leader.number) as PeerNumber;
     for (const { id } of [ending, living])
-      await on.intents.get(away)!.begin({ shard: SHARD, session: id, turn: 1 }, 'node/1');
+      await on.intents.get(away)!.begin({ shard: SHARD, session: id, epoch: 1 }, 'node/1');
     await on.cluster.kill(away);
     await ending.execute({ op: 'close-session' }, 0 as VolumeNumber);
     const endedBy = leader.driver.status(SHARD)!.commit;
@@ -31,7 +31,7 @@ describe('intent logs on a peer that was away', () => {
     const forgotten = new VolumeSession(on, 'b');
     const logs = on.intents.get(peer)!;
     for (const { id } of [living, forgotten])
-      await logs.begin({ shard: SHARD, session: id, turn: 1 }, 'node/1');
+      await logs.begin({ shard: SHARD, session: id, epoch: 1 }, 'node/1');
     await new IntentLogCollector(logs, () => Promise.reject(new Error('no quorum'))).collect();
     expect(logs.sessions).toHaveLength(2);
     const look: AskEndedSessions = (shard, volume, view) =>

@@ -45,9 +45,9 @@ it.each([
   await dead.execute({ op: 'acquire-delegation', exclusive: true });
   const peers = [1, 2] as PeerNumber[];
   const logs = peers.map((peer) => on.intents.get(peer)!);
-  const id = { shard: SHARD, session: dead.id, turn: 1 };
+  const id = { shard: SHARD, session: dead.id, epoch: 1 };
   await Promise.all(logs.map((log) => log.begin(id, 'node/1')));
-  await dead.execute({ op: 'keep-intents', peers, turn: 1 }, ROOT_VOLUME);
+  await dead.execute({ op: 'keep-intents', peers, epoch: 1 }, ROOT_VOLUME);
   // One was on its way, and the next one was filling.
   const intents = [0, 1].map((batch) => {
     const steps = Array.from({ length: WRITES }, (_, n) => write(batch * WRITES + n));
@@ -90,9 +90,9 @@ it.each([
   const peer = 1 as PeerNumber;
   const logs = on.intents.get(peer)!;
   // A log of another epoch is of no use, but shows when the session has ended.
-  const id = { shard: SHARD, session: dead.id, turn: intent === undefined ? 2 : 1 };
+  const id = { shard: SHARD, session: dead.id, epoch: intent === undefined ? 2 : 1 };
   await logs.begin(id, 'node/1');
-  await dead.execute({ op: 'keep-intents', peers: [peer], turn: 1 }, ROOT_VOLUME);
+  await dead.execute({ op: 'keep-intents', peers: [peer], epoch: 1 }, ROOT_VOLUME);
   if (intent !== undefined) await logs.append(id, { index: 1, settled: 1, intent });
   now = () => performance.now();
   await on.cluster.until(() => logs.sessions.length === 0);
@@ -105,7 +105,7 @@ it('lets a session live that was heard in a later term, while its logs were stil
   let nowMs = 0;
   const on = await start(1, { now: () => nowMs, leaseMs: 100 });
   const late = await new VolumeSession(on, 'a').open();
-  await late.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  await late.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   const entries = Promise.withResolvers<[]>();
   const take = vi.spyOn(on.intents.get(PEER)!, 'take').mockReturnValue(entries.promise);
   const service = on.shards.get(PEER)!.service(SHARD);
@@ -127,7 +127,7 @@ it('takes nothing from a successor that comes while the loss of its logs is bein
   const mount = await new VolumeSession(on, 'a').open();
   await mount.create('file');
   await mount.execute({ op: 'acquire-delegation', exclusive: true });
-  await mount.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  await mount.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   await mount.endProcess();
   const service = on.shards.get(PEER)!.service(SHARD);
   await on.cluster.until(() => service.leases.isSilent(mount.id));
@@ -141,7 +141,7 @@ it('takes nothing from a successor that comes while the loss of its logs is bein
   vi.spyOn(driver, 'propose').mockImplementation(async (shard, data, options) => {
     const { operation } = decode<Command>(data);
     const result = await propose(shard, data, options);
-    if (operation.op !== 'replay-intents' || operation.keepsHold !== true) return result;
+    if (operation.op !== 'replay-intents' || operation.keepsDelegation !== true) return result;
     await mount.keepalive(true);
     await mount.execute({ op: 'acquire-delegation', exclusive: true });
     hasCome.resolve();
@@ -176,9 +176,9 @@ async function syncedOnDamage() {
   await dead.execute({ op: 'acquire-delegation', exclusive: true });
   for (const key of (await keys()).difference(before)) state.put(keyFromText(key), encode(0));
   const logs = on.intents.get(PEER)!;
-  const id = { shard: SHARD, session: dead.id, turn: 1 };
+  const id = { shard: SHARD, session: dead.id, epoch: 1 };
   await logs.begin(id, 'node/1');
-  await dead.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  await dead.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   await logs.append(id, { index: 1, settled: 1, intent: batchWith(FILE + 1) });
   const service = on.shards.get(PEER)!.service(SHARD);
   return { on, clock, dead, logs, service, onSyncedLost };

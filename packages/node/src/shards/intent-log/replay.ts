@@ -70,21 +70,21 @@ export async function replayIntents(
   { shard, state, take = nobody, propose, onLost }: ReplayOptions,
   wanted?: { readonly volume: VolumeNumber; readonly isVacant: () => boolean },
 ): Promise<number> {
-  const { peers, turn } = intentLogsOf(state, session);
-  if (turn === 0) return 0;
-  const entries = await taken(peers, { shard, session, turn }, take);
+  const { peers, epoch } = intentLogsOf(state, session);
+  if (epoch === 0) return 0;
+  const entries = await taken(peers, { shard, session, epoch }, take);
   if (entries === undefined) {
     // Another leader may have replayed the logs and ended the session. Commit an empty replay, so
     // that this peer's state shows that before a loss is reported.
-    const replay = { of: session, turn, batches: [], keepsHold: true };
+    const replay = { of: session, epoch, batches: [], keepsDelegation: true };
     whyRefused(await propose({ op: 'replay-intents', ...replay }, ROOT_VOLUME));
   }
   // The session's next process has arrived meanwhile, and relies on its delegations.
-  if (wanted?.isVacant() === false) return turn;
+  if (wanted?.isVacant() === false) return epoch;
   const lost = (reason: string, volume = wanted?.volume): void => {
     // A session that has since started new logs, or has closed, has written back all that these
     // had.
-    if (intentLogsOf(state, session).turn === turn)
+    if (intentLogsOf(state, session).epoch === epoch)
       onLost?.({ shard, syncedOn: hostOfSession(state, session), volume, reason });
   };
   if (entries === undefined)
@@ -95,10 +95,10 @@ export async function replayIntents(
   const volumes = wanted === undefined ? synced.keys() : [wanted.volume];
   // A full replay keeps the delegations, which end with the session. A new leader may take over
   // before then, and let the session live.
-  const keepsHold = wanted === undefined;
+  const keepsDelegation = wanted === undefined;
   for (const volume of volumes) {
     const batches = [...(synced.get(volume)?.values() ?? [])];
-    const replay = { op: 'replay-intents', of: session, turn, keepsHold } as const;
+    const replay = { op: 'replay-intents', of: session, epoch, keepsDelegation } as const;
     const result = await propose({ ...replay, batches }, volume).catch(asRefusal);
     const refused = whyRefused(result);
     if (refused !== undefined && batches.length > 0)
@@ -108,7 +108,7 @@ export async function replayIntents(
     if (hasStopped && wanted?.isVacant() === true)
       whyRefused(await propose({ ...replay, batches: [] }, volume));
   }
-  return turn;
+  return epoch;
 }
 
 /**

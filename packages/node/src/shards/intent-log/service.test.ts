@@ -40,9 +40,9 @@ async function holding() {
   const holder = await new VolumeSession(on, 'a').open();
   await holder.create('file');
   await holder.execute({ op: 'acquire-delegation', exclusive: true });
-  const id = { shard: SHARD, session: holder.id, turn: 1 };
+  const id = { shard: SHARD, session: holder.id, epoch: 1 };
   expect(await holder.callPeer(PEER, 'intents.begin', id)).toBe('ok');
-  await holder.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  await holder.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   const logs = on.intents.get(PEER)!;
   const service = on.shards.get(PEER)!.service(SHARD);
   const append = (intent: Uint8Array, index = 1, by = holder): Promise<string> =>
@@ -123,13 +123,13 @@ describe('an intent log', () => {
     for (let first = 0; first < 8_192; first += 512) {
       const calls = Array.from({ length: 512 }, (_, n) => {
         const session = (first + n).toString(16).padStart(16, 'e');
-        return holder.callPeer(PEER, 'intents.begin', { session, turn: 1 });
+        return holder.callPeer(PEER, 'intents.begin', { session, epoch: 1 });
       });
       for (const answer of await Promise.all(calls)) answers.add(answer);
     }
     expect([...answers]).toEqual(['SESSION_EXPIRED']);
     expect(logs.sessions).toEqual([[SHARD, holder.id]]);
-    expect(await holder.callPeer(PEER, 'intents.begin', { ...id, turn: 2 })).toBe('ok');
+    expect(await holder.callPeer(PEER, 'intents.begin', { ...id, epoch: 2 })).toBe('ok');
   });
 
   it('is out of reach of other clients than the one that opened its session', async () => {
@@ -138,7 +138,7 @@ describe('an intent log', () => {
     const other = new VolumeSession(on, holder.id);
     // Opening a session that is open changes nothing.
     await other.open();
-    expect(await other.callPeer(PEER, 'intents.begin', { ...id, turn: 2 })).toBe('FORBIDDEN');
+    expect(await other.callPeer(PEER, 'intents.begin', { ...id, epoch: 2 })).toBe('FORBIDDEN');
     expect(await append(encode(INTENT), 2, other)).toBe('FORBIDDEN');
     expect(await other.callPeer(PEER, 'intents.settle', { ...id, settled: 9 })).toBe('FORBIDDEN');
     expect(await sizeAfterSilence()).toBe(5);
@@ -150,8 +150,8 @@ describe('an intent log', () => {
     const [first, second] = [new VolumeSession(on, 'a', tls), new VolumeSession(on, 'b', tls)];
     const other = new VolumeSession(on, 'c');
     for (const session of [first, second, other]) await session.open();
-    const begin = (by: VolumeSession, turn: number): Promise<string> =>
-      by.callPeer(PEER, 'intents.begin', { session: by.id, turn });
+    const begin = (by: VolumeSession, epoch: number): Promise<string> =>
+      by.callPeer(PEER, 'intents.begin', { session: by.id, epoch });
     const answers = await Promise.all(Array.from({ length: 600 }, (_, n) => begin(first, n + 1)));
     expect(answers.filter((answer) => answer === 'ok')).toHaveLength(256);
     expect(await begin(second, 1)).toBe('OVERLOADED');
@@ -166,7 +166,7 @@ describe('an intent log', () => {
     const late = [1, 2, 3].find((peer) => peer !== leader) as PeerNumber;
     for (const peer of [1, 2, 3]) on.cluster.cut(late, peer);
     const mount = await new VolumeSession(on, 'a').open();
-    const begin = () => mount.callPeer(late, 'intents.begin', { session: mount.id, turn: 1 });
+    const begin = () => mount.callPeer(late, 'intents.begin', { session: mount.id, epoch: 1 });
     expect(await begin()).toBe('SESSION_EXPIRED');
     on.cluster.heal();
     await on.cluster.until(async () => (await begin()) === 'ok');

@@ -17,7 +17,7 @@ const POSITION = z.int().min(1);
 const LOG = {
   shard: z.int().min(1).max(65_534) as unknown as z.ZodType<ShardId>,
   session: z.custom<SessionId>(isSessionId, 'a session has an id of 16 hexadecimal digits'),
-  turn: POSITION,
+  epoch: POSITION,
 };
 const INTENT = z.custom<Uint8Array>(
   (value) => value instanceof Uint8Array && value.length <= LIMITS.entryBytesMax,

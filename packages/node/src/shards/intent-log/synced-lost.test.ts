@@ -23,9 +23,9 @@ it('tells of no loss when a deposed leader asks for logs that its successor has 
   const old = (await on.cluster.leader(SHARD)).number;
   const peers = [1, 2, 3].filter((peer) => peer !== old) as PeerNumber[];
   const logs = peers.map((peer) => on.intents.get(peer)!);
-  const id = { shard: SHARD, session: dead.id, turn: 1 };
+  const id = { shard: SHARD, session: dead.id, epoch: 1 };
   await Promise.all(logs.map((log) => log.begin(id, 'node/1')));
-  await dead.execute({ op: 'keep-intents', peers, turn: 1 }, ROOT_VOLUME);
+  await dead.execute({ op: 'keep-intents', peers, epoch: 1 }, ROOT_VOLUME);
   const steps = [{ timeNs: 1n, operation: { op: 'set-attributes', ino: FILE, size: 5 } }];
   const intent = encode({ volume: VOLUME, sequence: 100, steps, nextInode: FILE + 1 });
   for (const log of logs) await log.append(id, { index: 1, settled: 1, intent });

@@ -51,12 +51,12 @@ describe('what becomes a no-cache subtree', () => {
   });
 
   it('is a directory above a busy delegation only when it is changed very often', () => {
-    const aboveHold = (): Position => {
+    const aboveDelegation = (): Position => {
       contention.busyAt(at(true, 9, VAR), nowMs);
       return DIRECTORY;
     };
-    expect(inTurn(100, aboveHold, 500)).toBeUndefined();
-    expect(inTurn(100, aboveHold, 350)).toEqual(PART);
+    expect(inTurn(100, aboveDelegation, 500)).toBeUndefined();
+    expect(inTurn(100, aboveDelegation, 350)).toEqual(PART);
   });
 
   it('stays uncached for a whole window, also above a busy delegation', () => {

@@ -28,14 +28,14 @@ const TURNS_TO_KEEP = 5;
  * no-cache directory costs a query to the leader. That pays off only when changes come within
  * GOES_ON_MS of each other, since the holder then gets no read delegation at all.
  */
-const ABOVE_HOLD_FACTOR = WINDOW_MS / GOES_ON_MS / TURNS_TO_STOP;
+const ABOVE_DELEGATION_FACTOR = WINDOW_MS / GOES_ON_MS / TURNS_TO_STOP;
 /**
  * After this many consecutive changes, a session counts as alone in a place and should get a write
  * delegation.
  */
 export const IN_A_ROW_MAX = 128;
 /** A write delegation that ends within this many milliseconds leaves others no time to cache. */
-const SHORT_HOLD_MS = 500;
+const SHORT_DELEGATION_MS = 500;
 /** This many queries during such a delegation show that other hosts lack their caches. */
 const MISSED_QUERIES = 8;
 /** The cap on the surplus of queries over changes, in either direction. */
@@ -95,12 +95,17 @@ class Turns {
 
   count(nowMs: number): number {
     while ((this.#atMs[0] ?? nowMs) < nowMs - WINDOW_MS) this.#atMs.shift();
-    return this.#atMs.length / (nowMs - this.busyBelowAtMs < WINDOW_MS ? ABOVE_HOLD_FACTOR : 1);
+    return (
+      this.#atMs.length / (nowMs - this.busyBelowAtMs < WINDOW_MS ? ABOVE_DELEGATION_FACTOR : 1)
+    );
   }
 
   /** Marks the place as contended for a whole window, even above a busy subtree delegation. */
   fill(nowMs: number): this {
-    this.#atMs = Array.from({ length: Math.ceil(TURNS_TO_KEEP * ABOVE_HOLD_FACTOR) }, () => nowMs);
+    this.#atMs = Array.from(
+      { length: Math.ceil(TURNS_TO_KEEP * ABOVE_DELEGATION_FACTOR) },
+      () => nowMs,
+    );
     return this;
   }
 
@@ -206,7 +211,8 @@ export class Contention {
       const turns = this.#places.peek(String(ino));
       if (turns === undefined) continue;
       const { atMs, looks } = turns.last;
-      if (nowMs - atMs > SHORT_HOLD_MS || this.#queries - looks < MISSED_QUERIES) turns.reset();
+      if (nowMs - atMs > SHORT_DELEGATION_MS || this.#queries - looks < MISSED_QUERIES)
+        turns.reset();
     }
   }
 

@@ -1,5 +1,5 @@
 /** Makes hosts stop caching the subtrees that they contend for, and resume when contention ends. */
-import { inodeNamed, positionOf, type StateReader, uncachedPartsOf } from '@holdfast/metadata';
+import { inodeNamed, noCacheSubtreesOf, positionOf, type StateReader } from '@holdfast/metadata';
 import {
   type BatchStep,
   BESIDE_DELEGATION,
@@ -56,7 +56,7 @@ export class NoCacheSubtrees {
     if (ino === undefined || view.at !== undefined) return;
     const { state, nowMs } = this.#options;
     const isChanged = nowMs() - (this.#volumes.peek(volume)?.changedAtMs ?? -Infinity) < WINDOW_MS;
-    if (!isChanged && uncachedPartsOf(state, volume).length === 0) return;
+    if (!isChanged && noCacheSubtreesOf(state, volume).length === 0) return;
     const position = positionOf(state, volume, ino);
     const watched = this.#reviewed(volume);
     if (position === undefined) return;
@@ -73,7 +73,7 @@ export class NoCacheSubtrees {
     const { state, nowMs } = this.#options;
     // When hosts have delegations for what they use, the leader sees only batches and locks.
     const isUse = operation.op === 'batch' || operation.op === 'set-lock';
-    if (isUse && uncachedPartsOf(state, volume).length > 0) this.#reviewed(volume);
+    if (isUse && noCacheSubtreesOf(state, volume).length > 0) this.#reviewed(volume);
     if (!mayBeSentLater(operation) || BESIDE_DELEGATION.has(operation.op)) return [];
     const watched = this.#reviewed(volume);
     watched.changedAtMs = nowMs();
@@ -83,7 +83,7 @@ export class NoCacheSubtrees {
       const steady = watched.steady.changed(session, position, nowMs());
       const isSteady = steady !== undefined;
       const part = watched.contention.changed(session, position, nowMs(), { isSteady });
-      if (part !== undefined && uncachedPartsOf(state, volume).length < LIMITS.uncachedPartsMax)
+      if (part !== undefined && noCacheSubtreesOf(state, volume).length < LIMITS.noCacheSubtreesMax)
         this.#run(volume, watched, { op: 'stop-caching', ...part });
       return steady ?? [];
     });
@@ -122,7 +122,7 @@ export class NoCacheSubtrees {
       };
       this.#volumes.set(volume, watched);
     }
-    const [calm] = watched.contention.calmAmong(uncachedPartsOf(state, volume), nowMs());
+    const [calm] = watched.contention.calmAmong(noCacheSubtreesOf(state, volume), nowMs());
     if (calm !== undefined) this.#run(volume, watched, { op: 'resume-caching', ino: calm.ino });
     return watched;
   }

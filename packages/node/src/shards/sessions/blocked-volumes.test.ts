@@ -67,7 +67,7 @@ it('does not report a holder that has answered, and has acquired the volume agai
 
 it('reports a silent session whose intent log cannot be replayed, and ends it once it can', async () => {
   const { on, holder, shards, service, pass, onBlocked } = await held(100);
-  await holder.execute({ op: 'keep-intents', peers: [PEER], turn: 1 }, ROOT_VOLUME);
+  await holder.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   const take = vi.spyOn(on.intents.get(PEER)!, 'take').mockRejectedValue(new Error('bad disk'));
   await on.cluster.until(() => {
     pass(10_000);

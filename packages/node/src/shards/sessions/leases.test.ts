@@ -318,7 +318,7 @@ describe('a session that speaks again while it is being ended', () => {
     const on = leader({ propose, take });
     on.leases.lead();
     on.run(A, OPEN);
-    on.run(A, { op: 'keep-intents', peers: [1 as PeerNumber], turn: 1 });
+    on.run(A, { op: 'keep-intents', peers: [1 as PeerNumber], epoch: 1 });
     on.pass(LEASE_MS + SWEEP_MS);
     await new Promise(setImmediate);
     return on;

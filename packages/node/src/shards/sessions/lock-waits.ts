@@ -1,6 +1,6 @@
 /** Programs that wait for a file lock, in the leader's memory. */
 import {
-  holdsInTheWay,
+  conflictingDelegations,
   type LockHolder,
   lockHolders,
   type StateSource,
@@ -128,7 +128,7 @@ export class LockWaits {
   awaitedOf({ session, volume }: Pick<Command, 'session' | 'volume'>): readonly AwaitedLock[] {
     const isHeld = (call: LockWaitCall): boolean =>
       writerToAsk(this.#state, call) === session ||
-      holdsInTheWay(this.#state, call).some((hold) => hold.session === session);
+      conflictingDelegations(this.#state, call).some((hold) => hold.session === session);
     const locks = new Map<string, AwaitedLock>();
     for (const { call } of [...this.#files.values()].flat()) {
       if (call.volume !== volume || locks.size >= AWAITED_MAX) continue;

@@ -101,7 +101,7 @@ export interface Sample {
 /** Samples of the framed protocol; a method has one or more. */
 export function wireSamples(volume: number): readonly Sample[] {
   const command = { v: 1, session: SESSION, sequence: 1, answeredBelow: 0, timeNs: 1n, volume };
-  const log = { shard: 1, session: SESSION, turn: 1 };
+  const log = { shard: 1, session: SESSION, epoch: 1 };
   const steps = [{ timeNs: 1n, operation: { op: 'unlink', ...PLACE } }];
   const intent = { volume, sequence: 1, steps, nextInode: 2 };
   const on = (method: string, header: object, body?: Uint8Array): Sample =>
@@ -131,7 +131,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.volume-create', { name: 'other', policy: { quotaBytes: 1, mode: 0o755 } }),
     on('registry.volume-remove', { name: 'other', force: true }),
     on('registry.trash', {}),
-    on('registry.turn', {}),
+    on('registry.revision', {}),
     on('registry.volume-attach', { name: VOLUME, host: 'h' }),
     on('registry.volume-detach', { name: VOLUME, host: 'h', use: 1 }),
     on('registry.status', {}),

@@ -16,7 +16,7 @@ export function saysFull(status: number, reason: string): boolean {
 }
 
 /** The failure of a put, with what to do if it may be for lack of room. Its code and detail stay. */
-export function withRoomAdvice(error: unknown): unknown {
+export function withSpaceAdvice(error: unknown): unknown {
   if (!(error instanceof HoldfastError)) return error;
   const { code, message, detail } = error;
   const said = (advice: string): HoldfastError =>

@@ -7,7 +7,7 @@ import { pause } from './virtual-time.ts';
 const CHUNK_MS_MAX = 20;
 
 /** Writes, reads and deletes chunks. */
-export class ChunkRoom {
+export class ModelChunks {
   readonly #random: Random;
   readonly #chunks = new Map<ChunkId, Uint8Array>();
   #counter = 0;
@@ -24,7 +24,7 @@ export class ChunkRoom {
     return makeChunkId(0 as PartitionId, 'a'.repeat(12), this.#counter, madeAt);
   };
 
-  hasAmpleRoom = (): boolean => true;
+  hasAmpleSpace = (): boolean => true;
 
   fenced = (): void => {};
 

@@ -10,7 +10,7 @@ const fallocate = koffi
  * Makes a file at least `bytes` long, with room on the disk for all of it (fallocate(2), which Node.js does not have).
  * False when the file system cannot, or has no room.
  */
-export function setRoomAside(file: FileHandle, bytes: number): Promise<boolean> {
+export function preallocate(file: FileHandle, bytes: number): Promise<boolean> {
   return new Promise((resolve) => {
     fallocate.async(file.fd, 0, 0, bytes, (_error: unknown, result: number) =>
       resolve(result === 0),

@@ -32,10 +32,10 @@ async function settle(host: PathHost, beside: () => Promise<unknown>): Promise<v
   await work(host, SETTLING_MS, beside);
 }
 
-async function jobsOn(host: PathHost, leavesHolds = true) {
+async function jobsOn(host: PathHost, leavesDelegations = true) {
   const node = await host.node('/jobs');
   const page = await host.call((by) =>
-    host.files.readDirectory(node, 0, 9, { ...by, leavesHolds }),
+    host.files.readDirectory(node, 0, 9, { ...by, leavesDelegations }),
   );
   return page.entries;
 }
@@ -46,7 +46,7 @@ describe('the directory above a hold', () => {
       await settle(a, () => jobsOn(b));
       const { returns } = a;
       await work(a, COUNTED_MS, () => jobsOn(b));
-      expect(await jobsOn(b)).toMatchObject([{ name: 'a', isHeld: true, validMs: 0 }]);
+      expect(await jobsOn(b)).toMatchObject([{ name: 'a', isDelegated: true, validMs: 0 }]);
       expect(a.returns).toBe(returns);
       await a.make('/jobs/a/last', 'directory');
       expect((await b.stat('/jobs/a')).attributes.nlink).toBe(3);
@@ -66,7 +66,7 @@ describe('the directory above a hold', () => {
       await work(a, SETTLING_MS, () => jobsOn(b), tasks);
       for (const task of tasks) await a.make(`${task}/sub`, 'directory');
       const working = work(a, COUNTED_MS, () => b.stat('/jobs'), tasks);
-      expect(await jobsOn(b)).toMatchObject(tasks.map(() => ({ isHeld: true })));
+      expect(await jobsOn(b)).toMatchObject(tasks.map(() => ({ isDelegated: true })));
       for (const task of tasks) expect((await b.stat(task)).attributes.nlink).toBe(3);
       await working;
     }));

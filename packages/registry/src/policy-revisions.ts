@@ -17,9 +17,9 @@ export function doubtPolicy(
     return refuse('NOT_FOUND', `there is no volume number ${change.volume}`);
   const late = refuseLateSet(volume, change, ['access']);
   if (late !== undefined) return late;
-  const turn = records.present.answered;
-  records.putVolume({ ...volume, doubtTurn: turn });
-  return done({ volume: volume.record, turn });
+  const revision = records.present.answered;
+  records.putVolume({ ...volume, doubtRevision: revision });
+  return done({ volume: volume.record, revision });
 }
 
 export function policyTold(
@@ -27,8 +27,9 @@ export function policyTold(
   change: ChangeOf<'policy-told'>,
 ): RegistryResult {
   const volume = records.volumes.get(change.volume);
-  if (volume?.doubtTurn === undefined || volume.doubtTurn > change.turn) return unchanged();
-  const { doubtTurn: _, ...told } = volume;
+  if (volume?.doubtRevision === undefined || volume.doubtRevision > change.revision)
+    return unchanged();
+  const { doubtRevision: _, ...told } = volume;
   const { databaseHost: _host, ...record } = volume.record;
   records.putVolume({ ...told, record });
   return changed();
