@@ -37,7 +37,7 @@ groups:
         expr: holdfast_wal_full == 1
         labels: { severity: critical }
         annotations:
-          summary: "peer {{ $labels.instance }} has no room for its log, and leads only what no other peer has room for"
+          summary: "peer {{ $labels.instance }} has no space for its log, and leads only what no other peer has space for"
           description: free the disk now
       - alert: HoldfastDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(holdfast_wal_flush_seconds_bucket[5m]))) > 0.1

@@ -62,7 +62,7 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   DEADLINE: RETRY,
   OVERLOADED: 'slow down; if it stays, the disk or the network is the limit',
   SHUTTING_DOWN: 'nothing: callers go on to another peer',
-  DELEGATED: 'nothing: the other session is asked to give it back',
+  DELEGATED: 'nothing: the delegation is being recalled',
   BASE_MISSING:
     'nothing: the leader of the shard fetches it; when the shard of the snapshot has no quorum, callers get NO_QUORUM',
   STALE_MAP: 'nothing: callers fetch the newer map',

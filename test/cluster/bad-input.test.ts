@@ -326,7 +326,7 @@ describe('bad input', () => {
     });
 
     it.each([
-      ['full', 'dd if=/dev/zero of=fill bs=4k 2>/dev/null', /no room.*--data/],
+      ['full', 'dd if=/dev/zero of=fill bs=4k 2>/dev/null', /no space.*--data/],
       ['read-only', 'mount -o remount,ro .', /read-only.*--data/],
     ])('refuses a disk that is %s', async (_, spoil, text) => {
       const directory = fresh();

@@ -154,7 +154,7 @@ describe('one truth on every host', () => {
       upload();
       const before = await requests();
       for (let i = 0; i < 100; i++) statSync(at(1, 'code'));
-      const hasNoCache = (await reader.mountMetric('holdfast_mount_uncached_answers_total')) > 0;
+      const hasNoCache = (await reader.mountMetric('holdfast_mount_no_cache_answers_total')) > 0;
       return hasNoCache && (await requests()) - before < 100;
     };
     await waitFor('the code to be cached', isCached, 120_000);
@@ -175,7 +175,7 @@ describe('one truth on every host', () => {
     const isHeld = async (): Promise<boolean> => {
       for (let i = 0; i < 10; i++)
         for (const path of [here, `${there}-2`]) writeFileSync(join(path, 'state'), 'old');
-      return (await holder.mountMetric('holdfast_mount_held_directories')) > 0;
+      return (await holder.mountMetric('holdfast_mount_delegated_directories')) > 0;
     };
     const looks = [
       (path: string, name: string) => existsSync(join(path, name)),
@@ -281,7 +281,7 @@ describe('one truth on every host', () => {
     const RENAME_NOREPLACE = 1;
     mkdirSync(on(0, 'renames'));
     const noCacheAnswers = (): Promise<number> =>
-      cluster.peer(0).mountMetric('holdfast_mount_uncached_answers_total');
+      cluster.peer(0).mountMetric('holdfast_mount_no_cache_answers_total');
     // Only rounds count in which the directory is not cached any more.
     for (let round = 0, counted = 0; counted < 10; round++) {
       const before = await noCacheAnswers();

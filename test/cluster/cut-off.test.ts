@@ -147,11 +147,11 @@ describe('a host that was cut off', () => {
       return (JSON.parse(text) as { voidFiles: number }).voidFiles;
     };
     // Of two programs on each host: the third has ended.
-    await until('what is void is told', async () => (await inspect()) === 4);
+    await until('stale files are reported', async () => (await inspect()) === 4);
     for (const mount of mounts.slice(1))
-      expect(mount.log('mount')).toMatch(/volume\.void.*restart the containers/);
+      expect(mount.log('mount')).toMatch(/volume\.stale.*restart the containers/);
     await Promise.all(hosts.flatMap(({ owner, writer }) => [owner.close(), writer.close()]));
-    await until('nothing is void any more', async () => (await inspect()) === 0);
+    await until('nothing is stale any more', async () => (await inspect()) === 0);
     expect(await fs.readFile(at(0, 'v', 'f1'), 'utf8')).toBe('successor  ');
     expect(await fs.readFile(at(0, 'v', 'f2'), 'utf8')).toBe('successor  ');
   });
@@ -195,7 +195,7 @@ describe('a host that was cut off', () => {
     await until('both volumes are held, and all is sent', async () => {
       for (const path of [lost, whole]) await fs.writeFile(path, 'sent');
       await command('sync', [at(2)]);
-      return (await mount.mountMetric('holdfast_mount_held_volumes')) === 2;
+      return (await mount.mountMetric('holdfast_mount_delegated_volumes')) === 2;
     });
     // So that the mount need not ask about this name.
     await fs.link(lost, at(2, 'lost', 'made'));
@@ -208,7 +208,7 @@ describe('a host that was cut off', () => {
       expect(await fs.readFile(at(0, name, 'f'), 'utf8')).toBe('sent');
     network.mend();
     await until('the end is noticed', async () => {
-      return (await mount.mountMetric('holdfast_mount_held_volumes')) === 0;
+      return (await mount.mountMetric('holdfast_mount_delegated_volumes')) === 0;
     });
     expect(await codeOf(fs.writeFile(at(2, 'lost', 'next'), ''))).toMatch(VOID);
     await fs.writeFile(at(2, 'whole', 'next'), '');

@@ -31,7 +31,8 @@ describe('a volume that one host holds', () => {
   ): Promise<{ here: string; there: string }> {
     await cluster.peer(0).holdfast('volume', 'create', name, ...options);
     const here = join(cluster.peer(0).mountPath, name);
-    const holds = (): Promise<number> => cluster.peer(0).mountMetric('holdfast_mount_held_volumes');
+    const holds = (): Promise<number> =>
+      cluster.peer(0).mountMetric('holdfast_mount_delegated_volumes');
     const before = await holds();
     await until(`${name} is held`, async () => {
       fs.writeFileSync(join(here, 'first'), 'x');
@@ -132,7 +133,7 @@ describe('a volume that one host holds', () => {
       files += 1;
       for (const task of tasks) fs.writeFileSync(join(task, `f${files}`), `${files}`);
       const holds = await Promise.all(
-        hosts.map((one) => one.mountMetric('holdfast_mount_held_directories')),
+        hosts.map((one) => one.mountMetric('holdfast_mount_delegated_directories')),
       );
       roundsHeld = holds.every((count) => count > 0) ? roundsHeld + 1 : 0;
       return roundsHeld === 3;
@@ -181,7 +182,7 @@ describe('a volume that one host holds', () => {
     await cluster.peer(0).holdfast('volume', 'create', 'logs');
     const hosts = [cluster.peer(1), cluster.peer(2)];
     const holds = () =>
-      Promise.all(hosts.map((one) => one.mountMetric('holdfast_mount_held_volumes')));
+      Promise.all(hosts.map((one) => one.mountMetric('holdfast_mount_delegated_volumes')));
     const before = await holds();
     const logs = hosts.map(({ mountPath, name }) =>
       fs.openSync(join(mountPath, 'logs', name), 'a'),
@@ -213,7 +214,8 @@ describe('a volume that one host holds', () => {
 
   it('is left to it by a host whose task has finished', async () => {
     const { here, there } = await held('finished');
-    const holds = (host: number) => cluster.peer(host).mountMetric('holdfast_mount_held_volumes');
+    const holds = (host: number) =>
+      cluster.peer(host).mountMetric('holdfast_mount_delegated_volumes');
     const [withIt, withoutIt] = [await holds(0), await holds(1)];
     let files = 0;
     const workIn = (path: string): void => {

@@ -142,7 +142,7 @@ describe('a file that hosts have mapped', () => {
     const peer = cluster.peer(0);
     await until('a hold', async () => {
       await fs.promises.writeFile(pathOn(0), '.'.repeat(100), { flag: 'r+' });
-      return (await peer.mountMetric('holdfast_mount_held_volumes')) > 0;
+      return (await peer.mountMetric('holdfast_mount_delegated_volumes')) > 0;
     });
     await probe.call('store', map, 0, Buffer.from('a'));
     const [keeper, daemon] = [peer.keeperPid, await peer.mountDaemonPid()];

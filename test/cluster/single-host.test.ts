@@ -174,8 +174,8 @@ describe('a volume that one host at a time may use', () => {
     expect(await codeOf(fs.readFile(at(1, 'row')))).toBe('EBUSY');
     expect(await fs.readFile(at(0, 'row'), 'utf8')).toBe('successor');
     const told = async (): Promise<boolean> =>
-      JSON.stringify(await call(1, 'Get')).includes('2 open files are void on this host');
-    await until('what is void is told', told);
+      JSON.stringify(await call(1, 'Get')).includes('2 open files are stale on this host');
+    await until('stale files are reported', told);
     await database.close();
   });
 
@@ -230,7 +230,7 @@ describe('a volume that one host at a time may use', () => {
     ['until it is for many again', true, false],
     ['and whose mount daemon is killed', false, true],
   ] as const)(
-    'makes void what a host had open that is idle while another one takes it, %s',
+    'revokes what a host had open that is idle while another one takes it, %s',
     async ([, isOpenedAgain, isKilled]) => {
       const set = (access: string): Promise<string> =>
         cluster.peer(0).holdfast('volume', 'set', 'db', `access=${access}`);

@@ -65,7 +65,7 @@ class SyncedMount {
       await this.losePower();
       await Promise.all(files.map((file) => new Promise((closed) => fs.close(file, closed))));
     });
-    const held = new RegExp(`^holdfast_mount_held_volumes\\S* ${volumes.length}$`, 'm');
+    const held = new RegExp(`^holdfast_mount_delegated_volumes\\S* ${volumes.length}$`, 'm');
     await until('the volumes to be held', async () => {
       for (const file of files) fs.writeSync(file, 'x', 0);
       return held.test((await readMetrics(this.#state)) ?? '');
@@ -205,7 +205,7 @@ describe('the end of a mount', () => {
     await until('the volume to be held', async () => {
       await file.write('x', 0);
       const metrics = (await readMetrics(mount.stateDirectory)) ?? '';
-      return /^holdfast_mount_held_volumes\S* 1$/m.test(metrics);
+      return /^holdfast_mount_delegated_volumes\S* 1$/m.test(metrics);
     });
     const signalOthers = (signal: NodeJS.Signals): void => {
       for (const index of [0, 1]) process.kill(Number(cluster.peer(index).nodePid), signal);
@@ -290,7 +290,7 @@ describe("'holdfast umount' without a quorum", () => {
     await peer.startMount('--wait', '3000');
     await until('the volume to be held', async () => {
       await fs.promises.appendFile(join(peer.mountPath, 'lost', 'file'), 'x').catch(() => {});
-      return (await peer.mountMetric('holdfast_mount_held_volumes')) > 0;
+      return (await peer.mountMetric('holdfast_mount_delegated_volumes')) > 0;
     });
     const file = await fs.promises.open(join(peer.mountPath, 'lost', 'file'), 'a');
     await command('sync', [peer.mountPath]);

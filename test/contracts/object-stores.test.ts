@@ -324,7 +324,7 @@ describe('a bucket of S3', () => {
     server.behaviour.fault = ({ method }) =>
       method === 'PUT' ? { what: 'status', status, code } : undefined;
     await expect(store.put('a', Buffer.from('1'))).rejects.toMatchObject({
-      message: expect.stringMatching(`${status} ${code} for a; .*${words}.*room`),
+      message: expect.stringMatching(`${status} ${code} for a; .*${words}.*space`),
       detail: { key: 'a', status },
       // By this code a prune knows that it can only delete, and a restore that it gets no lock.
       code: words === 'is full' ? 'ENOSPC' : 'UNREACHABLE',

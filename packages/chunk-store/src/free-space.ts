@@ -187,7 +187,7 @@ export class FreeSpace {
   #noSpace(): HoldfastError {
     return new HoldfastError(
       'ENOSPC',
-      `the chunk store in ${this.#directory} has no room left; add a disk or a peer, or delete data`,
+      `the chunk store in ${this.#directory} has no space left; add a disk or a peer, or delete data`,
     );
   }
 

@@ -32,7 +32,7 @@ export class HolderFile {
       const holders = text === undefined ? [] : CONTENT.parse(parseSealedJson(text)).holders;
       return new HolderFile(path, holders);
     } catch (error) {
-      onDamage?.({ error, during: 'reading for whom room is set aside' });
+      onDamage?.({ error, during: 'reading for whom space is set aside' });
       return new HolderFile(path, []);
     }
   }

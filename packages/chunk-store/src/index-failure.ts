@@ -29,7 +29,7 @@ export function indexFailure(cause: unknown): HoldfastError {
 
 /** ENOSPC, with what to do. */
 export function noIndexSpace(cause: unknown): HoldfastError {
-  return new HoldfastError('ENOSPC', 'the disk has no room for the chunk index; free some', {
+  return new HoldfastError('ENOSPC', 'the disk has no space for the chunk index; free some', {
     cause,
   });
 }

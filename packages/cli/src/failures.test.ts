@@ -4,7 +4,7 @@ import { asKnown, exitStatusOf, failureAsJson } from './failures.ts';
 
 describe('an error of the operating system', () => {
   it.each([
-    ['ENOSPC', /make room/],
+    ['ENOSPC', /free some space/],
     ['EROFS', /read-only.*name another place/],
     ['EACCES', /as root/],
   ])('%s keeps its code and tells the way out', (code, way) => {

@@ -38,8 +38,8 @@ const BY_CODE: Partial<Record<ErrorCode, number>> = {
 
 /** What to do about an error of the operating system that nobody on the way had a better word for. */
 const WAYS_OUT = {
-  ENOSPC: 'make room on that disk',
-  EDQUOT: 'make room, or raise the quota',
+  ENOSPC: 'free some space on that disk',
+  EDQUOT: 'free some space, or raise the quota',
   EROFS: 'that is a snapshot, or mounted read-only: name another place, or make the mount writable',
   EACCES: 'run it as root (sudo)',
   EPERM: 'run it as root (sudo)',

@@ -110,7 +110,7 @@ export class IntentLogs {
     if (all.filter((log) => log.owner === owner).length >= OWNER_LOGS_MAX)
       throw new HoldfastError('OVERLOADED', `${owner} has ${OWNER_LOGS_MAX} intent logs already`);
     if (all.length >= LOGS_MAX || group >= GROUPS_MAX || this.#wal.isScarce)
-      throw new HoldfastError('OVERLOADED', 'there is no room for another intent log');
+      throw new HoldfastError('OVERLOADED', 'there is no space for another intent log');
     this.#nextGroup += 1;
     await this.#wal.create(group, EMPTY_MEMBERSHIP);
     await this.#wal.append({ group, entries: [entryOf(id, owner, 1, NOTHING)], mustSync: true });
@@ -133,7 +133,7 @@ export class IntentLogs {
       throw new HoldfastError('CONFLICT', 'this peer takes nothing more into that intent log');
     this.settle(id, settled);
     if (known.bytesSum > LOG_BYTES_MAX || this.#wal.isScarce)
-      throw new HoldfastError('OVERLOADED', 'there is no room in that intent log');
+      throw new HoldfastError('OVERLOADED', 'there is no space in that intent log');
     // The first entry is the one that it was begun with.
     if (log.lastIndex() !== index)
       throw new HoldfastError('CONFLICT', 'an entry of the intent log is missing');

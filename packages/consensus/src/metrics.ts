@@ -129,7 +129,7 @@ export class ConsensusMetrics implements ConsensusObserver {
     });
     new Gauge({
       name: 'holdfast_wal_full',
-      help: '1 while the disk has no room for another segment and proposals are refused',
+      help: '1 while the disk has no space for another segment and proposals are refused',
       registers,
       collect() {
         this.set(wal.isFull ? 1 : 0);

@@ -177,7 +177,7 @@ export class ShardReplica {
     const isRefused = takesSpace === true ? wal.isScarce : wal.isFull;
     if (isRefused && this.#isLeader) return Promise.reject(this.#noSpace());
     if (takesSpace === true && this.#isLeader && needsFullFollower(shard)) {
-      const message = `too many peers of shard ${shard} have a full disk; make room there, or delete files`;
+      const message = `too many peers of shard ${shard} have a full disk; free some space there, or delete files`;
       return Promise.reject(new HoldfastError('ENOSPC', message));
     }
     if (this.#proposals.count >= proposalsMax) {
@@ -195,7 +195,10 @@ export class ShardReplica {
     const { shard, isLeaving } = this.#options;
     return isLeaving(shard)
       ? new HoldfastError('OVERLOADED', `shard ${shard} is leaving a peer whose disk is full`)
-      : new HoldfastError('ENOSPC', 'the disk of the write-ahead log is full; make room on it');
+      : new HoldfastError(
+          'ENOSPC',
+          'the disk of the write-ahead log is full; free some space on it',
+        );
   }
 
   #refusal(code: 'not-leader' | 'overloaded' | 'too-large'): HoldfastError {

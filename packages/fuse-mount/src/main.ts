@@ -51,7 +51,7 @@ const STALE_PAUSE_MS = 100;
 /** Milliseconds after which the port for metrics is tried again. */
 const PORT_AGAIN_MS = 2_000;
 
-const DAMAGED = "what was not synced is lost, and open files are void; test this host's memory";
+const DAMAGED = "what was not synced is lost, and open files are stale; test this host's memory";
 
 const log = pino(logFormat('mount', 'info'), logOutput(process.stderr));
 
@@ -318,14 +318,14 @@ class StaleVolumes {
     for (const [volume, files] of staleFiles) {
       if (files <= (this.#told.get(volume) ?? 0)) continue;
       const name = this.#client.volumes.knownByNumber(volume)?.name ?? volume;
-      log.error({ event: 'volume.void', volume: name, files, message: staleFilesText(files) });
+      log.error({ event: 'volume.stale', volume: name, files, message: staleFilesText(files) });
     }
     this.#told = staleFiles;
     try {
       noteStaleFiles(stateDirectory, dataDirectory, staleFiles);
     } catch (error) {
       // The file only informs operators, so this is no reason to exit.
-      log.warn({ event: 'volume.void-not-noted', error });
+      log.warn({ event: 'volume.stale-not-noted', error });
     }
   }
 }

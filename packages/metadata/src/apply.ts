@@ -165,7 +165,7 @@ function mayWriteBack(state: StateWriter, { volume, session }: Command): boolean
 const NOT_DELEGATED: CommandResult = {
   ok: false,
   code: 'CONFLICT',
-  message: 'the volume is not held exclusively by this session',
+  message: 'this session has no write delegation of the volume',
 };
 
 /**
@@ -306,12 +306,12 @@ function performBatch(
 ): OperationAnswer {
   const isWhole = exclusiveHolder(context) === context.session;
   if (!isWhole && ownDelegation(context) === undefined)
-    throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
+    throw new HoldfastError('CONFLICT', 'this session has no write delegation of the volume');
   context.transaction.together(() => {
     for (const { timeNs, operation } of steps) {
       const here = { ...context, nowNs: timeNs, isDone: true, isHolder: true };
       if (!isWhole && whereIs(here, operation) !== 'inside')
-        throw new HoldfastError('CONFLICT', 'the session does not hold what it has changed');
+        throw new HoldfastError('CONFLICT', 'the session has no delegation of what it has changed');
       const answer = performStep(here, operation);
       applied.push({ timeNs, operation, answer });
     }

@@ -159,7 +159,7 @@ function endedSessions(
   { sessions }: Of<'ended-sessions'>,
 ): Answer<'ended-sessions'> {
   if (asker !== INTERNAL_SESSION)
-    throw new HoldfastError('FORBIDDEN', 'only peers of the cluster look at this');
+    throw new HoldfastError('FORBIDDEN', 'only peers of the cluster may query this');
   return { ended: sessions.filter((session) => ownerOfSession(state, session) === undefined) };
 }
 
@@ -199,7 +199,7 @@ function contextOf(
   }
   if (!isSeenOutside(wanted) && isOutside(context)) throw new HoldfastError('DELEGATED');
   if (isOfBase(wanted) && !isInternal) {
-    throw new HoldfastError('FORBIDDEN', 'only leaders of other shards look at this');
+    throw new HoldfastError('FORBIDDEN', 'only leaders of other shards may query this');
   }
   if (at !== undefined) {
     checkShown(transaction, { ...context, at }, wanted);
@@ -280,7 +280,7 @@ function answerOf(
       return recordsFrom(state, context, wanted);
     case 'known-chunks':
     case 'ended-sessions':
-      throw new HoldfastError('INTERNAL', 'this is not a look at a volume');
+      throw new HoldfastError('INTERNAL', 'this is not a query of a volume');
     case 'chunks':
       return volumeChunks(state, context, wanted);
     case 'space':

@@ -90,7 +90,7 @@ async function readable<T>(path: string, step: () => Promise<T>): Promise<T> {
     if (code === 'EACCES' || code === 'EPERM' || code === 'EROFS')
       throw new HoldfastError('FORBIDDEN', `may not write in ${path}`, options);
     if (code === 'ENOSPC' || code === 'EDQUOT')
-      throw new HoldfastError('ENOSPC', `there is no room left in ${path}`, options);
+      throw new HoldfastError('ENOSPC', `there is no space left in ${path}`, options);
     throw new HoldfastError('DISK_FAILED', `cannot write in ${path}: ${String(error)}`, options);
   }
 }

@@ -117,7 +117,7 @@ export async function checkReadable(path: string): Promise<void> {
 function asKnown(error: unknown, path: string): unknown {
   const code = (error as NodeJS.ErrnoException).code;
   if (error instanceof HoldfastError || (code !== 'ENOSPC' && code !== 'EDQUOT')) return error;
-  return new HoldfastError('ENOSPC', `there is no room left for ${path}`, { cause: error });
+  return new HoldfastError('ENOSPC', `there is no space left for ${path}`, { cause: error });
 }
 
 function textOf(error: unknown): string {

@@ -21,8 +21,8 @@ export function withSpaceAdvice(error: unknown): unknown {
   const { code, message, detail } = error;
   const said = (advice: string): HoldfastError =>
     new HoldfastError(code, `${message}; ${advice}`, { cause: error, detail });
-  if (code === 'ENOSPC') return said("its disk or the bucket's quota is full: give it more room");
+  if (code === 'ENOSPC') return said("its disk or the bucket's quota is full: give it more space");
   if (MAYBE_FULL.has(detail['reason']))
-    return said("its disk may be full: see that it has room, and if it has, read the store's log");
+    return said("its disk may be full: see that it has space, and if it has, read the store's log");
   return error;
 }

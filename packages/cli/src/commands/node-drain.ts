@@ -19,7 +19,7 @@ export function addDrain(node: Command): void {
     .description(
       'empty a peer before it leaves, or is away for long: others get its data and its shards; it goes on when you stop waiting',
     )
-    .option('--force', 'even when too few copies would be left, or too little room')
+    .option('--force', 'even when too few copies would be left, or too little space')
     .option('--no-wait', 'do not wait until it is empty')
     .action(async (peer: string, options: { force?: boolean; wait: boolean }, command: Command) => {
       const context = contextOf(command);

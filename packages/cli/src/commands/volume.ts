@@ -122,7 +122,9 @@ function addInspect(volume: Command): void {
       output.result(all, () => [
         ...describe(found, completeness),
         ...(copying === undefined ? [] : [copyingText(copying)]),
-        ...(voidFiles === 0 ? [] : [`${'void:'.padEnd(FACT_COLUMNS)}${staleFilesText(voidFiles)}`]),
+        ...(voidFiles === 0
+          ? []
+          : [`${'stale:'.padEnd(FACT_COLUMNS)}${staleFilesText(voidFiles)}`]),
         ...sharedMemory.map(
           (use) => `${'shared memory:'.padEnd(FACT_COLUMNS)}${sharedMemoryText(use)}`,
         ),
@@ -155,7 +157,7 @@ function removedLines(name: string, { snapshots, until, atRiskFrom }: RemovedVol
     ...(atRiskFrom === undefined
       ? []
       : [
-          "space is short: after that it may be deleted at any time; 'holdfast trash empty' makes room now",
+          "space is short: after that it may be deleted at any time; 'holdfast trash empty' frees space now",
         ]),
   ];
 }

@@ -228,7 +228,7 @@ export class FileJournal implements RequestJournal {
       renameSync(`${this.#successorsPath}.new`, this.#successorsPath);
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code !== 'ENOSPC') throw cause;
-      const message = `no room for ${this.#successorsPath}; free some of that disk`;
+      const message = `no space for ${this.#successorsPath}; free some of that disk`;
       throw new HoldfastError('ENOSPC', message, { cause });
     }
   }

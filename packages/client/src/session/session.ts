@@ -174,7 +174,8 @@ export class Session {
     context: RequestContext,
     { index = 0, generation, delegationEpoch }: ExecuteOptions = {},
   ): Promise<OperationAnswer> {
-    if (delegationEpoch !== undefined) throw new HoldfastError('EAGAIN', 'the hold has ended');
+    if (delegationEpoch !== undefined)
+      throw new HoldfastError('EAGAIN', 'the write delegation has ended');
     if (index >= SEQUENCES_PER_REQUEST)
       throw new HoldfastError('INTERNAL', 'too many operations in one request');
     const request = context.requestId === 0 ? this.internalContext().requestId : context.requestId;

@@ -189,7 +189,7 @@ export class VolumeChanges {
         if (generation !== undefined) session.refuseStale(generation, address);
         if (held !== this.#delegation.known) throw new HoldfastError('SESSION_EXPIRED');
         if ((delegationEpoch ?? this.epoch) !== this.epoch)
-          throw new HoldfastError('EAGAIN', 'another hold');
+          throw new HoldfastError('EAGAIN', 'the write delegation is of another epoch');
         logged = this.#writes.inChunk(operation);
         return logged;
       },

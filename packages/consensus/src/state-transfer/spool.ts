@@ -93,7 +93,7 @@ export class StateSpool {
     const { freeBytes } = await diskReserve(this.#directory);
     const bytes = [...this.#bytes.values()].reduce((sum, one) => sum + one, 0);
     if (freeBytes < FLOOR_BYTES + bytes + Math.min(bytes, REWRITTEN_BYTES_MAX))
-      throw new HoldfastError('ENOSPC', 'the disk has no room to install the state');
+      throw new HoldfastError('ENOSPC', 'the disk has no space to install the state');
   }
 
   async #removePart(group: number): Promise<void> {

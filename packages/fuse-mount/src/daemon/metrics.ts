@@ -91,13 +91,13 @@ export class MountMetrics implements MountObserver {
       () => facts().openFiles,
     );
     gauge(
-      'holdfast_mount_held_volumes',
-      'Volumes that this host holds exclusively, wholly or in part, so that their changes are sent later.',
+      'holdfast_mount_delegated_volumes',
+      'Volumes of which this host has a write delegation, whole or of subtrees, so that it uses write-back.',
       () => facts().delegatedVolumes,
     );
     gauge(
-      'holdfast_mount_held_directories',
-      'Directories and files that this host holds in volumes which other hosts use too.',
+      'holdfast_mount_delegated_directories',
+      'Directories and files that are delegated to this host in volumes which other hosts use too.',
       () => facts().delegatedDirectories,
     );
     gauge(
@@ -112,11 +112,11 @@ export class MountMetrics implements MountObserver {
     );
     counter(
       'holdfast_mount_recalls_total',
-      'Times that the cluster asked for a volume that this host holds or has cached, since another host wants it.',
+      'Times that the cluster recalled a read or write delegation of this host, since another host wants it.',
       () => facts().recalls,
     );
     counter(
-      'holdfast_mount_uncached_answers_total',
+      'holdfast_mount_no_cache_answers_total',
       'Answers about files and directories that this host may not cache, because other hosts keep changing them.',
       () => facts().noCacheAnswers,
     );

@@ -28,7 +28,7 @@ it('has a file only under the name that the kernel got', () => {
 
 it.each([
   ['a directory', { attributes: { kind: 'directory' } }],
-  ['an uncached file', { attributes: { kind: 'file', isNoCache: true } }],
+  ['a no-cache file', { attributes: { kind: 'file', isNoCache: true } }],
   ['a file that the kernel may not keep', { validMs: 0 }],
 ])('does not have %s, whatever was told before', (_, more) => {
   expect(after(file(2), file(2, more)).has(parent, file(2), 0)).toBe(false);

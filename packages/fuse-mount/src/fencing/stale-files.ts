@@ -58,5 +58,5 @@ function unlessMissing<T, U>(read: () => T, otherwise: U): T | U {
 /** The message for operators: how many files are stale, why, and what to do. */
 export function staleFilesText(files: number): string {
   const what = files === 1 ? '1 open file is' : `${files} open files are`;
-  return `${what} void on this host, which was cut off from the cluster, or the volume was rolled back or given to another host: restart the containers that use it here`;
+  return `${what} stale on this host, which was cut off from the cluster, or the volume was rolled back or given to another host: restart the containers that use it here`;
 }

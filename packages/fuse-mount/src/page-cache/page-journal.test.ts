@@ -64,7 +64,7 @@ it('says that something is missing until there is free space again', () => {
   const { journal, open, onFailure } = begin();
   journal.append(NODE, copy(100_000));
   journal.append(NODE, copy(2));
-  expect(() => open().load(NODE)).toThrow('no room');
+  expect(() => open().load(NODE)).toThrow('no space');
   expect(onFailure).toHaveBeenCalledOnce();
   vi.advanceTimersByTime(AGAIN_MS);
   expect(open().load(NODE)).toEqual([copy(1)]);

@@ -171,6 +171,6 @@ function decode(bytes: Buffer, path: string): { records: PageRecord[]; length: n
     written.push(deserialize(body) as PageRecord[]);
     at = end;
   }
-  if (at === 0) throw new HoldfastError('CORRUPT', `there was no room to write ${path}`);
+  if (at === 0) throw new HoldfastError('CORRUPT', `there was no space to write ${path}`);
   return { records: written.flat(), length: at };
 }

@@ -39,7 +39,7 @@ export function makeScratchDirectory(parent: string, files: ScratchFiles): strin
   removeScratchDirectory(scratch);
   throw new HoldfastError(
     'ENOSPC',
-    `${path} has ${bytesText(free)} free, and ${bytesText(needed)} are needed; make room, or give a smaller --size or --files`,
+    `${path} has ${bytesText(free)} free, and ${bytesText(needed)} are needed; free some space, or give a smaller --size or --files`,
   );
 }
 

@@ -12,8 +12,8 @@ holdfast_mount_request_seconds_count{op="read"} ${reads}
 holdfast_mount_request_seconds_count{op="getattr"} 4
 holdfast_mount_read_bytes_total ${reads * 4096}
 holdfast_mount_recalls_total ${recalls}
-holdfast_mount_held_volumes 1
-holdfast_mount_held_directories 4
+holdfast_mount_delegated_volumes 1
+holdfast_mount_delegated_directories 4
 holdfast_mount_unsent_changes 3
 holdfast_mount_dirty_bytes 2048
 holdfast_mount_longest_wait_seconds{op="fsync"} 12.5

@@ -54,8 +54,8 @@ export function activityBetween(before: Reading, now: Reading, seconds: number):
       const operation = /^longest_wait_seconds\{op="(\w+)"\}$/.exec(name)?.[1];
       return operation !== undefined && age >= 1 ? { operation, seconds: age } : [];
     }),
-    heldVolumes: now.get('held_volumes') ?? 0,
-    heldDirectories: now.get('held_directories') ?? 0,
+    heldVolumes: now.get('delegated_volumes') ?? 0,
+    heldDirectories: now.get('delegated_directories') ?? 0,
     unsentChanges: now.get('unsent_changes') ?? 0,
     dirtyBytes: now.get('dirty_bytes') ?? 0,
     recalls: grown('recalls_total'),

@@ -259,7 +259,11 @@ class PartialClones implements StateSource {
   /** The snapshot's record for a key in `used`. */
   #known(key: Uint8Array): Uint8Array | null {
     const learned = this.#learnedOf(keyText(key));
-    if (learned === undefined) throw new HoldfastError('INTERNAL', 'it was known, and is not');
+    if (learned === undefined)
+      throw new HoldfastError(
+        'INTERNAL',
+        'a fetched record of the base snapshot is missing from the cache',
+      );
     return learned;
   }
 

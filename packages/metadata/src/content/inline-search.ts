@@ -127,11 +127,11 @@ function lookAt(state: StateReader, file: FileOfShard, region: number): InlineRe
     inline: [...places.keys()],
     read(piece) {
       const place = places.get(piece);
-      if (place === undefined) throw new RangeError('a piece of another look');
+      if (place === undefined) throw new RangeError('a piece of another search');
       const key = blobKey(file.volume, inode.content, region, place.blob);
       // Read through a transaction, because a clone may inherit the bytes from its snapshot.
       const blob = transaction.fresh().read(BLOB, key);
-      if (blob === undefined) throw new RangeError('the turn of the look is over');
+      if (blob === undefined) throw new RangeError('the time slice of the search is over');
       return blob.bytes.subarray(place.from, place.from + piece.length);
     },
   };

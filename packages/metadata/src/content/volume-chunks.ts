@@ -25,7 +25,7 @@ export async function volumeChunks(
   { after, count }: Extract<View, { view: 'chunks' }>,
 ): Promise<ViewAnswers['chunks']> {
   if (session !== INTERNAL_SESSION)
-    throw new HoldfastError('FORBIDDEN', 'only peers of the cluster look at this');
+    throw new HoldfastError('FORBIDDEN', 'only peers of the cluster may query this');
   const chunks: Listed[] = [];
   // All trees were read up to this id.
   let reached: ChunkId = LAST;

@@ -22,7 +22,7 @@ export async function recordsFrom(
   const isHolder =
     exclusiveHolder(context) === context.session || ownDelegation(context) !== undefined;
   if (!isHolder || !mayBeTold(context, from))
-    throw new HoldfastError('CONFLICT', 'the volume is not held exclusively by this session');
+    throw new HoldfastError('CONFLICT', 'this session has no write delegation of the volume');
   // Read a single record directly, because a scan costs several times as much.
   const one = count === 1 ? state.get(from) : undefined;
   if (one !== undefined)

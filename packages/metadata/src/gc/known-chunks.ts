@@ -36,7 +36,7 @@ export async function knownChunks(
   { session, view: { chunks } }: ViewRequest<KnownChunksView>,
 ): Promise<ViewAnswers['known-chunks']> {
   if (session !== INTERNAL_SESSION)
-    throw new HoldfastError('FORBIDDEN', 'only peers of the cluster look at this');
+    throw new HoldfastError('FORBIDDEN', 'only peers of the cluster may query this');
   const before = gcWatermarkIn(state);
   const known = new Set<ChunkId>();
   const inUse = new Set<ChunkId>();

@@ -120,7 +120,9 @@ describe('intent logs of a session', () => {
     (exclusive) => {
       shard.internal({ ...replay(0), batches: [] });
       shard.do({ op: 'acquire-delegation', exclusive });
-      expect(shard.internal({ ...replay(1), keepsDelegation: true }).refused).toContain('not held');
+      expect(shard.internal({ ...replay(1), keepsDelegation: true }).refused).toContain(
+        'no write delegation',
+      );
     },
   );
 

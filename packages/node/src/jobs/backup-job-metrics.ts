@@ -40,7 +40,7 @@ export class BackupJobMetrics {
     });
     this.silenced = new Counter({
       name: name('silent_workers_total'),
-      help: 'Runs that were given to another worker because the first one gave no sign of life',
+      help: 'Runs that were given to another worker because the first one sent no heartbeat',
       registers,
     });
     observeVolumes(registry, volumes);

@@ -104,7 +104,7 @@ async function writing(path: string, work: () => Promise<void>): Promise<void> {
     const code = (cause as NodeJS.ErrnoException).code ?? 'unknown';
     throw new HoldfastError(
       code === 'ENOSPC' ? 'ENOSPC' : 'EACCES',
-      `cannot write ${path} (${code}); make room, run as root, or name another with --data`,
+      `cannot write ${path} (${code}); free some space, run as root, or name another with --data`,
       { cause },
     );
   }
@@ -165,7 +165,7 @@ async function lockFailure(path: string, code: string, cause: unknown): Promise<
   }
   const space = await statfs(path).catch(() => undefined);
   if (refused === undefined && space !== undefined && space.blocks > 0 && space.bavail === 0) {
-    const text = `no room on the disk of ${path}; make some, or name another with --data`;
+    const text = `no space on the disk of ${path}; free some, or name another with --data`;
     return new HoldfastError('ENOSPC', text, { cause });
   }
   if (refused === undefined && space !== undefined && space.files > 0 && space.ffree === 0) {

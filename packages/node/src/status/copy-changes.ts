@@ -51,6 +51,6 @@ export function thinner(changes: readonly CopyChange[]): readonly StatusReason[]
     .map(({ volume, copies, missingBytes }) => ({
       code: 'copies.changing',
       message: `volume '${volume}' is to have ${copies} copies: ${missingBytes > 0 ? `${bytesText(missingBytes)} are still to be copied` : 'peers still count what they lack'}`,
-      fix: 'nothing: it ends by itself while peers have room',
+      fix: 'nothing: it ends by itself while peers have space',
     }));
 }

@@ -53,7 +53,7 @@ export type { StatusReason } from './volume-reasons.ts';
 
 /** A peer with what is known of it now; what nobody could tell is absent. */
 export interface PeerStatus extends PeerRecord, Partial<PeerCondition> {
-  /** Milliseconds since its last sign of life to the leader of the system shard. */
+  /** Milliseconds since its last heartbeat to the leader of the system shard. */
   readonly silentMs?: number;
   /** While it is emptied, and after that: what it still has that others are to get. */
   readonly left?: PeerHoldings;
@@ -296,7 +296,7 @@ function movingReasons(moving: number): StatusReason[] {
     {
       code: 'partitions.moving',
       message: `${moving} partitions are being copied to their new replicas`,
-      fix: 'nothing: it ends by itself while their old and new peers are up and have room',
+      fix: 'nothing: it ends by itself while their old and new peers are up and have space',
     },
   ];
 }
@@ -363,7 +363,7 @@ function crowded({ number, name, space }: PeerStatus): StatusReason[] {
     {
       code: 'space.low',
       message: `peer ${number} '${name}' has ${freeBytes} of ${totalBytes} bytes left for data`,
-      fix: `remove files, add peers, or give ${name} more room (a larger disk or --capacity)`,
+      fix: `remove files, add peers, or give ${name} more space (a larger disk or --capacity)`,
     },
   ];
 }

@@ -28,7 +28,7 @@ export function late(schedules: readonly ScheduleStatus[]): readonly StatusReaso
     .map(({ volume, madeAt, failure }) => ({
       code,
       message: `volume '${volume}' has had no scheduled snapshot ${madeAt === undefined ? 'at all' : `since ${madeAt}`} though two were due${failure === undefined ? '' : `: ${failure}`}`,
-      fix: `see that its shard has a leader and its disks have room, then 'holdfast snapshot ls ${volume}'; it is tried again by itself`,
+      fix: `see that its shard has a leader and its disks have space, then 'holdfast snapshot ls ${volume}'; it is tried again by itself`,
     }));
   return shortened(code, reasons);
 }
@@ -145,7 +145,7 @@ export function crowdedOut(trash: TrashStatus | undefined): readonly StatusReaso
     {
       code: 'trash.space-low',
       message: `space gets short: removed volumes are soon deleted before their time, the oldest first ('${oldest?.volume}'); the trash has ${trashText(trash)}`,
-      fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add room",
+      fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add space",
     },
   ];
 }

@@ -62,7 +62,7 @@ export const ERROR_TABLE = {
     'never',
     'the volume is full: its size or number of files is used up',
   ),
-  ENOSPC: row('refusal', 'ENOSPC', 507, 8, 'never', 'no storage peer has room left'),
+  ENOSPC: row('refusal', 'ENOSPC', 507, 8, 'never', 'no storage peer has space left'),
   EDEADLK: row('refusal', 'EDEADLK', 409, 9, 'never', 'waiting for this lock would never end'),
   EAGAIN: row('refusal', 'EAGAIN', 409, 9, 'never', 'the lock is held by someone else'),
   ENOLCK: row('refusal', 'ENOLCK', 507, 8, 'never', 'too many locks on one file'),
@@ -189,7 +189,7 @@ export const ERROR_TABLE = {
     409,
     14,
     'same',
-    'other sessions hold delegations of the volume and must give them back first',
+    'other sessions hold delegations of the volume and must return them first',
   ),
   BASE_MISSING: row(
     'outage',

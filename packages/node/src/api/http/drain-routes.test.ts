@@ -22,7 +22,7 @@ function statusOf(drained: { readonly isDrained?: true }): ClusterStatus {
 describe('the room that others need to empty a peer', () => {
   it('is asked for once: when part of the data has left, there is less', () => {
     const one = 1 as PeerNumber;
-    expect(() => refuseWithoutSpace(statusOf({}), one)).toThrow(/others together have room for 4/);
+    expect(() => refuseWithoutSpace(statusOf({}), one)).toThrow(/others together have space for 4/);
     expect(() => refuseWithoutSpace(statusOf({ isDrained: true }), one)).not.toThrow();
   });
 
@@ -40,7 +40,7 @@ describe('the room that others need to empty a peer', () => {
         const nodes = [small, large, large, large].map((node, at) => ({ ...node, number: at + 1 }));
         refuseOverfilling({ nodes } as unknown as ClusterStatus, 4 as PeerNumber, copies);
       };
-    expect(drain(269, 3)).toThrow(/'small' would get about 270 B more, and has room for 269/);
+    expect(drain(269, 3)).toThrow(/'small' would get about 270 B more, and has space for 269/);
     expect(drain(270, 3)).not.toThrow();
     expect(drain(20, 3, 2)).not.toThrow();
   });

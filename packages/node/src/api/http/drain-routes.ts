@@ -215,7 +215,7 @@ export function refuseWithoutSpace({ nodes }: ClusterStatus, number: PeerNumber)
   if (usedBytes <= freeBytes || keepers.length === 0) return;
   throw new HoldfastError(
     'CONFLICT',
-    `the peer has ${bytesText(usedBytes)}, and all others together have room for ${bytesText(freeBytes)}: add a peer or a disk first, or force it (--force)`,
+    `the peer has ${bytesText(usedBytes)}, and all others together have space for ${bytesText(freeBytes)}: add a peer or a disk first, or force it (--force)`,
   );
 }
 
@@ -257,7 +257,7 @@ function whyOverfilled(
     weights -= weight;
     const moreBytes = Math.round(Math.min(leavingBytes, shareBytes - (space?.usedBytes ?? 0)));
     if (space !== undefined && moreBytes > space.freeBytes)
-      return `peer '${name}' would get about ${bytesText(moreBytes)} more, and has room for ${bytesText(space.freeBytes)}`;
+      return `peer '${name}' would get about ${bytesText(moreBytes)} more, and has space for ${bytesText(space.freeBytes)}`;
   }
   return undefined;
 }

@@ -152,7 +152,7 @@ function addNodes(api: Api, { map, registry, status, findAbsent }: AdminOperatio
 
 function addTurn(api: Api, { registry }: AdminOperations): void {
   const schema = {
-    summary: "The registry's turn, for 'since' of a change of volumes",
+    summary: "The registry's revision, for 'since' of a change of volumes",
     tags: ['volumes'],
     querystring: schemas.NO_QUERY,
     response: schemas.answers(schemas.TURN),

@@ -184,7 +184,7 @@ const NODE_STATUS = z
     parts: PARTS,
     epoch: COUNT.optional().describe('of the cluster map that the peer has'),
     silentMs: COUNT.optional().describe(
-      'since its last sign of life to the leader of the system shard',
+      'since its last heartbeat to the leader of the system shard',
     ),
     space: z
       .object({ totalBytes: COUNT, freeBytes: z.number().min(0), usedBytes: COUNT })

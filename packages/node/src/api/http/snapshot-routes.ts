@@ -61,7 +61,7 @@ const ROLLBACK = z.strictObject({
   force: z
     .boolean()
     .default(false)
-    .describe('also while hosts have the volume attached: files that are open then are void'),
+    .describe('also while hosts have the volume attached: files that are open then become stale'),
 });
 
 function makerOf(name: string): z.infer<typeof SNAPSHOT>['madeBy'] {
