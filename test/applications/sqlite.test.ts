@@ -63,7 +63,7 @@ describe('SQLite with synchronous=FULL', () => {
     expect.soft(index.blocks * 512).toBe(index.size);
     await cluster.peer(0).holdfast('volume', 'set', 'full', 'size=128K');
     there.exec('INSERT INTO rows VALUES (1)');
-    // This leaves a long log, so later rows need no more room in it.
+    // This leaves a long log, so later rows need no more space in it.
     expect(() => here.exec('INSERT INTO rows VALUES (randomblob(300000))')).toThrow('full');
     for (const length of [1024, 256, 64, 16, 4, 1]) {
       expect(() => {

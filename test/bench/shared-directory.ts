@@ -15,7 +15,7 @@ const PAGE = Buffer.alloc(4096, 'y');
 const CODE_FILES = 50;
 /** Milliseconds between the files that a host makes. */
 const PAUSE_MS = 200;
-/** Milliseconds until the directory is uncached, and for which files are counted. */
+/** Milliseconds until the directory is no-cache, and for which files are counted. */
 const SETTLE_MS = 8_000;
 const MEASURE_MS = 8_000;
 

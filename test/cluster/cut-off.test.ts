@@ -12,7 +12,7 @@ import { FarNetwork } from './far-network.ts';
 const { O_CREAT, O_RDONLY, O_RDWR, O_SYNC } = constants;
 const UNSYNCED = fileURLToPath(new URL('./unsynced-writer.ts', import.meta.url));
 const SYNCED = fileURLToPath(new URL('./acknowledged-writer.ts', import.meta.url));
-/** What a program gets from a file that is void; for ESTALE Node.js has no name. */
+/** What a program gets from a file that is stale; for ESTALE Node.js has no name. */
 const VOID = /^(EIO|ESTALE|UNKNOWN|Unknown system error -116)$/;
 
 describe('a host that was cut off', () => {
@@ -91,7 +91,7 @@ describe('a host that was cut off', () => {
     await victim.startMount();
   });
 
-  it('finds void what it had open, also when its mount daemon was killed meanwhile', async () => {
+  it('finds that what it had open is stale, also when its mount daemon was killed meanwhile', async () => {
     const hosts = [1, 2].map((host) => {
       const [owner, mapper, writer] = [probe(), probe(), probe()];
       return { host, owner, mapper, writer, file: `f${host}` };

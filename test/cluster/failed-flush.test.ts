@@ -17,7 +17,7 @@ const ENTRY_BYTES = 16 * PAGE;
 const MEMBERS = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [] };
 
 /**
- * A real disk that fails: ext4 on a loop device whose blocks have no room behind them any more. The
+ * A real disk that fails: ext4 on a loop device whose blocks have no space behind them any more. The
  * kernel reports it to one flush, and goes on showing what was written until the disk is unmounted.
  */
 describe('a flush that failed', () => {

@@ -196,12 +196,15 @@ it('goes on with a restore that has lost a batch, and trusts no file without its
   expect(await contentsOf('resumed')).toEqual(NAMES);
 });
 
-it.each(['restore', 'receive'])('%s says how much room it needs in a new volume', async (kind) => {
-  await client.volumes.create(`${kind}-tight`, { quotaInodes: 3 });
-  await expect(JOBS[kind]!(`${kind}-tight`, one)).rejects.toThrow(/one inode more.*--inodes/);
-  await client.volumes.create(`${kind}-roomy`, { quotaInodes: 4 });
-  await JOBS[kind]!(`${kind}-roomy`, one);
-});
+it.each(['restore', 'receive'])(
+  '%s says how much free space it needs in a new volume',
+  async (kind) => {
+    await client.volumes.create(`${kind}-tight`, { quotaInodes: 3 });
+    await expect(JOBS[kind]!(`${kind}-tight`, one)).rejects.toThrow(/one inode more.*--inodes/);
+    await client.volumes.create(`${kind}-roomy`, { quotaInodes: 4 });
+    await JOBS[kind]!(`${kind}-roomy`, one);
+  },
+);
 
 it('names the snapshot to go back to when a restore over a volume is stopped', async () => {
   await client.volumes.create('stopped', {});

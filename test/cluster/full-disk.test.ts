@@ -21,7 +21,7 @@ const SMALL_BYTES = 16_000;
 const WRITERS = 4;
 /** Milliseconds after which a call counts as hanging, however busy the machine is. */
 const CALL_MS_MAX = 120_000;
-/** Milliseconds for which a session lives without a sign of life, and some. */
+/** Milliseconds for which a session lives without a heartbeat, and some. */
 const LEASE_MS = 12_000;
 
 /** Moves what is in a directory to an ext4 file system that is mounted there. */
@@ -168,7 +168,7 @@ describe('a peer whose disk is full', () => {
     expect(kept.length).toBeGreaterThan(20);
     await expectWhole(kept);
 
-    // Small files go on in the log and the metadata, but not into the room that removals need.
+    // Small files go on in the log and the metadata, but not into the space that removals need.
     const last = await fill(WRITERS, SMALL_BYTES);
     expect(last.failure).toMatchObject({ code: 'ENOSPC' });
 
@@ -206,7 +206,7 @@ describe('a peer whose disk is full', () => {
     expect(await peer.isReady()).toBe(true);
   });
 
-  it('leaves its shards to peers with room: on all hosts writes go on', async () => {
+  it('leaves its shards to peers with space: on all hosts writes go on', async () => {
     await cluster.grow(3);
     await cluster.untilSettled();
     const full = await cluster.leaderOf('v');

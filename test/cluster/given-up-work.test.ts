@@ -412,7 +412,7 @@ describe('work on a volume that is given up', () => {
     expect(await readFile(at('fenced', 'old'), 'utf8')).toBe('old');
   });
 
-  it('goes on with an import when only a sign of life gets no answer in time', async () => {
+  it('goes on with an import when only a heartbeat gets no answer in time', async () => {
     const own = await connect();
     onTestFinished(() => own.close());
     const pid = cluster.peer(0).nodePid as number;

@@ -153,7 +153,7 @@ describe('a volume that one host holds', () => {
       expect(fs.readdirSync(join(top, 'done', task))).toHaveLength(files);
   });
 
-  it('has room under its quota for what takes the place of a file that was just removed', async () => {
+  it('has space under its quota for what takes the place of a file that was just removed', async () => {
     const { here, there } = await held('tight', '--size', '3M', '--inodes', '3');
     fs.readdirSync(there);
     for (let round = 0; round < 10; round++) {
@@ -163,7 +163,7 @@ describe('a volume that one host holds', () => {
     expect(() => fs.writeFileSync(join(here, 'large'), Buffer.alloc(3072 * KIB))).toThrow('ENOSPC');
   });
 
-  it('has that room too when another host has just looked the file up', async (test) => {
+  it('has that space too when another host has just looked the file up', async (test) => {
     test.skip(!isLinuxFrom('6.18'), 'before Linux 6.18 a mount cannot make the kernel forget it');
     await cluster.peer(0).holdfast('volume', 'create', 'seen', '--size', '64K');
     onTestFinished(
@@ -290,7 +290,7 @@ describe('a volume that one host holds', () => {
     const daemon = await peer.mountDaemonPid();
     const log = join(memoryDirectoryOfKeeper(peer.mountState, peer.keeperPid), 'session/changes');
     const file = fs.openSync(join(here, 'log'), 'a');
-    // Once the file has been opened anew, the kernel fails even the close of the void one.
+    // Once the file has been opened anew, the kernel fails even the close of the stale one.
     onTestFinished(() => fs.close(file, () => {}));
     // The first sync makes the intent logs, in which the second one stays.
     for (const line of ['one ', 'two']) {

@@ -92,7 +92,7 @@ function activityIn(text: string): Activity | null {
 }
 
 describe('holdfast stats', () => {
-  it('shows what programs do, and that the volume is held exclusively', async () => {
+  it('shows what programs do, and that the volume is under a write delegation', async () => {
     const stop = new AbortController();
     const writing = (async () => {
       while (!stop.signal.aborted) await writeFile(join(volume, 'written'), 'x'.repeat(10_000));

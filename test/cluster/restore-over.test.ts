@@ -258,7 +258,7 @@ describe('a restore into what is there', () => {
     expect((await here(...over, at(), '--dry-run')).stderr).toContain('would empty all volumes');
   });
 
-  it('says what to do when the volume is too small, and makes room with --delete', async () => {
+  it('says what to do when the volume is too small, and frees space with --delete', async () => {
     await done('volume', 'create', 'small', '--size', '3M');
     fs.mkdirSync(at('small', 'd'));
     fs.writeFileSync(at('small', 'd', 'f'), Buffer.alloc(2 * 2 ** 20, 1));

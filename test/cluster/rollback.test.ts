@@ -40,7 +40,7 @@ describe('a rollback', () => {
     await cluster?.close();
   });
 
-  it('is seen by all hosts at once, and makes void what they have open', async () => {
+  it('is seen by all hosts at once, and revokes what they have open', async () => {
     await cluster.volume('v');
     await fs.mkdir(at(0, 'v', 'd'));
     await fs.writeFile(at(0, 'v', 'd', 'f'), 'first');

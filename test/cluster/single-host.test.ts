@@ -147,7 +147,7 @@ describe('a volume that one host at a time may use', () => {
     expect(await codeOf(fs.readFile(at(0, 'row')))).toBe('EBUSY');
   });
 
-  it('is taken over from a host that was cut off, whose open files are void', async () => {
+  it('is taken over from a host that was cut off, whose open files are stale', async () => {
     const database = probe();
     const fd = await database.call('open', at(1, 'row'), O_CREAT | O_RDWR);
     await database.call('write', fd, Buffer.from('committed '), 0);
@@ -211,7 +211,7 @@ describe('a volume that one host at a time may use', () => {
     expect(await fs.readFile(at(0, 'row'), 'utf8')).toBe('round 5');
   });
 
-  it('makes void for good what a host had open that loses it to the setting', async () => {
+  it('revokes for good what a host had open that loses it to the setting', async () => {
     const stale = probe();
     const fd = await stale.call('open', at(1, 'row'), O_RDWR);
     const write = (): Promise<string> => codeOf(stale.call('write', fd, Buffer.from('stale'), 0));

@@ -20,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 // With one volume, another shard has never had a command. It is asked too before bytes go for good.
-it('a cluster with a single volume gets the room of a removed file back on all peers', async () => {
+it('a cluster with a single volume gets the space of a removed file back on all peers', async () => {
   const path = join(await cluster.volume('v'), 'file');
   const write = (): Promise<void> => writeFile(path, randomBytes(64 * MIB), { flush: true });
   await write();

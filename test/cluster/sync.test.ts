@@ -58,7 +58,7 @@ class SyncedMount {
     });
   }
 
-  /** Opens a new file in each volume; resolves when changes of all of them are sent behind. */
+  /** Opens a new file in each volume; resolves when changes of all of them use write-back. */
   async openWithWriteBack(volumes: readonly string[]): Promise<number[]> {
     const files = volumes.map((volume) => fs.openSync(join(this.path, volume, 'file'), 'w'));
     onTestFinished(async () => {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 
-/** Disks for the chunks of two peers; the first peer, and the metadata of all, have much room. */
+/** Disks for the chunks of two peers; the first peer, and the metadata of all, have much free space. */
 const DISKS: Readonly<Record<string, string>> = { h2: '128M', h3: '200M' };
 const BLOCK = randomBytes(2 ** 20);
 /** Goes into the metadata, and not into a chunk of its own. */
@@ -84,7 +84,7 @@ describe('peers whose disks become full one after the other', () => {
   });
 });
 
-describe('a leader with much room, whose followers have little', () => {
+describe('a leader with much free space, whose followers have little', () => {
   let cluster: LocalCluster;
   const disks: string[] = [];
 
@@ -106,7 +106,7 @@ describe('a leader with much room, whose followers have little', () => {
     await cluster?.close();
   });
 
-  it('fails at the write when they are full, and leaves them room to remove the file', async () => {
+  it('fails at the write when they are full, and leaves them space to remove the file', async () => {
     const path = join(await cluster.volume('v'), 'file');
     expect(await cluster.leaderOf('v')).toBe(cluster.peer(0));
     await cluster.peer(0).startMount('--wait', '5000');

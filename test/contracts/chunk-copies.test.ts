@@ -92,7 +92,7 @@ describe('chunks of a client', () => {
     expect(await madeAt()).toBe(12);
   });
 
-  it('may be stored later only when peers said a moment ago that they have much room', async () => {
+  it('may be stored later only when peers said a moment ago that they have much free space', async () => {
     let nowMs = 5_000;
     const writer = new ChunkWriter(connect(), () => nowMs);
     expect(writer.hasAmpleSpace(THREE)).toBe(false);
@@ -154,7 +154,7 @@ describe('chunks of a client', () => {
     await expect(read).rejects.toMatchObject({ code: 'EINTR' });
   });
 
-  it('go where there is room, and are refused at once where too few peers have any', async () => {
+  it('go where there is space, and are refused at once where too few peers have any', async () => {
     await peers.close();
     await start(0, 0, 1);
     const writer = new ChunkWriter(connect({ operationWaitMs: 0 }));
@@ -169,7 +169,7 @@ describe('chunks of a client', () => {
     ).rejects.toMatchObject({ code: 'ENOSPC' });
   });
 
-  it('do not fill the last peer with room while they are refused, and are taken again when they fit', async () => {
+  it('do not fill the last peer with space while they are refused, and are taken again when they fit', async () => {
     await peers.close();
     await start(0, 50_000, 50_000);
     const writer = new ChunkWriter(connect());

@@ -24,7 +24,7 @@ async function fileWith(ranges: readonly { offset: number; length: number }[], r
   return { source, file, asked: vi.spyOn(session, 'view') };
 }
 
-it('takes reserved room for a hole', async () => {
+it('takes reserved space for a hole', async () => {
   const ranges = [{ offset: 2 * MiB, length: 3 }];
   const { file } = await fileWith(ranges, 4 * MiB);
   expect(await file.dataRanges()).toEqual(ranges);

@@ -319,7 +319,7 @@ describe('a bucket of S3', () => {
     [507, 'XMinioStorageFull', 'is full'],
     [400, 'XMinioAdminBucketQuotaExceeded', 'is full'],
     [403, 'QuotaExceeded', 'is full'],
-  ])('that refuses a put with %i %s is said to lack room', async (status, code, words) => {
+  ])('that refuses a put with %i %s is said to lack space', async (status, code, words) => {
     const { server, store } = await opened();
     server.behaviour.fault = ({ method }) =>
       method === 'PUT' ? { what: 'status', status, code } : undefined;
@@ -329,7 +329,7 @@ describe('a bucket of S3', () => {
       // By this code a prune knows that it can only delete, and a restore that it gets no lock.
       code: words === 'is full' ? 'ENOSPC' : 'UNREACHABLE',
     });
-    // With room again it is one conditional put, not a look and a put that could overwrite.
+    // With space again it is one conditional put, not a look and a put that could overwrite.
     server.behaviour.fault = () => undefined;
     const before = server.requests.length;
     await store.put('a', Buffer.from('1'));

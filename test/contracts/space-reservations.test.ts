@@ -1,4 +1,4 @@
-/** What a mount has told programs of finds room, whoever fills the peers meanwhile. Real stores and connections. */
+/** What a mount has told programs of finds space, whoever fills the peers meanwhile. Real stores and connections. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -101,7 +101,7 @@ export async function verifyTree(
   return wrong.filter((path) => path !== undefined);
 }
 
-/** Appends a line to each of some files, as a sign of life. */
+/** Appends a line to each of some files, as a heartbeat. */
 export async function appendLines(directory: string, count: number): Promise<void> {
   await mkdir(directory, { recursive: true });
   for (let i = 0; i < count; i++)

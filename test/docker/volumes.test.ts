@@ -203,7 +203,7 @@ describe('Docker volumes on three hosts', () => {
     ),
   );
 
-  it('is not rolled back under a container, unless it is forced: then what it has open is void', {
+  it('is not rolled back under a container, unless it is forced: then what it has open is stale', {
     tags: 'long',
   }, async () => {
     const holdfast = (...args: string[]): ReturnType<Host['exec']> =>

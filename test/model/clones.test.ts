@@ -69,7 +69,7 @@ describe('clones in another shard equal copies of the model', { timeout: TIMEOUT
   });
 });
 
-describe('clones and rolled back volumes that are held exclusively equal the model', {
+describe('clones and rolled back volumes under a write delegation equal the model', {
   timeout: TIMEOUT_MS,
 }, () => {
   // Delegations come and go by themselves here.

@@ -9,7 +9,7 @@ const STEPS = stepsOf(actionsBut('delegation'));
 const compare = (options: Partial<RunOptions> = {}): Promise<void> =>
   compareRuns(STEPS, { runs: 200, lengthMax: 150 }, { isHeld: true, ...options });
 
-describe('a volume that is held exclusively equals the model', { timeout: TIMEOUT_MS }, () => {
+describe('a volume under a write delegation equals the model', { timeout: TIMEOUT_MS }, () => {
   it('whoever holds it, and whenever the shard is told', async () => {
     await compare();
   });

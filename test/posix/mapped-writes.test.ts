@@ -98,7 +98,7 @@ describe('what is stored through a mapping', () => {
     expect(await content()).toBe(`A${'a'.repeat(9)}`);
   });
 
-  it('is not lost in silence when there is no room for it', async () => {
+  it('is not lost in silence when there is no space for it', async () => {
     const { fileSystem, problems } = mounted;
     const act = fileSystem.writeBack;
     fileSystem.writeBack = () => Promise.reject(new HoldfastError('ENOSPC'));

@@ -11,7 +11,7 @@ import { SEED, useAtRandom } from './support/random-use.ts';
 const { O_APPEND, O_CREAT, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 /** Longer than a test: what is seen anew was dropped, and did not expire. */
 const VALID_MS = 6_000;
-/** What is said of a void file, ESTALE in the words of Node among them. */
+/** What is said of a stale file, ESTALE in the words of Node among them. */
 const STALE = /EIO|ESTALE|-116|UNKNOWN/;
 
 /** Files that are opened as those of snapshots, and of volumes that one host uses alone. */

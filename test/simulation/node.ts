@@ -47,7 +47,7 @@ export class SimNode {
   isUp = false;
   /** Gone for good. */
   isLost = false;
-  /** Its disk lied: the state is void, the log is whole. */
+  /** Its disk lied: the state is invalid, the log is whole. */
   isStateLost = false;
   /** Stopped (SIGSTOP) until then; ticks that were due come first when it goes on. */
   #pausedUntil = 0;
@@ -121,7 +121,7 @@ export class SimNode {
     const durable = this.#loseWrite() ?? this.disk.crash(this.#random);
     // A snapshot that came through brought its state with it.
     const isInstalled = durable.base.index > this.state.index;
-    // A void state begins anew: from the log where that is whole, else from another's.
+    // An invalid state begins anew: from the log where that is whole, else from another's.
     const isInvalid = this.isStateLost && !isInstalled;
     const state = isInstalled || isInvalid ? durable.base : this.#random.pick(this.#checkpoints);
     this.#life += 1;

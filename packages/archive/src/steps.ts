@@ -11,7 +11,7 @@ export class Steps {
   }
 
   /**
-   * Begins a step under a key when there is room. `after`: keys that must be done before it starts;
+   * Begins a step under a key when there is space. `after`: keys that must be done before it starts;
    * they were begun before, so that none waits for ever. Throws the failure of any earlier step.
    */
   async begin(key: string, step: () => Promise<void>): Promise<void> {

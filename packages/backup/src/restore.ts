@@ -67,7 +67,7 @@ export interface RestoreOptions {
   readonly overwrite?: Overwrite;
   /** Removes what the backup does not have, below the directories that it has. EINVAL for a single file. */
   readonly isExact?: boolean;
-  /** What the sink had is kept elsewhere. So `isExact` removes first in each directory, which makes room. */
+  /** What the sink had is kept elsewhere. So `isExact` removes first in each directory, which frees space. */
   readonly canBeUndone?: boolean;
   /** Which entries; paths count from what is restored. EINVAL together with `isExact`. */
   readonly filter?: PathFilter;

@@ -109,9 +109,9 @@ type Change =
 export class ChunkIndex {
   readonly #directory: string;
   readonly #level: Level<string, Uint8Array>;
-  /** A change failed. Level takes no more until it is opened again, which needs room. */
+  /** A change failed. Level takes no more until it is opened again, which needs space. */
   #isBroken = false;
-  /** What level could not take for want of room, by key; reads see it all the same. */
+  /** What level could not take for lack of space, by key; reads see it all the same. */
   readonly #owed = new Map<string, Change>();
   /** Changes are made one after the other, so that one may depend on what it finds. */
   #last: Promise<unknown> = Promise.resolve();
@@ -237,7 +237,7 @@ export class ChunkIndex {
     });
   }
 
-  /** Writes what there was no room for. Throws ENOSPC while there is none. */
+  /** Writes what there was no space for. Throws ENOSPC while there is none. */
   async settle(): Promise<void> {
     if (this.#owed.size > 0 || this.#isBroken) await this.#inTurn(() => this.#batch([]));
   }
@@ -250,7 +250,7 @@ export class ChunkIndex {
       await this.#level.batch(this.#tallied(all), { sync });
     } catch (cause) {
       this.#isBroken = true;
-      // There may be room again by now: it is the disk's failure only if it fails twice.
+      // There may be space again by now: it is the disk's failure only if it fails twice.
       await this.#reopen(cause);
       try {
         await this.#level.batch(this.#tallied(all), { sync });

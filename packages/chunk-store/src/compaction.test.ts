@@ -76,7 +76,7 @@ afterEach(async () => {
   rmSync(`${directory}.image`);
 });
 
-it.each([2, 5])('gives room back when one chunk in %i is deleted', async (step) => {
+it.each([2, 5])('gives space back when one chunk in %i is deleted', async (step) => {
   const deleted = chunks.filter((_, at) => at % step === 0);
   await store.delete(deleted);
   while (await store.compact());
@@ -85,7 +85,7 @@ it.each([2, 5])('gives room back when one chunk in %i is deleted', async (step) 
     expect(BYTES.equals((await store.read(chunk, 0, MIB)).bytes)).toBe(true);
 });
 
-it('begins nothing that it has no room to finish, so that more can be deleted', async () => {
+it('begins nothing that it has no space to finish, so that more can be deleted', async () => {
   await restartWith(40 * MIB);
   await store.delete(chunks.filter((_, at) => at % 2 === 0));
   expect(await store.compact()).toBe(false);

@@ -93,13 +93,13 @@ export class Compaction {
     await this.#turn;
   }
 
-  /** The segment to compact next, if any. When room is short that may be the growing one, which is ended for it. */
+  /** The segment to compact next, if any. When space is short that may be the growing one, which is ended for it. */
   async #next(): Promise<number | undefined> {
     const { space, writer, retention, freeSpace, segmentBytes } = this.#parts;
     const { deadFraction, deadFractionShort, shortFraction } = CHUNK_STORE_LIMITS;
     const isHeld = await retention.held();
     const { freeBytes, totalBytes } = await freeSpace.unpromised();
-    // Live records are copied before their segment is deleted. Stopping halfway would leave no room even for tombstones.
+    // Live records are copied before their segment is deleted. Stopping halfway would leave no space even for tombstones.
     const movableBytes = await freeSpace.movableBytes();
     const now = performance.now();
     const isEligible = (number: number, live: number): boolean =>

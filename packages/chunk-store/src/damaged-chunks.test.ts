@@ -1,4 +1,4 @@
-/** Closed segments that rot, vanish or get shorter: repair has to hear of it, and their room has to come back. */
+/** Closed segments that rot, vanish or get shorter: repair has to hear of it, and their space has to come back. */
 import {
   existsSync,
   mkdtempSync,

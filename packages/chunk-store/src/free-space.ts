@@ -20,7 +20,7 @@ export interface StoreSpace {
   readonly usedBytes: number;
 }
 
-/** What gives a record more room than others have. */
+/** What gives a record more space than others have. */
 export interface SpaceUse {
   readonly claim?: ReservationClaim | undefined;
   /** It replaces a damaged copy. */
@@ -52,7 +52,7 @@ interface Bounds {
 
 /**
  * Keeps writes within the disk and the capacity, with a reserve for the log and the metadata, and out of
- * the room that is promised to others.
+ * the space that is promised to others.
  */
 export class FreeSpace {
   readonly #directory: string;
@@ -95,7 +95,7 @@ export class FreeSpace {
     );
   }
 
-  /** A segment was deleted: there is more room than the last look says. */
+  /** A segment was deleted: there is more space than the last look says. */
   freed(): void {
     this.#isDoubted = true;
   }
@@ -129,7 +129,7 @@ export class FreeSpace {
     return look.freeBytes - (appendedBytes - look.appendedBytes + pendingBytes);
   }
 
-  /** What is free for chunks. Where the shares lack room, as when compaction has borrowed it, half of the reserve stands in. */
+  /** What is free for chunks. Where the shares lack space, as when compaction has borrowed it, half of the reserve stands in. */
   #writableBy(look: Look): number {
     const free = this.#freeBy(look);
     const lacking = Math.max(0, this.#promised.bytes - free);
@@ -142,13 +142,13 @@ export class FreeSpace {
     return this.#freeBy(look) + borrowed >= this.#promised.bytes + bytes;
   }
 
-  /** Throws ENOSPC when a record of so many bytes has no room. */
+  /** Throws ENOSPC when a record of so many bytes has no space. */
   async check(bytes: number, { claim, isRepair }: SpaceUse = {}): Promise<void> {
     const fits = (look: Look): boolean =>
       this.#promised.fits(this.#writableBy(look), bytes, claim) ||
       (isRepair === true && this.#fitsAsRepair(look, bytes));
     if (fits(await this.#recentLook())) return;
-    // There may be room again since: nothing is refused on an old look.
+    // There may be space again since: nothing is refused on an old look.
     this.#isDoubted = true;
     if (fits(await this.#recentLook())) return;
     throw this.#noSpace();
@@ -156,7 +156,7 @@ export class FreeSpace {
 
   /**
    * To be called after {@link check}, with no await before the record is appended: records that were checked
-   * together have all seen the same room. Throws ENOSPC when this one would take what is promised, or more
+   * together have all seen the same space. Throws ENOSPC when this one would take what is promised, or more
    * than repairs may borrow.
    */
   take(bytes: number, { claim, isRepair }: SpaceUse): void {
@@ -173,7 +173,7 @@ export class FreeSpace {
   }
 
   /**
-   * Throws ENOSPC when compaction must not copy so many bytes now. Compaction gives room back, so it may borrow
+   * Throws ENOSPC when compaction must not copy so many bytes now. Compaction gives space back, so it may borrow
    * from the shares: at most half as many bytes as the reserve has.
    */
   async checkMove(bytes: number): Promise<void> {

@@ -128,7 +128,7 @@ describe('chunks that were freed', () => {
     },
   );
 
-  it('make room as soon as they take too much of the disk', async () => {
+  it('free space as soon as they take too much of the disk', async () => {
     await store.close();
     store = await open({ capacityBytes: 2_600_000 });
     await store.delete(ids(0, 4));

@@ -9,7 +9,7 @@ export interface FreedChunksParts {
   readonly index: ChunkIndex;
   readonly reader: RecordReader;
   readonly writer: SegmentWriter;
-  /** Throws ENOSPC when a chunk of so many bytes has no room. */
+  /** Throws ENOSPC when a chunk of so many bytes has no space. */
   readonly checkSpace: (length: number) => Promise<void>;
   readonly onRead: (chunk: ChunkId) => void;
   readonly onUndeleted: () => void;

@@ -102,7 +102,7 @@ describe('a chunk store whose disk others fill', () => {
     expect(store.length(refused as ChunkId)).toBe(600);
   }
 
-  it('goes on by itself when there is room again, and has counted right', async () => {
+  it('goes on by itself when there is space again, and has counted right', async () => {
     const doomed = await writeMany(300);
     const kept = await writeMany(30);
     const all: Deletions[] = [];
@@ -131,7 +131,7 @@ describe('a chunk store whose disk others fill', () => {
       expect(bytes.equals((await store.read(chunk, 0, 600)).bytes)).toBe(true);
   });
 
-  it('closes, and opens with all that was promised once there is room', async () => {
+  it('closes, and opens with all that was promised once there is space', async () => {
     const doomed = await writeMany(100);
     const kept = await writeMany(10);
     const makeSpace = fill();
@@ -161,7 +161,7 @@ describe('a chunk store whose disk others fill', () => {
     expect(store.length(chunk)).toBeUndefined();
   });
 
-  it('gives back the room of the newest segment, and still knows what was deleted', async () => {
+  it('gives back the space of the newest segment, and still knows what was deleted', async () => {
     const options = { segmentBytes: 16 * MIB, reserveBytes: 12 * MIB };
     await store.close();
     store = await open(options);

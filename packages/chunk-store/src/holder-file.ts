@@ -1,4 +1,4 @@
-/** Writes down for whom room is set aside, so that it still is after a restart. */
+/** Writes down for whom space is reserved, so that it still is after a restart. */
 import { join } from 'node:path';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import { z } from 'zod';

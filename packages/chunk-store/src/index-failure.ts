@@ -50,7 +50,7 @@ export async function meaningOfFailure(directory: string, cause: unknown): Promi
   return isFull ? noIndexSpace(cause) : indexFailure(cause);
 }
 
-/** Whether the disk has enough room to open the index again. */
+/** Whether the disk has enough space to open the index again. */
 export async function hasIndexSpace(directory: string): Promise<boolean> {
   const { bavail, bsize } = await statfs(dirname(directory));
   return bavail * bsize >= CHUNK_STORE_LIMITS.indexSpaceBytes;

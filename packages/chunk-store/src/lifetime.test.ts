@@ -293,7 +293,7 @@ describe('chunks that come and go', () => {
     const before = samples(1, 3_000);
     const flush = samples(5, 3_000);
     await writeAll(before);
-    await writeAll(samples(1, 3_000)); // room is looked at: what follows goes together
+    await writeAll(samples(1, 3_000)); // space is looked at: what follows goes together
     await writeAll(flush);
     await store.close();
     const path = join(directory, 'segment-00000001');
@@ -360,7 +360,7 @@ describe('chunks that come and go', () => {
       return undefined;
     }
 
-    it('are refused when it is full, damage nothing, and have room again after deletions', async () => {
+    it('are refused when it is full, damage nothing, and have space again after deletions', async () => {
       expect(await fill()).toMatchObject({ code: 'ENOSPC' });
       expect(stored.length).toBeGreaterThan(15);
       await expectWhole(stored);

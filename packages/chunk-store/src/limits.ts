@@ -31,9 +31,9 @@ export const CHUNK_STORE_LIMITS = {
     RECORD_FACTOR * (LIMITS.dirtyBytesMax + LIMITS.unsentBytesMax + LIMITS.unfinishedBytesMax),
   /** Milliseconds for which a share lasts: enough for an outage, a restart of the mount daemon, and another outage. */
   reservationMs: LIMITS.spaceKnownMs + 2 * LIMITS.operationWaitMs + LIMITS.sessionReturnMs,
-  /** Mounts for which room is set aside at a time; others store their bytes before they answer. */
+  /** Mounts for which space is set aside at a time; others store their bytes before they answer. */
   holdersMax: 1024,
-  /** Part of the reserve for replacing damaged chunks: holds the largest one, and leaves the peer room to lead shards. */
+  /** Part of the reserve for replacing damaged chunks: holds the largest one, and leaves the peer space to lead shards. */
   repairFraction: 0.1,
   /** Part of the reserve below which nothing is written at all: index and tombstones need some of it. */
   floorFraction: 0.25,
@@ -51,7 +51,7 @@ export const CHUNK_STORE_LIMITS = {
   compactionLookMs: 60_000,
   /** Fraction of a segment that must be dead before it is compacted. */
   deadFraction: 0.4,
-  /** The same when less than `shortFraction` of the store is free: then room matters more than the work of moving. */
+  /** The same when less than `shortFraction` of the store is free: then space matters more than the work of moving. */
   deadFractionShort: 0.1,
   shortFraction: 0.1,
   /** Bytes and records that compaction moves in one flush. */

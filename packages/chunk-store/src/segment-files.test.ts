@@ -19,7 +19,7 @@ describe('segment files on a small disk', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('set room aside for themselves, but never the reserve', async () => {
+  it('set space aside for themselves, but never the reserve', async () => {
     const setAside = async (segment: number, bytes: number): Promise<number> => {
       const files = new SegmentFiles(directory, 4, 3 * MIB);
       await files.create(segment, bytes);

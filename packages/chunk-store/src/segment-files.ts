@@ -23,7 +23,7 @@ export class SegmentFiles {
   readonly #open = new Map<number, OpenSegment>();
   readonly #direct = new DirectWriter();
 
-  /** `reserveBytes`: what stays free on the disk when room for a segment is set aside. */
+  /** `reserveBytes`: what stays free on the disk when space for a segment is set aside. */
   constructor(directory: string, openMax: number, reserveBytes = 0) {
     this.#directory = directory;
     this.#openMax = openMax;
@@ -44,7 +44,7 @@ export class SegmentFiles {
       .sort((a, b) => a - b);
   }
 
-  /** Makes a segment with room set aside where the file system can; durable with its name. */
+  /** Makes a segment with space set aside where the file system can; durable with its name. */
   async create(segment: number, bytes: number): Promise<void> {
     await this.#direct.close(); // or the one before would hold its space when it is removed
     const file = await open(this.path(segment), 'wx+', 0o600);
@@ -66,7 +66,7 @@ export class SegmentFiles {
     if (await preallocate(file, bytes)) await file.sync();
   }
 
-  /** Cuts off what lies behind an offset; room is set aside anew, as when it was made. */
+  /** Cuts off what lies behind an offset; space is set aside anew, as when it was made. */
   async cut(segment: number, end: number, bytes: number): Promise<void> {
     await this.use(segment, (file) => file.truncate(end));
     await this.use(segment, (file) => this.#setAside(file, bytes));

@@ -107,7 +107,7 @@ export class SegmentWriter {
   /** Goes on in a new segment, so that the present one can be compacted. False while records are being written. Throws as `append`. */
   async rollIfIdle(): Promise<boolean> {
     if (this.#running !== undefined || this.#failure !== undefined) return false;
-    // Cutting gives back the room that was set aside for the rest of the segment.
+    // Cutting gives back the space that was set aside for the rest of the segment.
     const rolled = this.#clean()
       .then(() => this.#roll())
       .catch((error: unknown) => {

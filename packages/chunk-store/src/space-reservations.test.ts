@@ -23,7 +23,7 @@ import type { ChunkStoreOptions } from './store-options.ts';
 
 const of = (holder: string, keepBytes = 0): ReservationClaim => ({ holder, keepBytes });
 
-describe('the count of promised room', () => {
+describe('the count of reserved space', () => {
   const LIMITS = { ampleBytes: 1_000, reservationBytes: 100, reservationMs: 50, holdersMax: 3 };
   let nowMs: number;
   let reservations: SpaceReservations;
@@ -33,7 +33,7 @@ describe('the count of promised room', () => {
     reservations = new SpaceReservations(() => nowMs, LIMITS);
   });
 
-  it('grants while there is ample room beside the shares of others', () => {
+  it('grants while there is ample free space beside the shares of others', () => {
     expect(reservations.grant(999, 'a')).toBe(false);
     expect([reservations.grant(1_000, 'a'), reservations.grant(1_000, 'a')]).toEqual([true, true]);
     expect([reservations.grant(1_099, 'b'), reservations.grant(1_099, undefined)]).toEqual([
@@ -104,7 +104,7 @@ describe('the count of promised room', () => {
   });
 });
 
-describe('a store that has promised room', () => {
+describe('a store that has reserved space', () => {
   const BYTES = Buffer.alloc(60 * 1024);
   const RECORD = recordBytes(BYTES.length);
   let directory: string;
@@ -201,7 +201,7 @@ describe('a store that has promised room', () => {
       writeSync(descriptor, 'rot', offset);
       closeSync(descriptor);
     }
-    // Without a look at the disk, all of them ask for room at the same moment.
+    // Without a look at the disk, all of them ask for space at the same moment.
     const looks = vi.spyOn(RecordReader.prototype, 'isSound').mockResolvedValue(false);
     await Promise.allSettled(chunks.map((chunk) => store.write(chunk, BYTES)));
     looks.mockRestore();

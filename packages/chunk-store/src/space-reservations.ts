@@ -1,11 +1,11 @@
-/** Keeps count of the room that a peer has set aside for mounts, which answer `write` before the bytes are here. */
+/** Keeps count of the space that a peer has set aside for mounts, which answer `write` before the bytes are here. */
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 
-/** What a write says about the room that is set aside for its writer. */
+/** What a write says about the space that is set aside for its writer. */
 export interface ReservationClaim {
   /** Names a mount. It stays the same over its connections, and over restarts of its daemon. */
   readonly holder: string;
-  /** Bytes of other chunks whose room this one must not take. 0 only for a chunk that a program was told of. */
+  /** Bytes of other chunks whose space this one must not take. 0 only for a chunk that a program was told of. */
   readonly keepBytes: number;
 }
 
@@ -59,7 +59,7 @@ export class SpaceReservations {
   }
 
   /**
-   * Whether there is ample room beside the shares of others. If so, `holder` has a whole share from now on.
+   * Whether there is ample free space beside the shares of others. If so, `holder` has a whole share from now on.
    * If not, it keeps what it had until that lapses: it may have promised it.
    */
   grant(freeBytes: number, holder: string | undefined): boolean {
@@ -73,7 +73,7 @@ export class SpaceReservations {
     return true;
   }
 
-  /** Whether a record of so many bytes has room: in what is not set aside, and then in its writer's share. */
+  /** Whether a record of so many bytes has space: in what is not set aside, and then in its writer's share. */
   fits(freeBytes: number, bytes: number, claim: ReservationClaim | undefined): boolean {
     const lacking = this.#lacking(freeBytes, bytes);
     if (lacking === 0) return true;
@@ -95,7 +95,7 @@ export class SpaceReservations {
     return true;
   }
 
-  /** The part of `bytes` that has no room beside the shares. */
+  /** The part of `bytes` that has no space beside the shares. */
   #lacking(freeBytes: number, bytes: number): number {
     return Math.max(0, bytes - Math.max(0, freeBytes - this.bytes));
   }

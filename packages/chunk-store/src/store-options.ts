@@ -15,7 +15,7 @@ export interface ChunkStoreOptions {
   readonly moveBytesPerSecond?: number;
   readonly checkpointBytes?: number;
   readonly promises?: Partial<ReservationLimits> | undefined;
-  /** Milliseconds for which the bytes of freed chunks stay while there is room. A day. */
+  /** Milliseconds for which the bytes of freed chunks stay while there is space. A day. */
   readonly retentionMs?: number;
   /** Milliseconds since the epoch. */
   readonly nowMs?: () => number;

@@ -263,7 +263,7 @@ describe('the chunk store', () => {
       expect((await whole(store, chunk)).equals(bytes)).toBe(true);
   });
 
-  it('refuses writes beyond its capacity and recovers when there is room', async () => {
+  it('refuses writes beyond its capacity and recovers when there is space', async () => {
     await store.close();
     store = await open({ capacityBytes: 150_000 });
     const first = id();
@@ -273,7 +273,7 @@ describe('the chunk store', () => {
     expect(statSync(segment(1)).size).toBeLessThanOrEqual(SEGMENT_BYTES);
   });
 
-  it('gets room back when it is full and only a quarter of each segment is dead', async () => {
+  it('gets space back when it is full and only a quarter of each segment is dead', async () => {
     await store.close();
     store = await open({ capacityBytes: 8 << 20 });
     const chunks = Array.from({ length: 127 }, () => id());
@@ -285,7 +285,7 @@ describe('the chunk store', () => {
     await expect(more()).resolves.toBeUndefined();
   });
 
-  it('gets the room of deleted chunks back under a capacity far below its disk', async () => {
+  it('gets the space of deleted chunks back under a capacity far below its disk', async () => {
     await store.close();
     store = await ChunkStore.open(directory, { registry: new Registry(), capacityBytes: 8 << 20 });
     for (let round = 0; round < 3; round++) {

@@ -240,7 +240,7 @@ export class ChunkStore {
    * Stores a chunk (1 … LIMITS.chunkBytesMax bytes, which must not change meanwhile); durable when it
    * resolves. Again with the same bytes: success. `copies`: how many the chunk is to have, 0: one on
    * every replica of its partition. `blocks`: the checksum of each block, when bytes and checksums are known to
-   * belong together. `claim`: it may take room that {@link grantReservation} has set aside.
+   * belong together. `claim`: it may take space that {@link grantReservation} has set aside.
    * Throws CORRUPT for other bytes under a known id, CHUNK_FREED for one that was deleted, ENOSPC, OVERLOADED, DISK_FAILED, BAD_REQUEST.
    */
   async write(
@@ -418,7 +418,7 @@ export class ChunkStore {
     return this.#freeSpace.space();
   }
 
-  /** Whether there is ample room. If so, some is set aside for `holder`, until it lapses, also over a restart. */
+  /** Whether there is ample free space. If so, some is set aside for `holder`, until it lapses, also over a restart. */
   grantReservation(holder: string | undefined): Promise<boolean> {
     return this.#freeSpace.grant(holder);
   }

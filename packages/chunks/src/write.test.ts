@@ -10,7 +10,7 @@ import { expect, it } from 'vitest';
 import type { ChunkCluster, ChunkConnection } from './cluster.ts';
 import { ChunkWriter } from './write.ts';
 
-it('counts on no room on disks before a peer was reached, and does not fail', () => {
+it('counts on no space on disks before a peer was reached, and does not fail', () => {
   const cluster = {
     get map(): never {
       throw new HoldfastError('UNREACHABLE', 'no peer of the cluster has been reached yet');
@@ -121,26 +121,29 @@ it.each([
   ['has much room', true],
   ['is full', false],
   ['has not answered', false],
-])('counts on two peers beside one with little room when the third %s: %s', async (third, has) => {
-  const policy = { replicas: 3, minReplicas: 2 };
-  const answer = (hasAmpleSpace: boolean): Answer => ({
-    header: { hasAmpleSpace },
-    body: new Uint8Array(),
-  });
-  const { cluster, answers } = threePeers();
-  const writer = new ChunkWriter(cluster, () => 0);
-  const stored = writer.store(Buffer.from('bytes'), policy);
-  await new Promise(setImmediate);
-  answers[0]?.resolve(answer(true));
-  answers[1]?.resolve(answer(false));
-  if (third === 'has much room') answers[2]?.resolve(answer(true));
-  if (third === 'is full') answers[2]?.reject(new HoldfastError('ENOSPC'));
-  await stored;
-  await new Promise(setImmediate);
-  expect([writer.hasAmpleSpace(policy), writer.isShort]).toEqual([has, !has]);
-});
+])(
+  'counts on two peers beside one with little free space when the third %s: %s',
+  async (third, has) => {
+    const policy = { replicas: 3, minReplicas: 2 };
+    const answer = (hasAmpleSpace: boolean): Answer => ({
+      header: { hasAmpleSpace },
+      body: new Uint8Array(),
+    });
+    const { cluster, answers } = threePeers();
+    const writer = new ChunkWriter(cluster, () => 0);
+    const stored = writer.store(Buffer.from('bytes'), policy);
+    await new Promise(setImmediate);
+    answers[0]?.resolve(answer(true));
+    answers[1]?.resolve(answer(false));
+    if (third === 'has much room') answers[2]?.resolve(answer(true));
+    if (third === 'is full') answers[2]?.reject(new HoldfastError('ENOSPC'));
+    await stored;
+    await new Promise(setImmediate);
+    expect([writer.hasAmpleSpace(policy), writer.isShort]).toEqual([has, !has]);
+  },
+);
 
-it('finds the one partition whose peers have room for a chunk that was promised', async () => {
+it('finds the one partition whose peers have space for a chunk that was promised', async () => {
   const peers = [1, 2, 3].map((number) => ({ number, state: 'up' }));
   const partitions = Array.from({ length: PARTITION_COUNT }, (_, at) => ({
     replicas: at === 77 ? [1, 2] : [1, 3],

@@ -28,11 +28,11 @@ const PARTITION_TRIES = 32;
 /** Spreads consecutive chunks over the partitions (odd, so that every partition has its turn). */
 const PARTITION_STRIDE = 7_919;
 
-/** A writer that tells programs of bytes before they are stored. Peers that say they have much room set some aside for it. */
+/** A writer that tells programs of bytes before they are stored. Peers that say they have much free space set some aside for it. */
 export interface ReservationHolder {
   /** 1 … 32 characters: the same for a process that goes on with its promises, and for nobody else. */
   readonly holder: string;
-  /** Bytes that programs were told of, and that may still need room in chunks. */
+  /** Bytes that programs were told of, and that may still need space in chunks. */
   readonly owedBytes: () => number;
 }
 
@@ -54,7 +54,7 @@ export interface StoringOptions {
   readonly checksums?: readonly number[];
   /** Under which id the bytes are wanted: see {@link ChunkWriter.newChunk}. */
   readonly chunk?: ChunkId;
-  /** Programs were told of the bytes: they may take all the room that is set aside for the {@link ReservationHolder}. */
+  /** Programs were told of the bytes: they may take all the space that is set aside for the {@link ReservationHolder}. */
   readonly usesReservation?: boolean;
   readonly signal?: AbortSignal | undefined;
   /**
@@ -83,7 +83,7 @@ export class ChunkWriter {
   #madeAt = 0;
   #partition = randomBytes(2).readUInt16LE() % PARTITION_COUNT;
   #unfinishedBytes = 0;
-  /** Peers that said with their last copy that they have much room, and when. */
+  /** Peers that said with their last copy that they have much free space, and when. */
   readonly #ampleAtMs = new Map<PeerNumber, number>();
   /** Peers whose last copy failed: they were full, or away. */
   readonly #failing = new Set<PeerNumber>();
@@ -92,7 +92,7 @@ export class ChunkWriter {
   #neededMax = 1;
   #waiting: (() => void)[] = [];
 
-  /** `nowMs`: milliseconds since the epoch. Without `reservationHolder` no room is set aside. */
+  /** `nowMs`: milliseconds since the epoch. Without `reservationHolder` no space is set aside. */
   constructor(
     cluster: ChunkCluster,
     nowMs = (): number => Date.now(),
@@ -106,7 +106,7 @@ export class ChunkWriter {
   /**
    * Resolves when the bytes (1 … LIMITS.chunkBytesMax) are flushed on `minReplicas` peers; copies to
    * the others go on in the background, and what they miss is made good by repair. The buffer may be
-   * reused at once. Throws ENOSPC as soon as too few peers have room, NO_REPLICA when the bounded wait
+   * reused at once. Throws ENOSPC as soon as too few peers have space, NO_REPLICA when the bounded wait
    * is over, EINTR by the signal.
    */
   async write(
@@ -156,7 +156,7 @@ export class ChunkWriter {
         hasFailed = true;
         if (!(error instanceof HoldfastError)) throw error;
         if (error.code === 'ENOSPC') {
-          // Others may have room, at once; each try finds one more that is full.
+          // Others may have space, at once; each try finds one more that is full.
           noSpace = error;
           wait.check(error);
           continue;
@@ -174,19 +174,19 @@ export class ChunkWriter {
     return this.#place(this.#cluster.map, policy, new Set()).chunk;
   }
 
-  /** Whether the next chunk may be refused: too few peers said a moment ago that they have much room. */
+  /** Whether the next chunk may be refused: too few peers said a moment ago that they have much free space. */
   get isShort(): boolean {
     return this.#amplePeers() < this.#neededMax;
   }
 
-  /** Whether enough peers had much room when they stored something a moment ago: a chunk may be stored later. */
+  /** Whether enough peers had much free space when they stored something a moment ago: a chunk may be stored later. */
   hasAmpleSpace(policy: CopyPolicy): boolean {
     return this.#amplePeers() >= policy.minReplicas && this.mayPromise(policy);
   }
 
   /**
    * False when the loss of one more peer would keep such chunks from being stored, while those of the usual two copies go on.
-   * Promised ones would then take the room of all volumes, and keep their own from other hosts.
+   * Promised ones would then take the space of all volumes, and keep their own from other hosts.
    * Also false when too few are up already.
    */
   mayPromise({ minReplicas }: CopyPolicy): boolean {
@@ -227,8 +227,8 @@ export class ChunkWriter {
   }
 
   /**
-   * A new chunk in the next partition whose replicas are all up, in time and have room, if there is one nearby. `isLastResort`:
-   * all partitions are searched for one with enough such replicas, since only a few peers may have set room aside.
+   * A new chunk in the next partition whose replicas are all up, in time and have space, if there is one nearby. `isLastResort`:
+   * all partitions are searched for one with enough such replicas, since only a few peers may have set space aside.
    * `isAfterOutage`: replicas that are down are asked too. The map says whom the system shard's leader reaches, not this host.
    */
   #place(
@@ -292,7 +292,7 @@ export class ChunkWriter {
     this.#madeAt = Math.max(this.#madeAt, before);
   }
 
-  /** `full`: gets the peers that have no room. */
+  /** `full`: gets the peers that have no space. */
   async #send(
     place: Place,
     {
@@ -310,7 +310,7 @@ export class ChunkWriter {
         `${needed} copies are needed, and too few peers take data; start or replace the others, or lower min-replicas`,
       );
     const peers = this.#overdue.toSendTo(place.peers, isEnough, this.#failing);
-    // Copies of a refused chunk keep their room for a day. So when it depends on failing peers, these are asked first.
+    // Copies of a refused chunk keep their space for a day. So when it depends on failing peers, these are asked first.
     const sound = peers.filter((peer) => !this.#failing.has(peer));
     const later = isEnough(sound) ? [] : sound;
     const mayGoOn = Promise.withResolvers<boolean>();
@@ -351,7 +351,7 @@ export class ChunkWriter {
     });
   }
 
-  /** A chunk that is not promised may use the share too, or a disk would seem full early. It leaves room for what is owed. */
+  /** A chunk that is not promised may use the share too, or a disk would seem full early. It leaves space for what is owed. */
   #claim(usesReservation: boolean): { claim?: { holder: string; keepBytes: number } } {
     if (this.#reservationHolder === undefined) return {};
     const { holder, owedBytes } = this.#reservationHolder;

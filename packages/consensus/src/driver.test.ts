@@ -216,7 +216,7 @@ describe('consensus driver', () => {
     expect(Math.max(...mock.calls.map(([entries]) => entries.length))).toBe(1);
   });
 
-  it('keeps as many large entries as the tail has room for', async () => {
+  it('keeps as many large entries as the tail has space for', async () => {
     const compaction = { everyEntries: 1e6, everyBytes: 1000, tailEntries: 100, tailBytes: 350 };
     const on = await start(1, { shards: [ONE], driver: { compaction } });
     const { driver } = await on.leader(ONE);
@@ -226,7 +226,7 @@ describe('consensus driver', () => {
     expect(lastIndex - firstIndex + 1).toBe(3);
   });
 
-  it('puts its state off for a peer that had no room, and sends it again later', async () => {
+  it('puts its state off for a peer that had no space, and sends it again later', async () => {
     const on = await start(3, { shards: [ONE], driver: { compaction: SHORT_LOG } });
     const leader = await on.leader(ONE);
     const away = [1, 2, 3].find((peer) => peer !== leader.number)!;
@@ -277,7 +277,7 @@ describe('consensus driver', () => {
     expect(['NO_QUORUM', 'UNKNOWN_OUTCOME']).toContain(outcomes[0]);
   });
 
-  it('refuses proposals while the disk is full, and takes them again when it has room', async () => {
+  it('refuses proposals while the disk is full, and takes them again when it has space', async () => {
     const disk = new FaultyDisk();
     const on = await start(1, { wal: { disk, retryMs: 1, segmentBytes: 65_536 } });
     await propose(on, 'before');

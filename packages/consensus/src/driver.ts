@@ -87,11 +87,11 @@ export interface DriverOptions {
   readonly waitMs?: number;
   readonly observer?: ConsensusObserver;
   /**
-   * Asked when the disk of the log is full: whether the shard may soon be led by a peer with room, so
+   * Asked when the disk of the log is full: whether the shard may soon be led by a peer with space, so
    * that a proposal should come again (OVERLOADED) and not fail (ENOSPC). Never.
    */
   readonly isLeaving?: (shard: ShardId) => boolean;
-  /** Whether a shard has no quorum without a full disk: proposals that take room fail with ENOSPC then. Never. */
+  /** Whether a shard has no quorum without a full disk: proposals that take space fail with ENOSPC then. Never. */
   readonly needsFullFollower?: (shard: ShardId) => boolean;
 }
 

@@ -137,7 +137,7 @@ describe('intent logs of a peer', () => {
   it.each([
     ['a higher', 9],
     ['after a step of the clock, a lower', 5],
-  ])('stay when the first entry of an older log comes late, with %s turn', async (_, epoch) => {
+  ])('stay when the first entry of an older log comes late, with %s epoch', async (_, epoch) => {
     const newer = { ...ID, epoch };
     await logs.begin(newer, 'node/1');
     await add(1);

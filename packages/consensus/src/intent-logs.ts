@@ -162,7 +162,7 @@ export class IntentLogs {
 
   /**
    * What the session had in logs before is in the shard: it has begun to use this one. Calls of a killed daemon may come late,
-   * and turns follow a clock. So a log is older only if both its turn and its beginning here say so.
+   * and epochs follow a clock. So a log is older only if both its epoch and its beginning here say so.
    */
   #dropOlder(id: IntentLogId, ownGroup: number): void {
     const common = prefixOf(id);

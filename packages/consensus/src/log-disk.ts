@@ -127,7 +127,7 @@ class DirectoryFile implements LogFile {
   }
 }
 
-/** A flush that finds no room has lost something: that is no full disk to wait for. */
+/** A flush that finds no space has lost something: that is no full disk to wait for. */
 function flushFailed(cause: unknown): Error {
   return Object.assign(new Error(String(cause), { cause }), { code: 'EIO' });
 }

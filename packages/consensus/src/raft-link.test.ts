@@ -80,7 +80,7 @@ describe('link to a peer', () => {
     link.close();
   });
 
-  it('gathers while a frame is on its way, and lets signs of life overtake entries', async () => {
+  it('gathers while a frame is on its way, and lets heartbeats overtake entries', async () => {
     const { link, dialed } = linkOf();
     link.send(append(1, 10));
     await turn();

@@ -31,7 +31,7 @@ export interface PeerLinkOptions {
 }
 
 /**
- * All that goes to one peer. Signs of life and votes overtake entries that wait. While a frame is not
+ * All that goes to one peer. Heartbeats and votes overtake entries that wait. While a frame is not
  * taken by the network yet, the next one gathers.
  */
 export class PeerLink {

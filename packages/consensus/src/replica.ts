@@ -118,7 +118,7 @@ export class ShardReplica {
     return this.#options.machine;
   }
 
-  /** True while the state is void: see ShardHost.loseState. */
+  /** True while the state is invalid: see ShardHost.loseState. */
   get isStateless(): boolean {
     return this.#isStateless;
   }
@@ -285,7 +285,7 @@ export class ShardReplica {
     return this.#tail;
   }
 
-  /** Puts another member's state in the place of a void one. The log goes on meanwhile. */
+  /** Puts another member's state in the place of an invalid one. The log goes on meanwhile. */
   async #adoptState({ meta, read }: SpooledState): Promise<void> {
     await this.#settling;
     await this.#options.machine.install(meta, read());
@@ -441,7 +441,7 @@ export class ShardReplica {
     }
   }
 
-  /** The group hands out no more than a bounded amount until the machine has room again. */
+  /** The group hands out no more than a bounded amount until the machine has space again. */
   #settle(index: LogIndex, pause: Promise<void> | undefined): void {
     const { machine, log, wake } = this.#options;
     const settling = (pause?.then(() => machine.settled()) ?? machine.settled()).then(() => {
@@ -459,7 +459,7 @@ export class ShardReplica {
     if (!this.#isClosed && !this.#isStateless) this.#compaction.compact(tail);
   }
 
-  /** What is told of the state when it is sent as it is now. Throws NOT_LEADER when it is void, or being replaced. */
+  /** What is told of the state when it is sent as it is now. Throws NOT_LEADER when it is invalid, or being replaced. */
   stateMeta(): SnapshotMeta {
     // The machine has the new state before `#applied` says so: a receiver would apply entries twice.
     if (this.#isStateless || this.#isInstalling) throw this.notLeader();

@@ -179,7 +179,7 @@ class TwoDisks implements LogDisk {
   #isGivenUp = false;
   #removed: Promise<void> | undefined;
 
-  /** `need.look` is awaited before files are made: is there room for two? */
+  /** `need.look` is awaited before files are made: is there space for two? */
   constructor(
     first: LogDisk,
     second: LogDisk,
@@ -236,7 +236,7 @@ class TwoDisks implements LogDisk {
 
   async create(name: string, length: number): Promise<LogFile> {
     await this.#need.look();
-    await this.isDouble(); // a copy that is not wanted any more makes room first
+    await this.isDouble(); // a copy that is not wanted any more frees space first
     const first = await this.#first.create(name, length);
     try {
       const second = await this.#inSecond((disk) => disk.create(name, length));

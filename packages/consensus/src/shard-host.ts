@@ -33,7 +33,7 @@ export interface StateMachine {
    * `ShardHost.loseState`. Until then this replica does not lead. Absent: it always is.
    */
   verify?(): Promise<void>;
-  /** The state is void: `applied` is 0 and reads throw until `install` has put another in its place. */
+  /** The state is invalid: `applied` is 0 and reads throw until `install` has put another in its place. */
   forget?(): void;
   /** The whole state as of this call, in pieces; entries applied while it is read are not in it. */
   wholeState(): AsyncIterable<Uint8Array>;
@@ -65,7 +65,7 @@ export interface ShardMembers {
 /** What a call may be given. */
 export interface ShardCallOptions {
   readonly signal?: AbortSignal;
-  /** Of a proposal: it needs room for good, and is refused before those are that make some. */
+  /** Of a proposal: it needs space for good, and is refused before those are that make some. */
   readonly takesSpace?: boolean;
 }
 
@@ -109,7 +109,7 @@ export interface ShardHost {
    * state takes its place. The log is kept.
    */
   loseState(shard: ShardId): void;
-  /** Shards whose state here is void, until another member's has come. */
+  /** Shards whose state here is invalid, until another member's has come. */
   stateless(): readonly ShardId[];
   /**
    * Members of a shard that have much to catch up on, as far as this peer knows. A leader names the followers that get the

@@ -36,7 +36,7 @@ import {
 const EXCHANGE = '/holdfast.v1.Raft/Exchange';
 
 const CHANNEL_OPTIONS: ClientOptions = {
-  // A connection of its own: chunks, control calls and whole states never delay a sign of life.
+  // A connection of its own: chunks, control calls and whole states never delay a heartbeat.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_retries': 0,
   'grpc-node.flow_control_window': FLOW_WINDOW_BYTES,

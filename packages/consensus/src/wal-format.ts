@@ -41,13 +41,13 @@ const FORMAT_VERSION = 1;
 
 /** Types of records. */
 export const RECORD = {
-  /** One entry; entries at and after its index that came before it are void. */
+  /** One entry; entries at and after its index that came before it are invalid. */
   entry: 1,
   /** term; index: commit; payload: vote (u53, 0 none). */
   hardState: 2,
   /** Entries up to index (of term) are part of the state; payload: membership at index. */
   mark: 3,
-  /** The group's records so far are void. */
+  /** The group's records so far are invalid. */
   reset: 4,
   /** Last record of an orderly stop; of no group. */
   closed: 5,

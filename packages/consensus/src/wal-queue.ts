@@ -9,7 +9,7 @@ export interface QueuedRecord {
   readonly onWritten?: (place: RecordPlace) => void;
   /** A crash must not come between it and the next: they go into one batch. */
   readonly isGlued?: boolean;
-  /** It voids entries that were asked for before. */
+  /** It invalidates entries that were asked for before. */
   readonly isReplacing?: boolean;
   /** Of the last record of a request. */
   readonly onDurable?: () => void;
@@ -19,7 +19,7 @@ const EMPTY = new Uint8Array(0);
 /** Bytes that a lazy record takes at most, for the estimate of how many still fit. */
 const LAZY_BYTES = 512;
 
-/** Voids all of a group's records so far; what follows it must not be torn from it. */
+/** Invalidates all of a group's records so far; what follows it must not be torn from it. */
 export function resetRecord(group: number, isGlued = true): QueuedRecord {
   const record = { type: RECORD.reset, kind: 0, group, term: 0, index: 0, payload: EMPTY };
   return { record, isGlued };
@@ -105,7 +105,7 @@ export class WalQueue {
     this.#lazy.set(log.group, Object.assign(lazy, value));
   }
 
-  /** A hard state on its way makes an older lazy one void. */
+  /** A hard state on its way makes an older lazy one invalid. */
   dropLazyHardState(group: number): void {
     const lazy = this.#lazy.get(group);
     delete lazy?.hardState;

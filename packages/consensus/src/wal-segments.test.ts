@@ -13,7 +13,7 @@ function onFatal(error: Error): never {
   throw error;
 }
 
-it('a log goes on in smaller files while a disk has little room, and says so before it is full', async () => {
+it('a log goes on in smaller files while a disk has little free space, and says so before it is full', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-wal-'));
   let freeBytes = 1024 * MIB;
   const disk = { ...directoryDisk(directory), freeBytes: () => Promise.resolve(freeBytes) };
@@ -88,14 +88,14 @@ async function afterFullDisk(): Promise<{ disk: FaultyDisk; wal: Wal; failures: 
   return { disk, wal, failures };
 }
 
-it('a log goes on when it looks for room again just while it begins a new file', async () => {
+it('a log goes on when it looks for space again just while it begins a new file', async () => {
   const { disk, wal, failures } = await afterFullDisk();
   disk.beforeSync = async () => void (await vi.runOnlyPendingTimersAsync());
   await wal.create(1, membershipOf([1]));
   expect(failures).toEqual([]);
 });
 
-it('a log waits when a disk that copies on write has no room for the header of a new file', async () => {
+it('a log waits when a disk that copies on write has no space for the header of a new file', async () => {
   const { disk, wal, failures } = await afterFullDisk();
   disk.afterWrite = () => {
     throw Object.assign(new Error('disk full'), { code: 'ENOSPC' });
@@ -138,7 +138,7 @@ it('a log grows for others only so far, and shrinks again without a further entr
   await Promise.all([wal.close(), again.close()]);
 });
 
-it('a log that has no room for its next file gives back an old one as soon as nobody needs it', async () => {
+it('a log that has no space for its next file gives back an old one as soon as nobody needs it', async () => {
   const disk = new FaultyDisk();
   const segmentBytes = 16 * 1024;
   disk.freeBytes = async () => (2 - disk.files.size) * segmentBytes;

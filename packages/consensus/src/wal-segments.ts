@@ -4,7 +4,7 @@ import type { LogDisk, LogFile } from './log-disk.ts';
 import { encodeSegmentHeader, SEGMENT_HEADER_BYTES } from './wal-format.ts';
 import { type Segment, segmentName } from './wal-recovery.ts';
 
-/** True for errors that say: no room on this disk now. */
+/** True for errors that say: no space on this disk now. */
 export function isNoSpace(error: unknown): boolean {
   const code = (error as { code?: unknown } | null)?.code;
   return code === 'ENOSPC' || code === 'EDQUOT';
@@ -13,7 +13,7 @@ export function isNoSpace(error: unknown): boolean {
 /** A new log begins with a small segment and each is larger than the one before: a new peer starts at once. */
 const FIRST_SEGMENT_BYTES = 4 * 1024 * 1024;
 const GROWTH = 4;
-/** On a disk without room for many segments each is only as large as the largest entries need. */
+/** On a disk without space for many segments each is only as large as the largest entries need. */
 const SMALL_SEGMENT_BYTES = 16 * 1024 * 1024;
 const SEGMENTS_MIN = 16;
 
@@ -65,17 +65,17 @@ export class SegmentSet {
     this.end = end;
   }
 
-  /** No room for a further segment, or hardly any for the state beside the log. */
+  /** No space for a further segment, or hardly any for the state beside the log. */
   get isFull(): boolean {
     return this.#hasNoSpare || this.#isLow;
   }
 
-  /** Little room is left, which is for changes that make some. */
+  /** Little space is left, which is for changes that make some. */
   get isScarce(): boolean {
     return this.isFull || this.#isScarce;
   }
 
-  /** Whether there is room to keep entries that only other peers need. */
+  /** Whether there is space to keep entries that only other peers need. */
   get mayGrow(): boolean {
     const hasSpace = this.#freeBytes >= this.#options.scarceBytes + KEPT_FREE_BYTES_MIN;
     return hasSpace && this.count <= KEPT_SEGMENTS_MAX;
@@ -235,7 +235,7 @@ export class SegmentSet {
   }
 }
 
-/** Writes the beginning of a file. False: no room, as on a disk that copies on write. */
+/** Writes the beginning of a file. False: no space, as on a disk that copies on write. */
 async function isWritten(file: LogFile, bytes: Uint8Array): Promise<boolean> {
   try {
     await file.write([bytes], 0);

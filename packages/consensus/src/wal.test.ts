@@ -387,7 +387,7 @@ describe('write-ahead log', () => {
     expect([...pinned]).toEqual([1]);
   });
 
-  it('reads entries back that memory had no room for', async () => {
+  it('reads entries back that memory had no space for', async () => {
     const disk = new FaultyDisk();
     const wal = await openWal(disk, { cacheBytesMax: 3000 });
     await wal.create(1, MEMBERS);

@@ -39,7 +39,7 @@ export interface WalOptions {
   readonly batchBytesMax?: number;
   /** Bytes of the disk that stay free; with less, proposals should be refused. 32 MiB. */
   readonly reserveBytes?: number;
-  /** Bytes free with less of which proposals that take room should be refused. 56 MiB. */
+  /** Bytes free with less of which proposals that take space should be refused. 56 MiB. */
   readonly scarceBytes?: number;
   /** Milliseconds between attempts while the disk is full. 1000. */
   readonly retryMs?: number;
@@ -57,7 +57,7 @@ export interface WalOptions {
 /** What one group wants to be durable. */
 export interface WalRequest {
   readonly group: number;
-  /** Follow one another; stored ones at or above the first one's index are void. */
+  /** Follow one another; stored ones at or above the first one's index are invalid. */
   readonly entries?: readonly Entry[];
   readonly hardState?: HardState;
   /** A state from the leader was installed: the log is empty after it. */
@@ -66,7 +66,7 @@ export interface WalRequest {
   readonly mustSync: boolean;
 }
 
-/** With no more segments than these, and room on the disk, old ones are only given back when a new one is begun. */
+/** With no more segments than these, and space on the disk, old ones are only given back when a new one is begun. */
 const USUAL_SEGMENTS_MAX = 3;
 const OPEN_PLACES = new Set<string>();
 /** Bytes of a segment kept free for headers and for records that must share a batch. */
@@ -153,12 +153,12 @@ export class Wal {
     return this.#groups;
   }
 
-  /** No room for a further segment: new proposals should be refused; what is under way has a reserve. */
+  /** No space for a further segment: new proposals should be refused; what is under way has a reserve. */
   get isFull(): boolean {
     return this.#segments.isFull;
   }
 
-  /** Little room is left: changes that need some should be refused, and those let pass that make some. */
+  /** Little space is left: changes that need some should be refused, and those let pass that make some. */
   get isScarce(): boolean {
     return this.#segments.isScarce;
   }
@@ -252,7 +252,7 @@ export class Wal {
     const oldest = log.oldestEntrySegment();
     log.compact(mark);
     this.#queue.later(log, { mark });
-    // A log that has grown, or is short of room, must shrink, also when little is written from now on.
+    // A log that has grown, or is short of space, must shrink, also when little is written from now on.
     const mustShrink = this.segmentCount > USUAL_SEGMENTS_MAX || this.isScarce;
     if (!mustShrink || log.oldestEntrySegment() === oldest || this.#isClosed) return;
     this.#isCleaningDue = true;
@@ -331,7 +331,7 @@ export class Wal {
     this.#evict();
   }
 
-  /** A disk that has no room even for blocks it promised (copy on write) is waited for: nothing was acknowledged. */
+  /** A disk that has no space even for blocks it promised (copy on write) is waited for: nothing was acknowledged. */
   async #writeOut(file: LogFile, parts: readonly Uint8Array[], start: number): Promise<void> {
     for (;;) {
       try {
@@ -380,7 +380,7 @@ export class Wal {
     }
   }
 
-  /** One batch that makes all of the group's records in a segment void; undefined when that is too much. */
+  /** One batch that makes all of the group's records in a segment invalid; undefined when that is too much. */
   #rewrite(log: GroupLog, segment: number): QueuedRecord[] | undefined {
     const state = [markRecord(log, log.snapshot()), hardStateRecord(log, log.hardState)];
     if (log.oldestEntrySegment() > segment) return state;

@@ -1,4 +1,4 @@
-/** Has the file system keep room for a file that will grow. */
+/** Has the file system keep space for a file that will grow. */
 import type { FileHandle } from 'node:fs/promises';
 import koffi from 'koffi';
 
@@ -7,8 +7,8 @@ const fallocate = koffi
   .func('int fallocate(int fd, int mode, int64_t offset, int64_t length)');
 
 /**
- * Makes a file at least `bytes` long, with room on the disk for all of it (fallocate(2), which Node.js does not have).
- * False when the file system cannot, or has no room.
+ * Makes a file at least `bytes` long, with space on the disk for all of it (fallocate(2), which Node.js does not have).
+ * False when the file system cannot, or has no space.
  */
 export function preallocate(file: FileHandle, bytes: number): Promise<boolean> {
   return new Promise((resolve) => {

@@ -7,12 +7,12 @@ const BYTES_MIN = 64 * 2 ** 20;
 /** LevelDB rewrites some 100 MiB of tables before it deletes the old ones, and stops for good when that fails. */
 const BYTES_MAX = 512 * 2 ** 20;
 
-/** Bytes that are free on a disk, and those that have to be for writes that take room for good. */
+/** Bytes that are free on a disk, and those that have to be for writes that take space for good. */
 export interface DiskReserve {
   readonly freeBytes: number;
   /** With less, no chunks are taken: the whole reserve. */
   readonly forChunks: number;
-  /** With less, only changes pass that take no room. */
+  /** With less, only changes pass that take no space. */
   readonly forMetadata: number;
 }
 

@@ -9,7 +9,7 @@ const SEEK_DATA = 3;
 const SEEK_HOLE = 4;
 
 /**
- * An offset, `from` or later, behind which a file has only holes and room that was set aside (lseek(2), which Node.js does
+ * An offset, `from` or later, behind which a file has only holes and space that was set aside (lseek(2), which Node.js does
  * not have). Where the file system cannot tell, it is the file's size. Moves the position of the file.
  */
 export async function writtenEnd(file: FileHandle, from: number): Promise<number> {

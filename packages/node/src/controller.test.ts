@@ -104,7 +104,7 @@ it('a leader that was deposed and elected again within a round gives all a whole
   } as unknown as ControllerOptions);
   controller.start();
   await vi.advanceTimersByTimeAsync(100);
-  // Signs of life went to the leader of term 2.
+  // Heartbeats went to the leader of term 2.
   [now, term] = [6_000, 3];
   await vi.advanceTimersByTimeAsync(500);
   expect(executeAsLeader).not.toHaveBeenCalled();

@@ -81,7 +81,7 @@ export interface Core extends CoreInput {
   readonly registry: Registry;
   readonly groups: ShardGroups;
   readonly leadership: Leadership;
-  /** Room here for what shards write that this peer leads. */
+  /** Space here for what shards write that this peer leads. */
   readonly leaderDiskSpace: () => Promise<LeaderDiskSpace>;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;

@@ -147,7 +147,7 @@ describe('balance', () => {
       expect(Math.abs(count / (PARTITION_COUNT / 5) - 1)).toBeLessThan(0.1);
   });
 
-  it('refuses a cluster without room', () => {
+  it('refuses a cluster without space', () => {
     expect(() => balance([], [], 3)).toThrow(RangeError);
   });
 

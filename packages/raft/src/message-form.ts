@@ -4,7 +4,7 @@ import { decodeMembership, EMPTY_MEMBERSHIP, isWellFormed, sameMembership } from
 import type { Append, Heartbeat, Message } from './messages.ts';
 import type { LogIndex, ReplicaId, Term } from './numbers.ts';
 
-/** No group counts so far. A term that is taken over must leave room to count on: it never goes back. */
+/** No group counts so far. A term that is taken over must leave space to count on: it never goes back. */
 const NUMBER_MAX = 1e15;
 
 /** Throws BAD_REQUEST. Only before the message has touched any state, so that a peer's fault does not become ours. */

@@ -56,7 +56,7 @@ export interface AppendReply extends Envelope {
   readonly hintTerm: Term;
 }
 
-/** Leader's sign of life; no entries, so that it never queues behind them. */
+/** Leader's heartbeat; no entries, so that it never queues behind them. */
 export interface Heartbeat extends Envelope {
   readonly kind: 'heartbeat';
   /** Never above what the receiver is known to hold. */

@@ -103,7 +103,7 @@ function sendAppend(replica: Replica, progress: Progress): void {
 
 function sendSnapshot(replica: Replica, progress: Progress): void {
   if (!progress.isActive) {
-    // Nobody there to take so much; the next sign of life lifts the pause.
+    // Nobody there to take so much; the next heartbeat lifts the pause.
     progress.becomeProbe(progress.next);
     progress.isPaused = true;
     return;

@@ -130,7 +130,7 @@ export type RegistryChange =
       readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean };
       /** Which shard keeps it; chosen when absent. */
       readonly shard?: ShardId;
-      /** CONFLICT when the name is free, but was a volume's in this turn or later: late-changes.ts. */
+      /** CONFLICT when the name is free, but was a volume's in this revision or later: late-changes.ts. */
       readonly since?: number;
     }
   /** The shard refused to make it: its name is free again. No change when it is ready. */
@@ -150,7 +150,7 @@ export type RegistryChange =
       readonly number?: VolumeNumber;
       readonly force: boolean;
       readonly forGood?: boolean;
-      /** NOT_FOUND when the volume was made or brought back in this turn or later: late-changes.ts. */
+      /** NOT_FOUND when the volume was made or brought back in this revision or later: late-changes.ts. */
       readonly since?: number;
     }
   | TrashChange
@@ -198,7 +198,7 @@ export type RegistryChange =
       /** NOT_FOUND unless this is the volume that has the name. */
       readonly number?: VolumeNumber;
       readonly policy: Partial<VolumePolicy>;
-      /** Refused when it would undo what was done from this turn on: late-changes.ts. */
+      /** Refused when it would undo what was done from this revision on: late-changes.ts. */
       readonly since?: number;
     }
   /** The volume's shard may have another policy, or is about to get one. Answers the volume and `revision`. NOT_FOUND. */
@@ -208,7 +208,7 @@ export type RegistryChange =
       /** Of a change of access that the shard is to hear of first: refused as that will be. */
       readonly since?: number;
     }
-  /** The shard has the policy of that turn. Without effect when there is a later doubt. */
+  /** The shard has the policy of that revision. Without effect when there is a later doubt. */
   | { readonly op: 'policy-told'; readonly volume: VolumeNumber; readonly revision: number }
   /**
    * The snapshot that was due at `due` (ISO 8601) is made; `schedule` is the one that asked for it.

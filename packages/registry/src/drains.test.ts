@@ -39,7 +39,7 @@ const drain = (peer: number, force = false) =>
   ({ op: 'drain-peer', peer: numberOf(peer), force }) as const;
 
 describe('a peer that is drained', () => {
-  it('gives its data to others, and stays empty whatever signs of life say', () => {
+  it('gives its data to others, and stays empty whatever heartbeats say', () => {
     const bench = withPeers(4);
     expect(bench.do(drain(2)).peer).toMatchObject({ state: 'draining', isDrained: true });
     const left = () => holdingsOf(numberOf(2), bench.map.partitions, []).partitions;

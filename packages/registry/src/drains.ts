@@ -108,7 +108,7 @@ export function activatePeer(
   if (peer === undefined) return refuse('NOT_FOUND', `there is no peer ${number}`);
   if (peer.record.isDrained !== true) return unchanged({ peer: peer.record });
   const { isDrained: _, ...rest } = peer.record;
-  // One that is out comes up with its next sign of life; one whose disk failed says so again.
+  // One that is out comes up with its next heartbeat; one whose disk failed says so again.
   const record: PeerRecord = { ...rest, state: rest.state === 'draining' ? 'up' : rest.state };
   putPeerState(records, peer, record);
   return done({ peer: record });

@@ -1,5 +1,5 @@
 /**
- * Refuses changes that were held up while others went on. Their caller has read the registry's turn before its first try,
+ * Refuses changes that were held up while others went on. Their caller has read the registry's revision before its first try,
  * and sends it as `since`. Commands of older logs have none: they are not refused, and leave nothing new in the state.
  * See docs/decisions/0028-late-changes.md.
  */
@@ -81,7 +81,7 @@ export function refuseLateSet(
   return refuse('CONFLICT', message, { mayBeLate: true });
 }
 
-/** The number of a use is the turn of its attach. */
+/** The number of a use is the revision of its attach. */
 export function refuseLateRelease(
   { record: { name }, uses = [] }: StoredVolume,
   { host, since }: Asked & { readonly host: string },

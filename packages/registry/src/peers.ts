@@ -103,7 +103,7 @@ export function registerPeer(
     );
   }
   if (namesake !== undefined) dropPeer(records, namesake);
-  // Its first sign of life makes it up; until then nothing may depend on it.
+  // Its first heartbeat makes it up; until then nothing may depend on it.
   return done({ peer: addPeer(records, peer, serial, 'out') });
 }
 

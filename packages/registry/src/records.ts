@@ -46,7 +46,7 @@ export interface StoredPeer {
   readonly record: PeerRecord;
   /** Serials of the certificates it was given, newest last. */
   readonly serials: readonly string[];
-  /** The peer whose place it took, until its first sign of life: so long the token for that may repeat its join. */
+  /** The peer whose place it took, until its first heartbeat: so long the token for that may repeat its join. */
   readonly replaces?: PeerNumber;
   /** Present, even if empty, when others gave it up without having all its data. See lastKeeperOf. */
   readonly lastKeeperOf?: readonly number[];
@@ -63,13 +63,13 @@ export interface StoredVolume {
     readonly by: string;
     readonly count: number;
   }[];
-  /** The turn in which it was made, or last brought back: late-changes.ts. */
+  /** The revision in which it was made, or last brought back: late-changes.ts. */
   readonly cameRevision?: number;
-  /** The turn in which each option was last set: late-changes.ts. */
+  /** The revision in which each option was last set: late-changes.ts. */
   readonly setRevisions?: Readonly<Partial<Record<PolicyKey, number>>>;
   /** Present from begin-remove on. */
   readonly removal?: Removal;
-  /** The turn since which its shard may hold it to another quota or access than its policy says: policy-revisions.ts. */
+  /** The revision since which its shard may hold it to another quota or access than its policy says: policy-revisions.ts. */
   readonly doubtRevision?: number;
 }
 
@@ -251,7 +251,7 @@ export class RegistryRecords {
     return this.#answers.get(id)?.result;
   }
 
-  /** The results of all commands from this turn on; undefined when some are not kept any more. */
+  /** The results of all commands from this revision on; undefined when some are not kept any more. */
   answersSince(revision: number): RegistryResult[] | undefined {
     const results: RegistryResult[] = [];
     const { answered } = this.present;

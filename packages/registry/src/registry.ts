@@ -52,7 +52,7 @@ export class RegistryState {
     return this.#records.cluster;
   }
 
-  /** The turn of the next command: how many were answered so far. */
+  /** The revision of the next command: how many were answered so far. */
   get revision(): number {
     return this.#records.cluster?.answered ?? 0;
   }

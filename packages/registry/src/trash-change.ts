@@ -1,6 +1,6 @@
 import type { VolumeNumber } from '@holdfast/protocol';
 
-/** Changes of what is in the trash. `since`: NOT_FOUND for a volume that was removed in this turn or later (late-changes.ts). */
+/** Changes of what is in the trash. `since`: NOT_FOUND for a volume that was removed in this revision or later (late-changes.ts). */
 export type TrashChange =
   /** The shard has made the volume unreachable: it is in the trash, and its name is free again. */
   | {

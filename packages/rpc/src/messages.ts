@@ -74,7 +74,7 @@ export interface RenewAnswer {
   readonly cert: string;
 }
 
-/** A sign of life. */
+/** A heartbeat. */
 export const HEARTBEAT = FACTS.omit({ name: true }).extend({
   /** Its disk takes no chunks any more: they are to be copied elsewhere. */
   isDiskFailed: z.boolean().optional(),

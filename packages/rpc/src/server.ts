@@ -66,7 +66,7 @@ export type MemberCall = Pick<Unary, 'getAuthContext' | 'getPeer' | 'metadata'>;
 /**
  * Speaks TLS with everyone and asks for a certificate. Who has one of the cluster's authority is served
  * by `server`, where each method says which roles it takes. Who has none reaches another one, which has
- * little room: there he can join, and everything else is refused.
+ * little free space: there he can join, and everything else is refused.
  */
 export class RpcServer {
   /** For parts that add services of their own; they must check each call with {@link peerOf}. */

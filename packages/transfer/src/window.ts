@@ -10,7 +10,7 @@ export class StepWindow {
   #bytes = 0;
   #failure: { readonly error: unknown } | undefined;
 
-  /** Begins a step when there is room, to be done when `after` are; its result is kept from going unheard. */
+  /** Begins a step when there is space, to be done when `after` are; its result is kept from going unheard. */
   async begin<T>(
     { bytes = 0, after }: { readonly bytes?: number; readonly after: readonly Promise<unknown>[] },
     work: () => Promise<T>,

@@ -97,7 +97,7 @@ async function existing(path: string): Promise<BigIntStats | undefined> {
   }
 }
 
-/** Makes room for something that is not a directory. A directory in the way is not removed. */
+/** Makes space for something that is not a directory. A directory in the way is not removed. */
 async function clear(path: string, name: string): Promise<void> {
   const found = await existing(path);
   if (found === undefined) return;

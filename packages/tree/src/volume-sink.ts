@@ -287,7 +287,7 @@ class VolumeDirectory implements SinkDirectory {
     return new VolumeFile(this.#writer, answer, file);
   }
 
-  /** Makes room for something else. A directory in the way is not removed. */
+  /** Makes space for something else. A directory in the way is not removed. */
   async #clear(name: string): Promise<void> {
     try {
       await this.#writer.fileSystem.unlink(this.#node, name, this.#writer.context());

@@ -20,7 +20,7 @@ import { readInto } from './volume-read.ts';
 /** Targets of symbolic links that are asked for at a time. */
 const TARGETS_MAX = 16;
 /**
- * Reserved room counts as allocated, so a file that looks full may have holes. From this length on
+ * Reserved space counts as allocated, so a file that looks full may have holes. From this length on
  * a range of it is asked about: the question then costs little beside the reading.
  */
 const ASKED_BYTES_MIN = 2 ** 20;

@@ -34,7 +34,7 @@ export class ClusterBackend implements VolumeBackend {
   /** Volumes whose last attach or detach was not answered. */
   readonly #doubted = new Set<string>();
 
-  /** `staleFiles`: how many files of a volume programs of this host have open that are void. */
+  /** `staleFiles`: how many files of a volume programs of this host have open that are stale. */
   constructor(
     client: ClusterClient,
     fills: FillStarter,

@@ -29,7 +29,7 @@ it('counts as none when it cannot be read', () => {
   expect(file.read(LOG)).toBeUndefined();
 });
 
-it('keeps the old content when only a part of the new one has room', () => {
+it('keeps the old content when only a part of the new one has space', () => {
   const { file, path } = written();
   const script = `const { StateFile } = await import(process.argv[1]);
     new StateFile(process.argv[2], 1).write('x'.repeat(10_000));`;

@@ -69,7 +69,7 @@ it.for([
   context.skip(process.geteuid?.() !== 0, 'only root can make a device');
   const program = `import { writeArchive } from '${new URL('archive-files.ts', import.meta.url).href}';
     await writeArchive(process.argv[1], [Buffer.alloc(65_536, 1)]);`;
-  // The device is larger than the room behind it. Once it is open and detached, it goes with the process.
+  // The device is larger than the space behind it. Once it is open and detached, it goes with the process.
   const shell = `mount -t tmpfs -o size=4k tmpfs "$2" && truncate -s 1M "$2/disk" &&
     device=$(losetup -f --show "$2/disk") && exec 9<"$device" && losetup -d "$device" &&
     exec "$0" -e "$1" ${target}`;

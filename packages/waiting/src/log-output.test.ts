@@ -3,7 +3,7 @@ import { Writable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { logOutput } from './log-output.ts';
 
-it('outlasts a full disk, and writes again when there is room', () => {
+it('outlasts a full disk, and writes again when there is space', () => {
   const daemon = `
     import { readFileSync, rmSync } from 'node:fs';
     import { setImmediate } from 'node:timers/promises';

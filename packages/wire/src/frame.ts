@@ -5,7 +5,7 @@
  * | 0      | 2     | magic 0x4846 ("HF")                                             |
  * | 2      | 1     | PROTOCOL_VERSION                                                |
  * | 3      | 1     | type                                                            |
- * | 4      | 4     | request id; 0 for notices and signs of life                     |
+ * | 4      | 4     | request id; 0 for notices and heartbeats                     |
  * | 8      | 4     | bytes of payload that follow                                    |
  * | 12     | 4     | bytes of the body that follows in segments (request, response)  |
  * | 16     | 4     | CRC-32 (IEEE) of the payload                                    |

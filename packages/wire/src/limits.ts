@@ -24,7 +24,7 @@ export const WIRE_LIMITS = {
   handshakeMsMax: 10_000,
   /** Bytes handed to the socket and not yet sent; beyond it segments wait. */
   unsentBytesMax: 2 * 2 ** 20,
-  /** Milliseconds of silence after which a sign of life is asked for, and after which the peer is dead. */
+  /** Milliseconds of silence after which a heartbeat is asked for, and after which the peer is dead. */
   pingAfterMs: 1_500,
   deadAfterMs: 4_200,
   /** Milliseconds for requests under way when an end closes. */

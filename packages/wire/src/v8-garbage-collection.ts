@@ -60,7 +60,7 @@ export function garbagePercent(usedBytes: number): number {
 }
 
 /**
- * By itself V8 leaves room for as little as 8 MiB. Under small synced writes it then marked the whole heap more than once a
+ * By itself V8 leaves space for as little as 8 MiB. Under small synced writes it then marked the whole heap more than once a
  * second, for a sixth of their processor time.
  */
 function leaveSpaceForGarbage(): void {

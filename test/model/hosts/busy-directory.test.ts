@@ -138,7 +138,7 @@ describe('a host does not cache a file that it holds', () => {
       expect([a.mount.writeBack.holds(log), a.files.isCached(log)]).toEqual([true, false]);
     }));
 
-  it('in an uncached part', () =>
+  it('in a no-cache subtree', () =>
     withDelegations(async (a, _, shard) => {
       const log = await a.node('/a/log');
       await shard.run({ op: 'stop-caching', ino: log.ino });

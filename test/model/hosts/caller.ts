@@ -22,7 +22,7 @@ const LOOK_AGAIN_MS = 200;
 const WORK_CALLS = 24;
 const WORK_PAUSE_MS = 500;
 const LOG_PAUSE_MS = 400;
-/** The same in a directory that all hosts change: enough for it to become uncached, and for the rest to be cached again. */
+/** The same in a directory that all hosts change: enough for it to become no-cache, and for the rest to be cached again. */
 const SHARED_CALLS = 120;
 const SHARED_PAUSE_MS = 120;
 /** Calls on files of a host that has moved in. */
@@ -297,7 +297,7 @@ export class Caller {
     }
   }
 
-  /** What was open is void. */
+  /** What was open is stale. */
   lose(): void {
     this.#open.length = 0;
   }
@@ -472,7 +472,7 @@ function isRefused(error: unknown): false {
   return false;
 }
 
-/** Whether what was to be opened is gone, or void. */
+/** Whether what was to be opened is gone, or stale. */
 function isGone(error: unknown): false {
   if (error instanceof HoldfastError && ['ESTALE', 'SESSION_EXPIRED'].includes(error.code))
     return false;

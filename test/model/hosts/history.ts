@@ -165,7 +165,7 @@ export class History {
     const notes = { requestId, found: new Map() };
     const perhaps = { ...recorded, notes, answered: { ...answered, answer: UNKNOWN } };
     if (answered.answer === STALE) return about === 'lock' ? [perhaps] : [];
-    // Begun with a session that ended meanwhile, for a file that is void now.
+    // Begun with a session that ended meanwhile, for a file that is stale now.
     const isStale = this.#ends.some(
       ({ callers, to }) => callers.includes(caller) && answered.startNs < to && to < answered.endNs,
     );

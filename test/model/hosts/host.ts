@@ -13,7 +13,7 @@ export type Request<T> = (fileSystem: FileSystem, context: RequestContext) => Pr
 
 /** What {@link TestHost} works with. */
 export interface HostOptions extends MountOptions {
-  /** The session has ended, some time after the host was cut off: all that was open is void. */
+  /** The session has ended, some time after the host was cut off: all that was open is stale. */
   readonly onStale: (cutAt: number) => void;
   /** Grows with everything that happens. */
   readonly moment: () => number;
@@ -35,7 +35,7 @@ export class TestHost {
   #drops = 0;
   /** When it was first cut off, or its mount daemon killed, with the present session. */
   #cutAt: number | undefined;
-  /** Times that what was open became void. */
+  /** Times that what was open became stale. */
   #age = 0;
   /** Mount daemons that were killed. */
   restarts = 0;
@@ -155,7 +155,7 @@ export class TestHost {
     return answer;
   }
 
-  /** As open(2), of a node that was found a moment ago. False: it became void meanwhile, as the mount's handles do. */
+  /** As open(2), of a node that was found a moment ago. False: it became stale meanwhile, as the mount's handles do. */
   async open(node: NodeReference): Promise<boolean> {
     const age = this.#age;
     const how = { write: true, truncate: false };

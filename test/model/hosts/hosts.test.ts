@@ -65,7 +65,7 @@ describe('hosts that use one volume at random have one order that explains every
     });
   });
 
-  it('while parts of the volume are uncached, and leaders and mount daemons change', async () => {
+  it('while parts of the volume are no-cache, and leaders and mount daemons change', async () => {
     await expectOrder({ ...NO_FAULTS, ...UNCACHED, leaderEveryMs: 10_000, killEveryMs: 10_000 });
   });
 

@@ -83,7 +83,7 @@ describe('many tasks on each host', () => {
       a.mount.wire.mend();
     }));
 
-  it('get their directories in a tree that has become uncached, which is then cached again', () =>
+  it('get their directories in a tree that has become no-cache, which is then cached again', () =>
     withTasks(makesFiles, async (work, shard, a) => {
       await shard.run({ op: 'stop-caching', ino: (await a.node('/jobs')).ino, isTree: true });
       await work(3 * SETTLING_STEPS);

@@ -27,7 +27,7 @@ export interface Faults {
   readonly killEveryMs: number;
   /** A host is cut off, for longer than its lease or not. */
   readonly cutEveryMs: number;
-  /** The leader has some part of the volume uncached, however it is used. */
+  /** The leader has some part of the volume no-cache, however it is used. */
   readonly uncacheEveryMs: number;
   /** Only one host works at a time, for so long; 0: all do. */
   readonly turnMs: number;

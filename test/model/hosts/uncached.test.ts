@@ -4,7 +4,7 @@ import { pause } from './virtual-time.ts';
 
 /** Milliseconds after which a host has a delegation again. */
 const SETTLE_MS = 1_500;
-/** Milliseconds without changes after which the next look has an uncached part cached again. */
+/** Milliseconds without changes after which the next look has a no-cache subtree cached again. */
 const CALM_MS = 10_000;
 
 interface Scene {
@@ -38,7 +38,7 @@ function onTwoHosts(play: (scene: Scene) => Promise<void>): Promise<void> {
   });
 }
 
-describe('an uncached part of a volume', () => {
+describe('a no-cache subtree of a volume', () => {
   it('is changed without a recall, and seen at once on a host that caches the rest', async () => {
     await onTwoHosts(async ({ a, b, uncache }) => {
       await uncache('/var');
@@ -186,7 +186,7 @@ describe('an uncached part of a volume', () => {
   });
 });
 
-describe('a host that holds some of an uncached part, and has not heard of its end', () => {
+describe('a host that holds some of a no-cache subtree, and has not heard of its end', () => {
   /** Does a change until the host holds the place of it. */
   async function keepAt(change: (round: number) => Promise<void>): Promise<void> {
     for (let round = 0; round < 40; round++) await Promise.all([change(round), pause(50)]);
@@ -224,7 +224,7 @@ describe('a host that holds some of an uncached part, and has not heard of its e
 });
 
 describe('the leader', () => {
-  it('has a directory uncached that two hosts keep changing, and cached again after', async () => {
+  it('has a directory no-cache that two hosts keep changing, and cached again after', async () => {
     await onTwoHosts(async ({ a, b }) => {
       const work = async (rounds: number, from: number): Promise<void> => {
         for (let round = from; round < from + rounds; round++) {

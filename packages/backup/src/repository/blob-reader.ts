@@ -23,7 +23,7 @@ export class BlobReader {
   readonly #signal: AbortSignal | undefined;
   /** By pack and offset, the least recently used first. */
   readonly #windows = new Map<string, Window>();
-  /** Windows that had to make room. Files of many backups lie in more packs than fit, so these would only push out others. */
+  /** Windows that had to free space. Files of many backups lie in more packs than fit, so these would only push out others. */
   readonly #pushedOut = new Set<string>();
   #cachedBytes = 0;
   /** Bytes fetched from the store. */

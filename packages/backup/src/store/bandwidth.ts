@@ -1,4 +1,4 @@
-/** Limits how fast a store sends and fetches, so that backups leave room for other traffic. */
+/** Limits how fast a store sends and fetches, so that backups leave space for other traffic. */
 import type { ByteRange } from '@holdfast/tree';
 import { RateLimiter } from '@holdfast/waiting';
 import type { PutOptions, Store, StoredObject } from './store.ts';

@@ -1,4 +1,4 @@
-/** Recognizes the answers of an S3 store that has no room for a put. Few of them say so. */
+/** Recognizes the answers of an S3 store that has no space for a put. Few of them say so. */
 import { HoldfastError } from '@holdfast/protocol';
 
 /** What MinIO answers, by its version and disk, when that fills up in the middle of a put. Both have other causes, too. */
@@ -10,12 +10,12 @@ const QUOTA_FULL: ReadonlySet<string> = new Set([
   'XMinioAdminBucketQuotaExceeded',
 ]);
 
-/** Whether an answer says for certain that there is no room. */
+/** Whether an answer says for certain that there is no space. */
 export function saysFull(status: number, reason: string): boolean {
   return status === 507 || QUOTA_FULL.has(reason);
 }
 
-/** The failure of a put, with what to do if it may be for lack of room. Its code and detail stay. */
+/** The failure of a put, with what to do if it may be for lack of space. Its code and detail stay. */
 export function withSpaceAdvice(error: unknown): unknown {
   if (!(error instanceof HoldfastError)) return error;
   const { code, message, detail } = error;

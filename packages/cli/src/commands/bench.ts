@@ -15,7 +15,7 @@ import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
 import { parseCount, parseSize } from '../sizes.ts';
 
-/** How much is done, unless time or room run out before. */
+/** How much is done, unless time or space run out before. */
 const FILE_BYTES = 256 * 2 ** 20;
 const SMALL_FILES = 5_000;
 const RANDOM_OPERATIONS = 2_000;

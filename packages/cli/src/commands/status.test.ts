@@ -127,7 +127,7 @@ describe('holdfast status', () => {
     ]);
   });
 
-  it('says what is wrong, each with what to do next, and the room and repair of each peer', () => {
+  it('says what is wrong, each with what to do next, and the space and repair of each peer', () => {
     expect(statusLines(status)).toEqual([
       'cluster c: warning, map epoch 7, 4 volumes, all partitions in place',
       "  peer.down: peer 2 'n2' is down",

@@ -177,7 +177,7 @@ describe('files that were removed in a row', () => {
     ['`df`', (fileSystem) => fileSystem.space(ROOT, CONTEXT)],
     ['a write', (fileSystem) => fileSystem.writeBack(ROOT, [], CONTEXT)],
     ['another change', (fileSystem) => fileSystem.removeXattr(ROOT, 'user.a', CONTEXT)],
-  ])('are released by %s, which may count on their room', async (_, next) => {
+  ])('are released by %s, which may count on their space', async (_, next) => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const { asked, fileSystem } = bench();
     const releases = async (): Promise<number> => {

@@ -9,7 +9,7 @@ it.each([
   [[0, 90, 90], 60],
   [[0, 0, 90], 0],
   [[1, 2, 90], 3],
-])('peers with %j bytes free have room for %i', (free, room) => {
+])('peers with %j bytes free have space for %i', (free, room) => {
   const known = free.map((freeBytes) => ({ totalBytes: 100, freeBytes }));
   expect(spaceOfPeers(known, known.length).freeBytes).toBe(room);
 });

@@ -195,7 +195,7 @@ describe('changes of a volume', () => {
   it.each([
     ['chunk', false],
     ['inline', true],
-  ])('send small writes that fill a file as %s when peers have no room: %s', async (kind, of) => {
+  ])('send small writes that fill a file as %s when peers have no space: %s', async (kind, of) => {
     isShort = of;
     const { session, changes } = await holding();
     const ino = 2 as InodeNumber;

@@ -6,7 +6,7 @@ import type { ShardReplica } from '../replica.ts';
 
 /** States on their way at once; each reads the whole state of a shard. */
 const SENDING_MAX = 2;
-/** Milliseconds until a follower that had no room gets the state again. */
+/** Milliseconds until a follower that had no space gets the state again. */
 export const NO_SPACE_RETRY_MS = 5000;
 
 interface Job {

@@ -25,13 +25,13 @@ async function* mebibytes(count: number): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < count; at++) yield new Uint8Array(2 ** 20);
 }
 
-it('refuses a state that has no room to be installed, and keeps nothing of it', async () => {
+it('refuses a state that has no space to be installed, and keeps nothing of it', async () => {
   await expect(spool.store(1, META, mebibytes(24))).rejects.toMatchObject(NO_SPACE);
   expect(readdirSync(directory)).toEqual([]);
   await spool.store(2, META, mebibytes(8));
 });
 
-it('does not give the same room to two groups', async () => {
+it('does not give the same space to two groups', async () => {
   await spool.store(1, META, mebibytes(7));
   await expect(spool.store(2, META, mebibytes(7))).rejects.toMatchObject(NO_SPACE);
   await spool.remove(1);

@@ -21,7 +21,7 @@ export interface SpooledState {
 const META_BYTES_MAX = 65_536;
 /** Bytes of the disk that an incoming state leaves to the log and to deletions. */
 const FLOOR_BYTES = 32 * 2 ** 20;
-/** A database rewrites some of what it is given before it deletes the first copy: room is kept for up to so many bytes. */
+/** A database rewrites some of what it is given before it deletes the first copy: space is kept for up to so many bytes. */
 const REWRITTEN_BYTES_MAX = 64 * 2 ** 20;
 
 /** Incoming states of all groups, in one directory. */
@@ -44,7 +44,7 @@ export class StateSpool {
   }
 
   /**
-   * Takes in a whole stream, durably; the one before it is replaced. Throws ENOSPC as soon as the disk has no room
+   * Takes in a whole stream, durably; the one before it is replaced. Throws ENOSPC as soon as the disk has no space
    * to install it as well. Nothing stays of a stream that fails.
    */
   async store(

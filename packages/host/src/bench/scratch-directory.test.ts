@@ -21,7 +21,7 @@ describe('the directory of a measurement', () => {
     expect(existsSync(path)).toBe(false);
   });
 
-  it('gets smaller files where there is little room, except those whose size was given', () => {
+  it('gets smaller files where there is little free space, except those whose size was given', () => {
     const some = { fileBytes: 2 ** 20, smallFiles: 10 };
     expect(filesThatFit(parent, FEW, some)).toEqual(some);
     const much = { ...some, fileBytes: 2 ** 52 };
@@ -31,7 +31,7 @@ describe('the directory of a measurement', () => {
     expect(filesThatFit(parent, much, much)).toEqual(much);
   });
 
-  it('is not made where there is no directory, or no room', () => {
+  it('is not made where there is no directory, or no space', () => {
     const file = join(parent, 'file');
     writeFileSync(file, '');
     expect(() => makeScratchDirectory(join(parent, 'none'), FEW)).toThrow(/there is no .*none/);

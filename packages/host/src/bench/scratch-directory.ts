@@ -43,7 +43,7 @@ export function makeScratchDirectory(parent: string, files: ScratchFiles): strin
   );
 }
 
-/** `most`, halved until it takes at most half of the room in a directory, but not below `least`. */
+/** `most`, halved until it takes at most half of the space in a directory, but not below `least`. */
 export function filesThatFit(path: string, least: ScratchFiles, most: ScratchFiles): ScratchFiles {
   const space = freeBytes(path) / 2;
   let files = most;

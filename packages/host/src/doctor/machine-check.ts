@@ -45,7 +45,7 @@ export function checkKernel(version: string): Finding {
   return { check: 'Linux', ok: true, message: isOld ? `${version}; ${advice}` : version };
 }
 
-/** Whether the data directory belongs to a cluster and has room. */
+/** Whether the data directory belongs to a cluster and has space. */
 export async function checkData(directory: string): Promise<Finding[]> {
   const member = isMember(directory);
   const why = member ? '' : await refuseStranger(directory).catch(describeFailure);

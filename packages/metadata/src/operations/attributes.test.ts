@@ -23,7 +23,7 @@ describe('set-attributes', () => {
   });
 
   it.each([0, 5_000])(
-    'gives up the room behind the end at a truncation to the same %i bytes',
+    'gives up the space behind the end at a truncation to the same %i bytes',
     async (size) => {
       const shard = new TestShard();
       const { ino } = shard.create('log');

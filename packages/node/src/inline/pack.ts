@@ -64,7 +64,7 @@ export class Pack {
     return this.#parts.length;
   }
 
-  /** Adds bytes, best in the order of the file; false when there is no room, and nothing was added. */
+  /** Adds bytes, best in the order of the file; false when there is no space, and nothing was added. */
   add(seen: SeenBytes): boolean {
     const { offset, bytes } = seen;
     if (this.#length + bytes.length > LIMITS.chunkBytesMax) return false;

@@ -148,7 +148,7 @@ const isDone = (world: World, due: string) => (): boolean =>
 const HOURLY = { snapshotSchedule: '0 * * * *', snapshotKeep: 'last=2' };
 
 describe('snapshot schedules', () => {
-  it('remove what their rule does not keep when there is no room for another, and no more', async () => {
+  it('remove what their rule does not keep when there is no space for another, and no more', async () => {
     const world = new World(HOURLY);
     for (const day of [1, 2, 3]) world.take(`auto-2026-11-0${day}T00-00Z`);
     world.before = (_who, step) => {

@@ -218,7 +218,7 @@ export class SnapshotSchedules {
     const isMade = await snapshots
       .createScheduled(record, plan.dueMs)
       .catch(async (error: unknown) => {
-        // Room for the next try. What only the new snapshot would replace stays.
+        // Space for the next try. What only the new snapshot would replace stays.
         if (codeOf(error) === 'ENOSPC') {
           const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
             isHeld ? [] : name,

@@ -15,7 +15,7 @@ class World {
   readonly state = new RegistryState();
   day = 0;
   spaces: readonly PeerDataSpace[] = [{ totalBytes: 1_000 * GIB, freeBytes: 500 * GIB }];
-  /** How often the keeper has asked for room. */
+  /** How often the keeper has asked for space. */
   looks = 0;
   /** What others do while it waits for the answer. */
   meanwhile = (): void => {};
@@ -132,7 +132,7 @@ describe('the trash', () => {
     expect(world.left).toEqual(['b']);
   });
 
-  it('makes no room on a peer that is drained', () => {
+  it('makes no space on a peer that is drained', () => {
     const space = { totalBytes: GIB, freeBytes: 0 };
     expect(spacesOf([{ space, isDrained: true }, { space }, {}])).toEqual([space]);
   });
@@ -158,7 +158,7 @@ describe('the trash', () => {
     ]);
   });
 
-  it('keeps a volume that was brought back and removed again while it asked for room', async () => {
+  it('keeps a volume that was brought back and removed again while it asked for space', async () => {
     const world = new World(['a']);
     const volume = 1 as VolumeNumber;
     world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
@@ -178,7 +178,7 @@ describe('the trash', () => {
     expect(world.left).toEqual(['a']);
   });
 
-  it('makes room of a volume whose clone is removed, too, and has no data of its own', async () => {
+  it('frees space of a volume whose clone is removed, too, and has no data of its own', async () => {
     const world = new World(['a', 'b'], 'a');
     const clone = 2 as VolumeNumber;
     world.do({ op: 'volume-ready', volume: clone });
@@ -190,7 +190,7 @@ describe('the trash', () => {
     expect(world.left).toEqual(['b']);
   });
 
-  it('makes room again soon, when that of a small volume is used up', async () => {
+  it('frees space again soon, when that of a small volume is used up', async () => {
     const world = new World(['a', 'b', 'c']);
     world.do({ op: 'measure-trash', volume: 1 as VolumeNumber, bytes: GIB / 8 });
     world.spaces = [{ totalBytes: GIB, freeBytes: 0 }];
@@ -201,7 +201,7 @@ describe('the trash', () => {
     expect(world.left).toEqual(['c']);
   });
 
-  it('promises its whole time only while there is room', () => {
+  it('promises its whole time only while there is space', () => {
     const removed = { snapshots: 0, until: '1970-01-08T00:00:00.000Z' };
     const spaces = (free: number): PeerDataSpace[] => [
       { totalBytes: 1_000 * GIB, freeBytes: free * GIB },
@@ -211,7 +211,7 @@ describe('the trash', () => {
     expect(withRisk({ snapshots: 0 }, spaces(15), 0)).toEqual({ snapshots: 0 });
   });
 
-  it('makes room when a peer has little, the oldest first, and no more than is needed', async () => {
+  it('frees space when a peer has little, the oldest first, and no more than is needed', async () => {
     const world = new World(['a', 'b', 'c', 'd'], 'a');
     await world.look();
     world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 15 * GIB }];

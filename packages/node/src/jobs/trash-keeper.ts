@@ -17,9 +17,9 @@ import {
   returnMs,
 } from './trash-space.ts';
 
-/** Milliseconds between two looks at what is in the trash, and how much room there is. */
+/** Milliseconds between two looks at what is in the trash, and how much free space there is. */
 const LOOK_MS = 5_000;
-/** Milliseconds from the warning to the first deletion, at least. Short, because programs may lack room meanwhile. */
+/** Milliseconds from the warning to the first deletion, at least. Short, because programs may lack space meanwhile. */
 const WARNED_MS_MIN = 60_000;
 /** Share of all volumes that there can be above which the oldest in the trash make way for new ones. */
 const CROWDED_SHARE = 0.9;
@@ -44,7 +44,7 @@ export class TrashKeeper {
   readonly #options: TrashKeeperOptions;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
   readonly #metrics: TrashMetrics;
-  /** Deletions for the sake of room, of which the space may still be coming back. */
+  /** Deletions for the sake of space, of which the space may still be coming back. */
   #early: readonly (EarlyDeletion & { readonly atMs: number })[] = [];
   /** Since when this peer warns that space is short, in milliseconds since the epoch. */
   #warnedAtMs: number | undefined;

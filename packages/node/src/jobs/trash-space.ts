@@ -1,4 +1,4 @@
-/** Decides when the trash has to make room early, and which volume goes first. */
+/** Decides when the trash has to free space early, and which volume goes first. */
 import type { RemovedVolume, VolumeRecord } from '@holdfast/protocol';
 
 /** Bytes that a peer has for data. */
@@ -7,7 +7,7 @@ export interface PeerDataSpace {
   readonly freeBytes: number;
 }
 
-/** Room of a peer below which the trash is emptied: a share of all that it has, or bytes. */
+/** Space of a peer below which the trash is emptied: a share of all that it has, or bytes. */
 const FREE_SHARE_MIN = 0.1;
 const FREE_BYTES_MIN = 10 * 2 ** 30;
 /** Below so many times that it is said that this will happen. */
@@ -21,7 +21,7 @@ function lacking({ totalBytes, freeBytes }: PeerDataSpace, times = 1): number {
   return Math.min(totalBytes * FREE_SHARE_MIN, FREE_BYTES_MIN) * times - freeBytes;
 }
 
-/** Whether the trash will soon have to make room. */
+/** Whether the trash will soon have to free space. */
 export function isSpaceLow(spaces: readonly PeerDataSpace[]): boolean {
   return spaces.some((space) => lacking(space, WARNED_TIMES) > 0);
 }
@@ -58,14 +58,14 @@ export function returnMs(bytes: number): number {
   return Math.min(RETURN_MS_MIN + bytes / RETURN_BYTES_PER_MS, RETURN_MS_MAX);
 }
 
-/** A volume that was deleted to make room; its bytes come back in the minutes after that. */
+/** A volume that was deleted to free space; its bytes come back in the minutes after that. */
 export interface EarlyDeletion {
   readonly bytes: number;
   readonly replicas: number;
 }
 
 /**
- * The volume that has to be deleted next, before its time, since a peer lacks room: the one that was removed first.
+ * The volume that has to be deleted next, before its time, since a peer lacks space: the one that was removed first.
  * Undefined: none has to. `trash`: those removed last first. `underWay`: deletions whose space is coming back.
  * `all`: every volume of the cluster.
  */

@@ -1,11 +1,11 @@
-/** Tells whether a peer has enough room on its disks to lead shards. */
+/** Tells whether a peer has enough space on its disks to lead shards. */
 import type { Wal } from '@holdfast/consensus';
 import { diskReserve } from '@holdfast/durable';
 import type { ShardId } from '@holdfast/protocol';
 
 /** Of the disks of a peer's log and of its metadata, which are one as a rule. */
 export interface LeaderDiskSpace {
-  /** Changes that need room are refused there, or all. */
+  /** Changes that need space are refused there, or all. */
   readonly isFull: boolean;
   /** Of the fuller disk, beside the reserve. */
   readonly freeBytes: number;
@@ -17,7 +17,7 @@ export interface LeaderDiskSpace {
   readonly unready?: readonly ShardId[];
 }
 
-/** The room here, looked at anew. `statePath`: any place on the disk of the metadata. */
+/** The space here, looked at anew. `statePath`: any place on the disk of the metadata. */
 export async function leaderDiskSpace(
   wal: Pick<Wal, 'freeBytes' | 'isScarce'>,
   statePath: string,

@@ -37,7 +37,7 @@ describe('a leader', () => {
     [['silent', 'silent'], false],
     [['roomy', 'roomy', 'short', 'short'], false],
     [['roomy', 'short', 'short', 'short'], true],
-  ])('with followers %j needs one that is short of room: %s', async (followers, needs) => {
+  ])('with followers %j needs one that is short of space: %s', async (followers, needs) => {
     const leadership = leaderOf(followers);
     await leadership.askFollowers(0);
     expect(leadership.needsShortFollower(SHARD)).toBe(needs);
@@ -53,7 +53,7 @@ describe('a leader', () => {
     expect(leadership.needsFullFollower(SHARD)).toBe(needs);
   });
 
-  it('asks those with little room again soon, and so hears of room that was made', async () => {
+  it('asks those with little free space again soon, and so hears of space that was made', async () => {
     const followers: Follower[] = ['short', 'short'];
     const leadership = leaderOf(followers);
     await leadership.askFollowers(0);
@@ -167,7 +167,7 @@ describe('a leader near a full disk', () => {
   });
 });
 
-it('a leader whose disk does not tell its room logs that, when it is asked whether it leaves', async () => {
+it('a leader whose disk does not tell its space logs that, when it is asked whether it leaves', async () => {
   const error = new Error('statfs has failed');
   const logged = Promise.withResolvers<unknown>();
   const host = {

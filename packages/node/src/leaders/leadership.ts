@@ -10,9 +10,9 @@ import { StallDetector } from './stall-detector.ts';
 
 /** Bytes free, beside the reserve, on a peer that is given a shard for balance: below, chunks may soon take the rest. */
 const AMPLE_BYTES = 64 * 2 ** 20;
-/** The same on a peer that is given a shard so that mounts can write behind. With less, the shard might soon move again. */
+/** The same on a peer that is given a shard so that mounts can use write-back. With less, the shard might soon move again. */
 const SPARE_BYTES = 1.25 * WRITE_BACK_FREE_BYTES;
-/** Milliseconds between two questions to a follower how much room it has; and to one that had little. */
+/** Milliseconds between two questions to a follower how much free space it has; and to one that had little. */
 const SPACE_ASKED_MS = 10_000;
 const SHORT_ASKED_MS = 500;
 /** Milliseconds for which a peer whose disk was too slow is given no shard for balance. */
@@ -42,10 +42,10 @@ export class Leadership {
   readonly standstills: StallDetector;
   readonly reach = new OwnReach();
   readonly #options: LeadershipOptions;
-  /** Shards led here though the disk is full, since no other voter has room. */
+  /** Shards led here though the disk is full, since no other voter has space. */
   readonly #stuck = new Set<ShardId>();
   #leaving: Promise<void> | undefined;
-  /** When followers were asked for their room, and those that had little the last time that they said. */
+  /** When followers were asked for their space, and those that had little the last time that they said. */
   readonly #askedAtMs = new Map<PeerNumber, number>();
   readonly #short = new Map<PeerNumber, LeaderDiskSpace>();
   #slowUntilMs = 0;
@@ -94,8 +94,8 @@ export class Leadership {
   }
 
   /**
-   * Hands one shard over when another of its voters leads at least two fewer, and has room; all of them while this
-   * peer is emptied, or keeps stopping. Room for writing behind comes before balance.
+   * Hands one shard over when another of its voters leads at least two fewer, and has space; all of them while this
+   * peer is emptied, or keeps stopping. Space for writing behind comes before balance.
    */
   async spread(): Promise<void> {
     if (this.#options.isDraining()) return this.handOver({ mayWait: true });
@@ -128,7 +128,7 @@ export class Leadership {
     if (!this.reach.isUnreachable) return;
     const { host, reaches, log } = this.#options;
     const led = this.#led();
-    // Also those that are down: their signs of life may have been meant for this peer.
+    // Also those that are down: their heartbeats may have been meant for this peer.
     const voters = new Set(led.flatMap((shard) => this.#voters(shard)));
     const asked = [...voters].map(async (peer) => ((await reaches(peer)) ? [peer] : []));
     const spaces = await this.#spacesOf(new Set((await Promise.all(asked)).flat()));
@@ -161,7 +161,7 @@ export class Leadership {
     return this.#isReady(shard, peer, space) && space?.isFull !== true && rankOf(space) === 0;
   }
 
-  /** Mounts send each change at once to a leader with little room. False: no quorum has more, or none of it is ready. */
+  /** Mounts send each change at once to a leader with little free space. False: no quorum has more, or none of it is ready. */
   async #leaveShortDisk(shard: ShardId): Promise<boolean> {
     if (this.#hasMemberBehind(shard)) return false;
     const others = this.#others(shard);
@@ -177,8 +177,8 @@ export class Leadership {
   }
 
   /**
-   * Whether a shard that is led here will soon be led by a peer with room, or it is not known yet: who
-   * was refused for want of room should ask again. Begins to look for such a peer.
+   * Whether a shard that is led here will soon be led by a peer with space, or it is not known yet: who
+   * was refused for lack of space should ask again. Begins to look for such a peer.
    */
   isLeaving(shard: ShardId): boolean {
     if (this.#others(shard).length === 0) return false;
@@ -188,7 +188,7 @@ export class Leadership {
     return !this.#stuck.has(shard);
   }
 
-  /** Hands over all that is led here if the disk is full, to voters that have room. */
+  /** Hands over all that is led here if the disk is full, to voters that have space. */
   leaveFullDisk(): Promise<void> {
     this.#leaving ??= this.#leave().finally(() => {
       this.#leaving = undefined;
@@ -196,7 +196,7 @@ export class Leadership {
     return this.#leaving;
   }
 
-  /** Asks the followers of what is led here for their room, those that were not asked lately. */
+  /** Asks the followers of what is led here for their space, those that were not asked lately. */
   async askFollowers(nowMs: number): Promise<void> {
     const followers = new Set(this.#led().flatMap((shard) => this.#others(shard)));
     const due = [...followers].filter((peer) => {
@@ -218,7 +218,7 @@ export class Leadership {
     return this.#needs(shard, (peer) => this.#short.has(peer));
   }
 
-  /** The same for a follower whose disk is full: what is left there is for changes that make room. */
+  /** The same for a follower whose disk is full: what is left there is for changes that free space. */
   needsFullFollower(shard: ShardId): boolean {
     return this.#needs(shard, (peer) => this.#short.get(peer)?.isFull === true);
   }
@@ -309,7 +309,7 @@ function hasSpare(space: LeaderDiskSpace | undefined): boolean {
   return space !== undefined && space.freeBytes >= SPARE_BYTES;
 }
 
-/** 0: fit to lead. A slow disk is worse than little room: it would hand the shard straight back. */
+/** 0: fit to lead. A slow disk is worse than little free space: it would hand the shard straight back. */
 function rankOf(space: LeaderDiskSpace | undefined): number {
   if (space === undefined || space.isSlow === true) return 2;
   return space.freeBytes >= AMPLE_BYTES ? 0 : 1;

@@ -1,6 +1,6 @@
 /**
  * Decides whether this peer counts as unreachable. Raft does not notice that: it uses a stream of either side's making. But
- * mounts, commands and signs of life must connect to a leader.
+ * mounts, commands and heartbeats must connect to a leader.
  */
 
 /** Peers that must miss this one. A single one may have a fault of its own. */

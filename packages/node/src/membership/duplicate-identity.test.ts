@@ -125,7 +125,7 @@ describe('a copy of a data directory', () => {
     expect(answers).toEqual([]);
   });
 
-  it('takes a refusal by the original for a sign of life', async () => {
+  it('takes a refusal by the original for a heartbeat', async () => {
     const { identity, ports } = cluster.peer('n1').core;
     await cluster.stop('n1');
     await copy('n1');

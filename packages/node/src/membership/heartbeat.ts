@@ -1,4 +1,4 @@
-/** This peer's signs of life to the leader of the system shard, and the news it gets for them. */
+/** This peer's heartbeats to the leader of the system shard, and the news it gets for them. */
 import { HoldfastError, membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import {
   type HeartbeatAnswer,
@@ -12,13 +12,13 @@ import type { Log } from '../process/log.ts';
 import type { MapCache } from './map-cache.ts';
 import type { Registry } from './registry.ts';
 
-/** Milliseconds between signs of life, at most a quarter of the silence that counts as death; and for one to be answered. */
+/** Milliseconds between heartbeats, at most a quarter of the silence that counts as death; and for one to be answered. */
 const INTERVAL_MS_MAX = 1_000;
 const ANSWER_MS_MAX = 2_000;
-/** Signs of life in a row that must fail before other peers are looked for. */
+/** Heartbeats in a row that must fail before other peers are looked for. */
 const FAILURES_BEFORE_SEARCH = 3;
 
-/** Refused signs of life for each line in the log. */
+/** Refused heartbeats for each line in the log. */
 const REFUSALS_PER_LINE = 60;
 
 /** What {@link HeartbeatSender} works with. */
@@ -36,7 +36,7 @@ export interface HeartbeatOptions {
   readonly log: Log;
 }
 
-/** Sends a sign of life every second until closed. */
+/** Sends a heartbeat every second until closed. */
 export class HeartbeatSender {
   readonly #options: HeartbeatOptions;
   readonly #stop = new AbortController();
@@ -74,7 +74,7 @@ export class HeartbeatSender {
     }
   }
 
-  /** One sign of life; within `intervalMs` it is tried again, also with other peers. */
+  /** One heartbeat; within `intervalMs` it is tried again, also with other peers. */
   async #beat(intervalMs: number): Promise<void> {
     const { registry, map, self } = this.#options;
     let asked: PeerNumber | undefined;

@@ -11,7 +11,7 @@ import type { HeartbeatRequest } from '@holdfast/rpc';
 
 /** How long silence may last. */
 export interface LivenessLimits {
-  /** Milliseconds without a sign of life after which a peer is down. */
+  /** Milliseconds without a heartbeat after which a peer is down. */
   readonly downAfterMs: number;
   /** Milliseconds that a peer may be down before it is out and its data is copied elsewhere. */
   readonly outAfterMs: number;
@@ -20,7 +20,7 @@ export interface LivenessLimits {
 /** A new leader waits at least this share of `outAfterMs`. After an outage, other peers may still be starting. */
 const NEW_LEADER_SHARE = 0.1;
 
-/** How long a peer has given no sign of life. */
+/** How long a peer has sent no heartbeat. */
 export interface PeerSilence {
   readonly peer: PeerNumber;
   readonly silentMs: number;
@@ -36,8 +36,8 @@ export interface LivenessOptions extends LivenessLimits {
 }
 
 /**
- * Signs of life and the verdicts that follow from them. It lives as long as the peer, but counts only
- * while the peer leads: {@link begin} gives everyone a whole lease, since signs of life before that
+ * Heartbeats and the verdicts that follow from them. It lives as long as the peer, but counts only
+ * while the peer leads: {@link begin} gives everyone a whole lease, since heartbeats before that
  * went to another leader.
  */
 export class Liveness {
@@ -58,7 +58,7 @@ export class Liveness {
   }
 
   /**
-   * A sign of life: brings a peer back up, and its new addresses into the map. One whose disk failed is
+   * A heartbeat: brings a peer back up, and its new addresses into the map. One whose disk failed is
    * emptied at once, and can still be read. Throws CONFLICT for another incarnation.
    */
   async heard(number: PeerNumber, sign: HeartbeatRequest): Promise<void> {
@@ -90,7 +90,7 @@ export class Liveness {
       await this.#options.execute({ op: 'set-peer-state', peer: number, state, from });
   }
 
-  /** Milliseconds since the last sign of life of each peer that gave one to this leader. */
+  /** Milliseconds since the last heartbeat of each peer that sent one to this leader. */
   silences(): readonly PeerSilence[] {
     const now = this.#options.now();
     return [...this.#signs]
@@ -133,7 +133,7 @@ export class Liveness {
   }
 }
 
-/** What a sign of life makes of a peer, and from which states. */
+/** What a heartbeat makes of a peer, and from which states. */
 function stateOf(
   { isDrained }: PeerRecord,
   { isDiskFailed }: HeartbeatRequest,

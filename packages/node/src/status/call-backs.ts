@@ -66,7 +66,7 @@ export function serveCallBacks(server: RpcServer, parts: ReachParts): void {
   });
 }
 
-/** Whom to ask. Also peers that are down: if this one leads, their signs of life do not reach it. */
+/** Whom to ask. Also peers that are down: if this one leads, their heartbeats do not reach it. */
 export function witnessesOf(self: PeerNumber, peers: readonly PeerRecord[]): PeerNumber[] {
   const rankOf = ({ state }: PeerRecord): number =>
     Number(state !== 'up') + Number(state === 'out');

@@ -1,4 +1,4 @@
-/** Finds peers whose port for chunks and metadata is closed, or gets no large packets. Signs of life notice neither. */
+/** Finds peers whose port for chunks and metadata is closed, or gets no large packets. Heartbeats notice neither. */
 import type { PeerRecord } from '@holdfast/protocol';
 import { dropsLargePackets, knock } from '@holdfast/wire';
 import type { StatusReason } from './volume-reasons.ts';

@@ -34,7 +34,7 @@ export function whoMisses({
   isOwn,
   call,
 }: OwnAddressParts): Promise<string | undefined> {
-  // Also those that are down: if this peer leads, their signs of life do not reach it.
+  // Also those that are down: if this peer leads, their heartbeats do not reach it.
   const others = peers
     .filter(({ number }) => number !== self)
     .toSorted((a, b) => Number(a.state !== 'up') - Number(b.state !== 'up'))
@@ -96,7 +96,7 @@ export function unanswering(input: Silences): StatusReason[] {
   });
 }
 
-/** What to do about peers that are down, while the one that waits for their signs of life cannot be reached. */
+/** What to do about peers that are down, while the one that waits for their heartbeats cannot be reached. */
 export function leaderFirst(input: Silences): string | undefined {
   const leader = input.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.leader;
   const name = unreached(input).find(({ number }) => number === leader)?.name;

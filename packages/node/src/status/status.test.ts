@@ -126,7 +126,7 @@ describe('the health of a cluster', () => {
     });
   });
 
-  it('is ok while three peers are up with all their copies and room', () => {
+  it('is ok while three peers are up with all their copies and space', () => {
     expect(look(peer(1), peer(2), peer(3))).toMatchObject({ health: 'ok', reasons: [] });
   });
 

@@ -347,7 +347,7 @@ function catchingUp(
   ];
 }
 
-/** Room below both is worth a word: a share of what a peer has, and bytes. */
+/** Space below both is worth a word: a share of what a peer has, and bytes. */
 const FREE_SHARE_MIN = 0.05;
 const FREE_BYTES_MIN = 5 * 2 ** 30;
 /** The share for a disk so small that writes get slow before that. */
@@ -415,7 +415,7 @@ export async function clusterStatus(
   });
 }
 
-/** Of {@link clusterStatus} only what the peers say of their room, which is cheap however many volumes there are. */
+/** Of {@link clusterStatus} only what the peers say of their space, which is cheap however many volumes there are. */
 export async function peerSpaces(
   parts: StatusParts,
   source: ConditionSource,

@@ -257,7 +257,7 @@ export class VolumeSnapshots {
 
   /**
    * Shows a volume as a snapshot of it again; answers the snapshot that keeps what it was until now.
-   * Files that are open in it are void then. `timeNs` and `since` as with create. Throws NOT_FOUND, CONFLICT when it is late, while
+   * Files that are open in it are stale then. `timeNs` and `since` as with create. Throws NOT_FOUND, CONFLICT when it is late, while
    * hosts have the volume attached and it is not forced, while somebody fills it, or when the snapshot is of
    * an incomplete volume; ENOSPC, EINVAL too many upon each other, or an outage.
    */

@@ -437,7 +437,7 @@ describe('a removal that fell over is finished', () => {
     await failing(cluster, (lifecycle) => lifecycle.remove('w', true));
   };
 
-  it('while its shard has no room for an older volume that is being made', async () => {
+  it('while its shard has no space for an older volume that is being made', async () => {
     const cluster = await begun();
     await failing(cluster, (lifecycle) => lifecycle.create('new', {}, { shard: 1 }));
     await removeLater(cluster, 1);
@@ -456,7 +456,7 @@ describe('a removal that fell over is finished', () => {
   });
 });
 
-it('says that a volume whose shard has no room is made later', async () => {
+it('says that a volume whose shard has no space is made later', async () => {
   const cluster = await begun();
   cluster.refuse = 'init-volume';
   const message = expect.stringContaining('goes on by itself');

@@ -37,7 +37,7 @@ export interface VolumeLifecycleParts {
 
 /** When a change was asked for. */
 export interface AskedSince {
-  /** The registry's turn before the caller's first try; else it is read now. What has come or gone since stays so. */
+  /** The registry's revision before the caller's first try; else it is read now. What has come or gone since stays so. */
   readonly since?: number | undefined;
 }
 
@@ -387,12 +387,12 @@ export class VolumeLifecycle {
     await this.#registry.execute({ op: 'policy-told', volume: number, revision });
   }
 
-  /** In a new turn, which shuts out whatever is still on its way to the shard. */
+  /** In a new revision, which shuts out whatever is still on its way to the shard. */
   async #tellAgain(volume: VolumeNumber): Promise<void> {
     await this.#tell(await this.#registry.execute({ op: 'doubt-policy', volume }));
   }
 
-  /** Tells the shard how many hosts may use the volume, as the registry said in that turn. */
+  /** Tells the shard how many hosts may use the volume, as the registry said in that revision. */
   async #setAccess(
     { shard, number, policy, attachedTo: attached, databaseHost }: VolumeRecord,
     revision: number,
@@ -471,7 +471,7 @@ export class VolumeLifecycle {
         await this.#stepForward(volume);
       } catch (error) {
         failures.push(error);
-        // A shard that has no room for a new volume still removes others.
+        // A shard that has no space for a new volume still removes others.
         if (!isRefusal(error)) silent.add(shards);
       }
     }

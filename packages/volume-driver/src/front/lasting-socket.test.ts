@@ -50,7 +50,7 @@ describe('the socket that lives on', () => {
     expect((await ask(MOUNT, { ID: 'refused' }))['Err']).toMatch(/is started again as soon as/);
     await ask(UNMOUNT, { ID: 'ended' });
     expect(await ask('/Plugin.Activate')).toEqual({ Implements: ['VolumeDriver'] });
-    // The Unmount is slow: it ends when the next Mount has waited for some signs of life.
+    // The Unmount is slow: it ends when the next Mount has waited for some heartbeats.
     const [back, waited] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     let signs = 0;
     const heard = await listen(paths.front, async ({ path }) => {

@@ -16,7 +16,7 @@ import {
 } from './calls.ts';
 import { ACTIVATE, localAnswer, MOUNT, refusalWhileStopped, UNMOUNT } from './local-answers.ts';
 
-/** Milliseconds between two signs of life while a call waits. */
+/** Milliseconds between two heartbeats while a call waits. */
 const TICK_MS = 100;
 /** Ticks without one after which `holdfast run` is away. They are counted, since the whole host may have stood still. */
 const SILENT_TICKS = 13;
@@ -80,7 +80,7 @@ export class LastingSocket {
     this.#owed = this.#owed.then(tell);
   }
 
-  /** Only after a sign of life: a process that is paused would do later what the engine was refused. Undefined: given up. */
+  /** Only after a heartbeat: a process that is paused would do later what the engine was refused. Undefined: given up. */
   async #handOn(call: PluginCall, until = this.#closed.signal): Promise<PluginReply | undefined> {
     while (!until.aborted) {
       const isWanted = (await this.#isAlive()) && !until.aborted;

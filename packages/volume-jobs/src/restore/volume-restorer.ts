@@ -24,7 +24,7 @@ import { belowRoot, restoredSoFar } from '../work-done.ts';
 import { copyDirectory, directoryStamp } from './directory-copy.ts';
 import { policyOfThen } from './policy.ts';
 
-/** Milliseconds between two signs of life. */
+/** Milliseconds between two heartbeats. */
 const NOTE_MS = 3_000;
 /** Milliseconds between two tries while something is away, at first and at most. */
 const PAUSE_MS_MIN = 1_000;
@@ -319,7 +319,7 @@ class Restorer {
     });
   }
 
-  /** Signs of life, until it is over. A claim that is lost stops the work. */
+  /** Heartbeats, until it is over. A claim that is lost stops the work. */
   async #keepNoting(over: AbortSignal): Promise<void> {
     for (;;) {
       await sleep(NOTE_MS, undefined, { signal: over }).catch(() => {});
@@ -328,7 +328,7 @@ class Restorer {
     }
   }
 
-  /** One sign of life; when it gets no answer, the next one will do. */
+  /** One heartbeat; when it gets no answer, the next one will do. */
   async #note(): Promise<void> {
     const progress = this.#progress === undefined ? {} : { progress: this.#progress };
     try {

@@ -4,7 +4,7 @@ import { HeldRun } from './held-run.ts';
 
 const order = { job: { kind: 'prune', repository: 'r' }, due: '2026-01-01T00:00:00.000Z' } as const;
 
-/** A run, and the cluster's answers to its signs of life. */
+/** A run, and the cluster's answers to its heartbeats. */
 function bench(clock = (): number => performance.now()) {
   const world = { answer: async (): Promise<readonly string[]> => [], told: [] as unknown[] };
   const jobs = {
@@ -22,7 +22,7 @@ describe('a run that a worker has', () => {
   afterEach(() => vi.useRealTimers());
   const gone = (): Promise<never> => Promise.reject(new HoldfastError('NO_QUORUM', 'nobody leads'));
 
-  it('gives signs of life with how far it is, until it is closed', async () => {
+  it('sends heartbeats with how far it is, until it is closed', async () => {
     const { world, held } = bench();
     held.tell({ files: 1, bytes: 2 });
     await vi.advanceTimersByTimeAsync(10 * JOB_TIMES.renewMs);

@@ -1,4 +1,4 @@
-/** Keeps a scheduled run for this worker, by a sign of life every few seconds. */
+/** Keeps a scheduled run for this worker, by a heartbeat every few seconds. */
 import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
@@ -41,7 +41,7 @@ export class HeldRun {
     return this.#lost.signal.aborted;
   }
 
-  /** Told with the next sign of life. */
+  /** Told with the next heartbeat. */
   tell(progress: RunProgress): void {
     this.#progress = progress;
   }
@@ -52,7 +52,7 @@ export class HeldRun {
     this.#lost.signal.throwIfAborted();
   }
 
-  /** Gives no more signs of life. */
+  /** Sends no more heartbeats. */
   close(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

@@ -5,7 +5,7 @@ import { BackupWorker } from './worker.ts';
 
 const ORDER = { job: { kind: 'backup', volume: 1 }, due: '2026-01-01T00:00:00.000Z' } as JobOrder;
 
-/** No sign of life comes due by itself, however long the run takes to load. */
+/** No heartbeat comes due by itself, however long the run takes to load. */
 function stopTimers(): void {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
@@ -26,7 +26,7 @@ async function eventsOfRun(answers: object, signal: AbortSignal): Promise<string
   return events;
 }
 
-it("says that a run is lost when it is another's by its end, before any sign of life has told so", async () => {
+it("says that a run is lost when it is another's by its end, before any heartbeat has told so", async () => {
   stopTimers();
   const stop = new AbortController();
   const jobs = {
@@ -59,7 +59,7 @@ it.each([
   ['has given the run to another', new HoldfastError('CONFLICT'), ['backup.lost']],
   ['does not answer in time', new HoldfastError('EINTR'), ['backup.untold']],
 ])(
-  'asks again when a sign of life finds the run gone after an unanswered end, and the cluster %s',
+  'asks again when a heartbeat finds the run gone after an unanswered end, and the cluster %s',
   async (_what, second, said) => {
     stopTimers();
     const stop = new AbortController();

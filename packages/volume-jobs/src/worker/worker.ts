@@ -127,7 +127,7 @@ export class BackupWorker {
       held.signal.throwIfAborted();
       await this.#tell(order, held, end);
     } catch (error) {
-      // A worker that stood still may come here before its next sign of life has told it that the run is another's.
+      // A worker that stood still may come here before its next heartbeat has told it that the run is another's.
       if (!held.isLost) await held.confirm().catch(() => {});
       // Without an answer nobody knows whether the end has arrived.
       if (held.isLost && (error === held.signal.reason || saysGone(error)))

@@ -1,4 +1,4 @@
-/** Answers the calls by which hosts join and report: admission, renewal, signs of life. */
+/** Answers the calls by which hosts join and report: admission, renewal, heartbeats. */
 import {
   HoldfastError,
   type PeerNumber,

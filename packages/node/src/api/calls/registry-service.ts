@@ -48,7 +48,7 @@ const RESTORE = z.strictObject({
   }),
   withPolicy: z.boolean(),
 });
-/** The registry's turn before the caller's first try. */
+/** The registry's revision before the caller's first try. */
 const REVISION = z.int().min(0).optional();
 const CREATE = NAMED.extend({
   since: REVISION,

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 
-/** Milliseconds after the last sign of life of who restores, after which another may go on. */
+/** Milliseconds after the last heartbeat of who restores, after which another may go on. */
 const RESTORE_CLAIM_MS = 15_000;
 
 /** Adds one method; `header` as the schema has it. */

@@ -1,7 +1,7 @@
 /** Cuts a list of volumes into pages: thousands of them do not fit into one message. */
 import type { VolumeRecord } from '@holdfast/protocol';
 
-/** A message has room for 4 KiB of each. */
+/** A message has space for 4 KiB of each. */
 const PAGE_VOLUMES = 1_024;
 
 /** The next volumes whose number is above `after`. `next`: what to ask with for more, if there are more. */

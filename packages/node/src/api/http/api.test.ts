@@ -79,7 +79,7 @@ describe('the admin API', () => {
     expect((await call('GET', '/v1/map')).body.partitions).toHaveLength(16_384);
   });
 
-  it('tells when each peer gave its last sign of life', async () => {
+  it('tells when each peer sent its last heartbeat', async () => {
     await vi.waitFor(
       async () => {
         const [node] = (await call('GET', '/v1/status')).body.nodes;

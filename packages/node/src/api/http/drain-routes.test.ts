@@ -10,7 +10,7 @@ import {
   refuseWithoutSpace,
 } from './drain-routes.ts';
 
-/** Peer 1 has 6 bytes, and peer 2 room for 4. */
+/** Peer 1 has 6 bytes, and peer 2 space for 4. */
 function statusOf(drained: { readonly isDrained?: true }): ClusterStatus {
   const nodes = [
     { number: 1, state: 'draining', space: { usedBytes: 6, freeBytes: 4 }, ...drained },
@@ -19,7 +19,7 @@ function statusOf(drained: { readonly isDrained?: true }): ClusterStatus {
   return { nodes } as unknown as ClusterStatus;
 }
 
-describe('the room that others need to empty a peer', () => {
+describe('the space that others need to empty a peer', () => {
   it('is asked for once: when part of the data has left, there is less', () => {
     const one = 1 as PeerNumber;
     expect(() => refuseWithoutSpace(statusOf({}), one)).toThrow(/others together have space for 4/);

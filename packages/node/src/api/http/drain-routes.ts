@@ -206,7 +206,7 @@ async function statusOfAll(
 /** Throws CONFLICT when the other peers cannot take what a peer has. */
 export function refuseWithoutSpace({ nodes }: ClusterStatus, number: PeerNumber): void {
   const peer = nodes.find((node) => node.number === number);
-  // Asked for before: the others have part of its data by now, and less room for that.
+  // Asked for before: the others have part of its data by now, and less space for that.
   if (peer?.isDrained === true) return;
   const usedBytes = peer?.space?.usedBytes ?? 0;
   const keepers = nodes.filter((node) => node.number !== number && node.state === 'up');
@@ -220,7 +220,7 @@ export function refuseWithoutSpace({ nodes }: ClusterStatus, number: PeerNumber)
 }
 
 /**
- * Throws CONFLICT when one of the other peers has no room for its part. `copies`: the numbers of copies that volumes have. It
+ * Throws CONFLICT when one of the other peers has no space for its part. `copies`: the numbers of copies that volumes have. It
  * is not known how much data has which, so it is refused only when it would be for each of them.
  */
 export function refuseOverfilling(

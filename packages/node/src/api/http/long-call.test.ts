@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { longCall } from './long-call.ts';
 
-it('gives signs of life during a long call, and tells the work when the caller has gone', async () => {
+it('sends heartbeats during a long call, and tells the work when the caller has gone', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => {
     vi.useRealTimers();

@@ -1,7 +1,7 @@
 /** Calls whose time grows with the cluster. */
 import type { ServerResponse } from 'node:http';
 
-/** Milliseconds between signs of life: the command gives up after 45 s of silence. */
+/** Milliseconds between heartbeats: the command gives up after 45 s of silence. */
 const HEARTBEAT_MS = 15_000;
 
 /**

@@ -220,7 +220,7 @@ function addVolumes(api: Api, { registry, volumes, spaces }: AdminOperations): v
     const nowMs = Date.now();
     const { force, since } = request.query;
     const removed = await volumes.remove(request.params.name, force, { since });
-    // It is removed, whether or not the peers tell their room.
+    // It is removed, whether or not the peers tell their space.
     return withRisk(removed, await spaces().catch(() => []), nowMs);
   });
 }

@@ -59,7 +59,7 @@ describe('what becomes a no-cache subtree', () => {
     expect(inTurn(100, aboveDelegation, 350)).toEqual(PART);
   });
 
-  it('stays uncached for a whole window, also above a busy delegation', () => {
+  it('stays no-cache for a whole window, also above a busy delegation', () => {
     contention.calmAmong([PART], nowMs);
     contention.busyAt(at(true, 9, VAR), nowMs);
     expect(contention.calmAmong([PART], nowMs + 1_000)).toEqual([]);

@@ -27,7 +27,7 @@ import { controlSamples, type Sample, wireSamples } from './samples.ts';
 /** Messages sent at once, and milliseconds that one may take: only one that hangs takes longer. */
 const BATCH = 100;
 const CALL_MS = 60_000;
-/** Milliseconds between signs of life of the witness. */
+/** Milliseconds between heartbeats of the witness. */
 const ALIVE_MS = 1_000;
 /** Bytes by which what a peer keeps may grow: caches fill, logs are read back. */
 const GROWTH_BYTES_MAX = 128 * 2 ** 20;
