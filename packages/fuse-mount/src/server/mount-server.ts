@@ -161,7 +161,22 @@ export class MountServer {
       dropPages: (node, range) => this.#mappedPages.drop(node, range),
     });
     this.ended = this.#ending.promise;
-    this.#dispatcher = new Dispatcher({
+    this.#dispatcher = this.#newDispatcher(options);
+    options.fileSystem.onInvalidate((what) => this.#invalidate(what));
+    options.fileSystem.onLockWanted(async (node) => {
+      await this.#dispatcher.allReleased(node);
+      await this.#endedLocks.allSettled(node);
+    });
+    this.#mappedPages.inherit(this.#openForWriting, ({ volume, ino }, error) => {
+      options.observer.onProblem?.('originals.lost', { volume, ino, error });
+      this.#handles.markAllStale(volume, 'session-ended');
+    });
+    if (saved !== undefined) this.#continue(saved);
+    this.#channel.start(this.#dispatcher);
+  }
+
+  #newDispatcher(options: MountServerOptions): Dispatcher {
+    return new Dispatcher({
       channel: this.#channel,
       state: () => this.#requireState(),
       observer: options.observer,
@@ -181,17 +196,6 @@ export class MountServer {
         else this.#ending.reject(error);
       },
     });
-    options.fileSystem.onInvalidate((what) => this.#invalidate(what));
-    options.fileSystem.onLockWanted(async (node) => {
-      await this.#dispatcher.allReleased(node);
-      await this.#endedLocks.allSettled(node);
-    });
-    this.#mappedPages.inherit(this.#openForWriting, ({ volume, ino }, error) => {
-      options.observer.onProblem?.('originals.lost', { volume, ino, error });
-      this.#handles.markAllStale(volume, 'session-ended');
-    });
-    if (saved !== undefined) this.#continue(saved);
-    this.#channel.start(this.#dispatcher);
   }
 
   /**
