@@ -8,6 +8,9 @@ FROM ${BASE_IMAGE} AS workspace
 COPY . /workspace/
 WORKDIR /workspace
 RUN if [ ! -e node_modules/.bin/node ]; then echo "run 'npm run setup' before docker build" >&2; exit 1; fi
+# The commit is read from .git. A linked worktree has none of its own: --build-arg HOLDFAST_COMMIT=$(git rev-parse HEAD)
+ARG HOLDFAST_COMMIT
+RUN if [ -n "$HOLDFAST_COMMIT" ]; then echo "$HOLDFAST_COMMIT" >COMMIT; fi
 RUN node_modules/.bin/node docker/copy-product.ts /opt/holdfast
 
 FROM ${BASE_IMAGE}

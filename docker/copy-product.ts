@@ -16,8 +16,10 @@ import {
   readlinkSync,
   realpathSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { THIS_BUILD } from '../packages/durable/src/this-build.ts';
 
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
@@ -143,6 +145,7 @@ const OF_IMAGE = ['entrypoint', 'healthcheck.ts', 'host-command', 'plugin', 'sta
 for (const path of ['bin', 'LICENSE', 'package.json', ...OF_IMAGE]) {
   cpSync(join(root, path), placeOf(join(root, path)), { recursive: true });
 }
+writeFileSync(placeOf(join(root, 'COMMIT')), `${THIS_BUILD.commit}\n`);
 copyPackage(join(root, 'packages/cli'));
 addNode();
 fillCompileCache();

@@ -61,6 +61,15 @@ describe('a host that runs all its parts', () => {
     provide('mount');
     await cluster.untilSettled();
     expect(await askAsDocker()).toMatchObject({ status: 0, stderr: '' });
+    await until('all parts to tell their build', async () => {
+      const { builds } = await cluster.peer(0).status();
+      return builds.filter(({ host }) => host === 'h3').length === 3;
+    });
+    const [build = ''] = (await peer.holdfast('--version')).split(',');
+    const listed = await cluster.peer(0).holdfast('node', 'ls');
+    expect(listed.replaceAll(build, 'B').replaceAll(/ +/g, ' ')).toContain(
+      'VERSIONS PEER MOUNT VOLUME-DRIVER\nh1 B - -\nh2 B - -\nh3 B B B\n',
+    );
 
     const lines = readFileSync(log, 'utf8').trimEnd().split('\n');
     const format = /^\{"level":"[a-z]+","time":"[\d-]{10}T[\d:.]{12}Z","part":"[a-z-]+","event":"/;

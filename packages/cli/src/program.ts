@@ -1,4 +1,6 @@
 /** The tree of commands. Only the command that is asked for is loaded. */
+import { THIS_BUILD } from '@holdfast/durable/this-build';
+import { buildText } from '@holdfast/protocol';
 import { Command, Option } from 'commander';
 import { refuseMissingValues } from './missing-values.ts';
 import { Output } from './output.ts';
@@ -72,8 +74,11 @@ function loadersOf(words: readonly string[]): readonly (() => Promise<Add>)[] {
   return Object.values(COMMANDS);
 }
 
-/** The version of the command and of everything it starts. */
-const VERSION = '0.1.0';
+/** What `--version` prints. Commander prints it before it has parsed the other options. */
+function versionText(words: readonly string[]): string {
+  if (words.includes('--json')) return JSON.stringify(THIS_BUILD, null, 2);
+  return `${buildText(THIS_BUILD)}, feature level ${THIS_BUILD.level}`;
+}
 
 /** The tree of commands, to be run with parseAsync: all, or those that a line of these words needs. */
 export async function makeProgram(words: readonly string[] = []): Promise<Command> {
@@ -83,7 +88,7 @@ export async function makeProgram(words: readonly string[] = []): Promise<Comman
   program.configureOutput({ outputError: () => {}, writeOut: (text) => output.write(text) });
   program
     .description('A file system for Docker hosts: all of them see the same files.')
-    .version(VERSION, '-V, --version', 'print the version')
+    .version(versionText(words), '-V, --version', 'print the version')
     .addOption(
       new Option('--data <directory>', "this host's data directory")
         .default('/var/lib/holdfast')

@@ -51,6 +51,8 @@ export interface ClusterClientOptions {
   /** Directory written by `holdfast init` or `join`; or give `identity`. */
   readonly dataDirectory?: string;
   readonly identity?: ClientIdentity;
+  /** See ClusterOptions.part. */
+  readonly part?: string;
   /** More addresses (host:port) to try first. */
   readonly addresses?: readonly string[];
   /** Milliseconds that an operation waits for a quorum; 0: for ever. Default 30,000. */
@@ -168,6 +170,7 @@ export class ClusterClient {
     let client: ClusterClient | undefined;
     const cluster = new Cluster({
       identity: { ...loaded, addresses },
+      part: options.part,
       ...(saved && { saveMap: (map) => saved.offer(map) }),
       ...(options.operationWaitMs === undefined
         ? {}

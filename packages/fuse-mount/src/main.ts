@@ -103,6 +103,7 @@ async function run(options: DaemonOptions): Promise<number> {
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
   setIoFlusher();
   const client = await ClusterClient.create({
+    part: 'mount',
     dataDirectory: options.dataDirectory,
     addresses: options.addresses,
     journalDirectory,

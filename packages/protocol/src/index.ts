@@ -3,6 +3,7 @@ export * from './backups/job-runs.ts';
 export * from './backups/repositories.ts';
 export * from './backups/restores.ts';
 export { SEND_STREAM_MAGIC } from './backups/send-stream.ts';
+export * from './cluster/builds.ts';
 export * from './cluster/cluster.ts';
 export type { CopyGoal, CopyProgress } from './cluster/copy-goal.ts';
 export type { CopyOnDisk } from './cluster/copy-on-disk.ts';

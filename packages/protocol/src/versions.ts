@@ -1,6 +1,9 @@
 /** The versions of the wire protocol and of the on-disk format. */
 import { HoldfastError } from './errors/errors.ts';
 
+/** The highest feature level that this build supports. */
+export const FEATURE_LEVEL = 1;
+
 /**
  * Version of the protocol between hosts: frames, gRPC calls, and the fields of both. Raise it with each
  * change that an older release would misunderstand: hosts of different versions refuse each other.

@@ -2,8 +2,9 @@
 
 import { networkInterfaces } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
-import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
+import { HoldfastError, type PartBuild, type PeerNumber } from '@holdfast/protocol';
 import { WireConnection } from './connection.ts';
+import { GREETING } from './greeting.ts';
 import { hostAndPortOf, lookUpPeer } from './host-names.ts';
 import { peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
@@ -28,6 +29,8 @@ export interface WireClientOptions {
    */
   readonly connectTimeoutMs: number;
   readonly onNotice?: (method: string, header: unknown) => void;
+  /** Sent first on each connection: see WireServer.callers. */
+  readonly greeting?: PartBuild | undefined;
 }
 
 /** Options of one call. */
@@ -129,6 +132,8 @@ export class WireClient {
       await connection.close();
       throw new HoldfastError('SHUTTING_DOWN', 'the connection was closed');
     }
+    const { greeting } = this.#options;
+    if (greeting !== undefined) connection.notify(GREETING, greeting);
     this.#state = 'open';
     this.#open = connection;
     this.#lastFailure = undefined;

@@ -1,6 +1,6 @@
 /** The pool of connections to peers: one for small messages and one for chunks each. */
 
-import type { HoldfastError, PeerNumber } from '@holdfast/protocol';
+import type { HoldfastError, PartBuild, PeerNumber } from '@holdfast/protocol';
 import { WireClient } from './client.ts';
 import type { TlsMaterial } from './identity.ts';
 import type { LocalSocket } from './local-socket.ts';
@@ -20,6 +20,8 @@ export interface ConnectionsOptions {
   readonly addressOf: (peer: PeerNumber) => string | undefined;
   readonly onNotice?: (method: string, header: unknown) => void;
   readonly connectTimeoutMs: number;
+  /** See WireClientOptions.greeting. */
+  readonly greeting?: PartBuild;
   /** Of the peer on this host: chunks and intents go there without being encrypted. */
   readonly local?: LocalSocket | undefined;
 }
@@ -62,6 +64,7 @@ export class Connections {
       address,
       local: isLocal ? local : undefined,
       isOnThisHost,
+      greeting: this.#options.greeting,
       connectTimeoutMs: this.#options.connectTimeoutMs,
       ...(onNotice !== undefined && { onNotice }),
       ...(peer === undefined ? {} : { expectPeer: peer }),

@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { createServer as createPlainServer, type Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, type PartBuild } from '@holdfast/protocol';
 import { type WireAnswer, WireConnection, type WireRequest } from './connection.ts';
+import { GREETING, parseGreeting } from './greeting.ts';
 import { type PeerIdentity, type PeerRole, peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import type { LocalSocket } from './local-socket.ts';
@@ -39,6 +40,7 @@ export class WireServer {
   readonly #options: WireServerOptions;
   readonly #methods = new Map<string, Method>();
   readonly #connections = new Set<WireConnection>();
+  readonly #greetings = new Map<WireConnection, PartBuild>();
   /** All that was accepted, also while it shakes hands. */
   readonly #sockets = new Set<Socket>();
   readonly #strangers = new Strangers({
@@ -149,6 +151,11 @@ export class WireServer {
     return this.#connections;
   }
 
+  /** Who is connected now and has told its build, once for each connection. */
+  get callers(): readonly { readonly peer: PeerIdentity; readonly build: PartBuild }[] {
+    return Array.from(this.#greetings, ([{ peer }, build]) => ({ peer, build }));
+  }
+
   /** Connections made from now on see this certificate. */
   renew({ ca, cert, key }: TlsMaterial): void {
     this.#server.setSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });
@@ -191,10 +198,14 @@ export class WireServer {
   }
 
   #add(socket: Socket, peer: PeerIdentity): void {
-    const connection = new WireConnection({
+    const connection: WireConnection = new WireConnection({
       socket,
       peer,
       serve: (request) => this.#serve(request),
+      onNotice: (method, header) => {
+        if (method === GREETING && connection.isOpen)
+          this.#greetings.set(connection, parseGreeting(header));
+      },
     });
     this.#connections.add(connection);
     connection.onClose(() => this.#closed(connection));
@@ -202,6 +213,7 @@ export class WireServer {
 
   #closed(connection: WireConnection): void {
     this.#connections.delete(connection);
+    this.#greetings.delete(connection);
     const { failure, peer } = connection;
     if (failure?.code !== 'CORRUPT' && failure?.code !== 'OTHER_VERSION') return;
     const event = failure.code === 'CORRUPT' ? 'wire.broken' : 'wire.refused';

@@ -26,7 +26,7 @@ export function addWorker(backup: Command): void {
         import('@holdfast/volume-jobs/worker/worker'),
       ]);
       const log = createLog('info', 'backup-worker');
-      const client = await ClusterClient.create({ dataDirectory });
+      const client = await ClusterClient.create({ dataDirectory, part: 'backup-worker' });
       client.watchCertificate({
         renew: async (addresses) => {
           await renewClient(dataDirectory, addresses, Date.now());

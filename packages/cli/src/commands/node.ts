@@ -4,6 +4,7 @@ import { receivePartReports } from '@holdfast/host/part-reports';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import type { ShownStatus } from '@holdfast/node';
 import { type Command, Option } from 'commander';
+import { buildLines } from '../build-lines.ts';
 import { contextOf } from '../context.ts';
 import { addDrain, findPeer } from './node-drain.ts';
 import { addReplace } from './node-replace.ts';
@@ -65,11 +66,15 @@ export function addNode(program: Command): void {
   });
   node
     .command('ls')
-    .description('list the peers')
+    .description('list the peers, and the version of every part of every host')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { nodes } = await admin<ShownStatus>('GET', '/v1/status');
-      output.result(nodes, () => nodeLines(nodes));
+      const { nodes, builds } = await admin<ShownStatus>('GET', '/v1/status');
+      const withBuilds = nodes.map((peer) => ({
+        ...peer,
+        builds: builds.filter(({ host }) => host === peer.name),
+      }));
+      output.result(withBuilds, () => [...nodeLines(nodes), ...buildLines(builds)]);
     });
   addDrain(node);
   addReplace(node);

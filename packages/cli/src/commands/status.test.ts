@@ -27,6 +27,8 @@ const status: ClusterStatus = {
   clusterName: 'c',
   health: 'warning',
   reasons: [{ code: 'peer.down', message: "peer 2 'n2' is down", fix: 'start it' }],
+  reminders: [],
+  builds: [],
   epoch: 7 as Epoch,
   answeredBy: 1 as PeerNumber,
   nodes: [told, silent],

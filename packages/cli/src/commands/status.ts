@@ -10,6 +10,7 @@ import {
   trashText,
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
+import { buildLines } from '../build-lines.ts';
 import { type CommandContext, contextOf } from '../context.ts';
 import { table } from '../output.ts';
 
@@ -58,7 +59,7 @@ export function statusLines(status: ShownStatus): string[] {
   const partNames = partNamesOf(status.nodes);
   return [
     `cluster ${status.clusterId}: ${status.health}, map epoch ${status.epoch}, ${countText(status.volumes, 'volume')}, ${moving}`,
-    ...status.reasons.flatMap(({ code, message, fix }) => [
+    ...[...status.reasons, ...status.reminders].flatMap(({ code, message, fix }) => [
       `  ${code}: ${message}`,
       `    next: ${fix}`,
     ]),
@@ -99,6 +100,7 @@ export function statusLines(status: ShownStatus): string[] {
         String(shard.applied),
       ]),
     ),
+    ...buildLines(status.builds),
     ...scheduleLines(status),
     ...backupLines(status, Date.now()),
     ...repositoryLines(status),

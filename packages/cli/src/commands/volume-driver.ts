@@ -50,7 +50,7 @@ export function addVolumeDriver(program: Command): void {
       ]);
       const identity = await prepareDriver(dataDirectory, options.mountPath);
       const log = createLog('info', 'volume-driver');
-      const client = await ClusterClient.create({ dataDirectory, identity });
+      const client = await ClusterClient.create({ dataDirectory, identity, part: 'volume-driver' });
       client.watchCertificate({
         renew: async (addresses) => {
           await renewClient(dataDirectory, addresses, Date.now());

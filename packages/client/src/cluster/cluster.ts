@@ -1,4 +1,5 @@
 /** Keeps the cluster map up to date, and finds the leader of each shard. */
+import { THIS_BUILD } from '@holdfast/durable/this-build';
 import {
   type ClusterMap,
   HoldfastError,
@@ -8,6 +9,7 @@ import {
   membersOf,
   type PeerNumber,
   type ShardId,
+  SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/waiting';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
@@ -23,10 +25,17 @@ const TRY_MS_MAX = 8_000;
 const CONNECT_MS_MAX = 2_000;
 /** Milliseconds after which the next peer is asked for the map too. */
 const NEXT_MS = 1_000;
+/** Milliseconds between two checks that a part of a host is connected. */
+const STAY_CONNECTED_MS = 1_000;
 
 /** Options of {@link Cluster}. */
 export interface ClusterOptions {
   readonly identity: ClientIdentity;
+  /**
+   * The long-running part of a host that this process is, such as 'mount'. It stays connected to the voters of the system shard
+   * even while idle, so that the cluster knows its build.
+   */
+  readonly part?: string | undefined;
   /** Milliseconds that an operation waits for a quorum; 0: for ever. Default 30,000 (P4). */
   readonly operationWaitMs?: number;
   readonly onNotice?: (method: string, header: unknown) => void;
@@ -56,6 +65,7 @@ export class Cluster {
   readonly #saveMap: ClusterOptions['saveMap'];
   #saving: Promise<void> | undefined;
   #tls: TlsMaterial;
+  readonly #staying: NodeJS.Timeout | undefined;
 
   constructor(options: ClusterOptions) {
     this.identity = options.identity;
@@ -67,6 +77,7 @@ export class Cluster {
       clusterId: options.identity.clusterId,
       connectTimeoutMs: CONNECT_MS_MAX,
       local: options.identity.local,
+      greeting: { ...THIS_BUILD, part: options.part ?? 'command' },
       addressOf: (peer) => this.#map?.peers.find((record) => record.number === peer)?.wireAddress,
       onNotice: (method, header) => {
         if (method === 'map.epoch') this.#noticeEpoch((header as { epoch: number }).epoch);
@@ -75,6 +86,17 @@ export class Cluster {
       },
     });
     this.#leaders = new KnownLeaders(this.connections);
+    if (options.part !== undefined)
+      this.#staying = setInterval(() => this.#stayConnected(), STAY_CONNECTED_MS).unref();
+  }
+
+  #stayConnected(): void {
+    const voters = membersOf(this.#map, SYSTEM_SHARD).filter((peer) => !isDead(this.#map, peer));
+    const clients = voters.flatMap((peer) => this.connections.to(peer, 'meta') ?? []);
+    if (!clients.some(({ state }) => state === 'open')) void this.refresh();
+    // A voter that cannot be reached is tried again at the next check.
+    for (const client of clients)
+      if (client.state === 'idle') this.#refreshFrom(client).catch(() => {});
   }
 
   /** Milliseconds that an operation which begins now waits for a quorum; 0: for ever. */
@@ -250,6 +272,7 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
+    clearInterval(this.#staying);
     await this.connections.close();
     await this.#saving;
   }

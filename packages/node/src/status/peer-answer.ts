@@ -7,12 +7,14 @@ import {
   type HoldfastError,
   membersOf,
   type PeerNumber,
+  type RunningBuild,
   type ShardId,
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { copyGoals } from '@holdfast/registry';
 import type { AbsentData, RepairStatus } from '@holdfast/repair';
 import { type Peers, RPC } from '@holdfast/rpc';
+import type { WireServer } from '@holdfast/wire';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
@@ -25,6 +27,7 @@ import type { Registry } from '../membership/registry.ts';
 import type { MetadataCondition, StateGuard } from '../shards/integrity/state-guard.ts';
 import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
+import { buildsHere } from './builds.ts';
 import type { HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
@@ -45,6 +48,7 @@ export interface StatusParts {
   readonly intentPeers: (shard: ShardId) => Promise<(readonly PeerNumber[])[]>;
   readonly blockedVolumes: () => readonly BlockedVolume[];
   readonly peers: Peers;
+  readonly wire: Pick<WireServer, 'callers'>;
 }
 
 /** A shard as some member of it sees it; `leader` 0 when there is none. */
@@ -139,6 +143,8 @@ export interface PeerAnswer {
   readonly condition?: PeerCondition;
   /** The other parts of its host. */
   readonly hostParts?: readonly HostPart[];
+  /** Of this peer and of the clients that are connected to it. */
+  readonly builds?: readonly RunningBuild[];
   /** Absent when the disk cannot be asked. */
   readonly leaderDiskSpace?: LeaderDiskSpace;
   /** From the leader of the system shard only. */
@@ -204,6 +210,7 @@ export async function answerHere(
   return {
     shards,
     hostParts: source.hostParts(),
+    builds: isBrief ? [] : buildsHere(parts.self, parts.map.current, parts.wire.callers),
     behind: shards.flatMap(({ shard }) =>
       parts.host.behind(shard).map((peer) => ({ shard, peer })),
     ),

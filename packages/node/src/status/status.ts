@@ -10,6 +10,7 @@ import {
   type PeerHoldings,
   type PeerNumber,
   type PeerRecord,
+  type RunningBuild,
 } from '@holdfast/protocol';
 import { votersFor } from '@holdfast/registry';
 import { type AbsentData, absentText } from '@holdfast/repair';
@@ -19,6 +20,7 @@ import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
+import { distinctBuilds, mixedBuilds } from './builds.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
@@ -70,6 +72,10 @@ export interface ClusterStatus {
   readonly clusterName: string;
   readonly health: Health;
   readonly reasons: readonly StatusReason[];
+  /** What is left to do of an upgrade. It does not count for the health, which an upgrade waits for between two hosts. */
+  readonly reminders: readonly StatusReason[];
+  /** Of all peers that answer, and of all clients that are connected to them. */
+  readonly builds: readonly RunningBuild[];
   readonly epoch: number;
   /** The peer that answers. */
   readonly answeredBy: PeerNumber;
@@ -111,13 +117,14 @@ interface StatusInput extends Silences {
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
   readonly closedPorts?: readonly ClosedPort[];
+  readonly builds?: readonly RunningBuild[];
   /** What the others say who refuse this peer. */
   readonly refusal?: HoldfastError | undefined;
 }
 
 /** Makes the answer. */
 export function describeCluster(input: StatusInput): ClusterStatus {
-  const { map, peers, shards, trash } = input;
+  const { map, peers, shards, trash, builds = [] } = input;
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const missed = unreadable(input.absentData ?? [], peers);
   const stuck = blocked(input.blockedVolumes ?? []);
@@ -168,6 +175,8 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     health: errors.length > 0 ? 'error' : warnings.length > 0 ? 'warning' : 'ok',
     // All else that a refused peer knows is of the past.
     reasons: input.refusal === undefined ? [...errors, ...warnings] : errors,
+    reminders: mixedBuilds(builds),
+    builds,
     epoch: map.epoch,
     answeredBy: input.self,
     nodes: peers,
@@ -408,6 +417,7 @@ export async function clusterStatus(
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],
     tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
+    builds: distinctBuilds(told.flatMap((answer) => answer.builds ?? [])),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
     closedPorts: await findClosedPorts(others),
     missedBy: await missedBy,

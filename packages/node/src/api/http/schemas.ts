@@ -227,6 +227,16 @@ const SHARD_STATUS = z
   })
   .meta({ id: 'ShardStatus' });
 
+const BUILD = z
+  .object({
+    host: z.string(),
+    part: z.string().describe('peer, mount, volume-driver, backup-worker or command'),
+    version: z.string(),
+    commit: z.string().describe("hexadecimal, or 'unknown'"),
+    level: z.int().describe('the highest feature level that it supports'),
+  })
+  .meta({ id: 'Build' });
+
 /** Answer: ClusterStatus. */
 export const STATUS = z
   .object({
@@ -234,6 +244,11 @@ export const STATUS = z
     clusterName: z.string(),
     health: z.enum(['ok', 'warning', 'error']),
     reasons: z.array(REASON).readonly(),
+    reminders: z
+      .array(REASON)
+      .readonly()
+      .describe('what is left to do of an upgrade; it does not count for the health'),
+    builds: z.array(BUILD).readonly().describe('of all processes that run, on all hosts'),
     epoch: COUNT,
     answeredBy: z.int(),
     nodes: z.array(NODE_STATUS).readonly(),
