@@ -70,6 +70,8 @@ export interface ClusterClientOptions {
   readonly cacheBytes?: number;
   /** Name under which the session is known; the name that the cluster has for this host by default. */
   readonly host?: string;
+  /** Whether this host is being upgraded now. Shards then wait longer for the journal's next process. */
+  readonly isUpgrading?: () => boolean;
   /** Who may enter the list of volumes where the kernel checks it. Default: everybody. */
   readonly listAccess?: ListAccess;
   /** Called with the reason when a shard has refused acknowledged changes. */
@@ -249,6 +251,11 @@ export class ClusterClient {
     await Promise.all(shards.map(async ({ shard }) => this.#session?.resume(shard)));
   }
 
+  /** Sends a heartbeat to each shard now. Ignores outages. */
+  async sendHeartbeats(): Promise<void> {
+    await this.#session?.sendHeartbeats();
+  }
+
   #beginSession(): Session {
     const { journalDirectory, host } = this.#options;
     this.#session ??= new Session({
@@ -257,6 +264,7 @@ export class ClusterClient {
         journalDirectory === undefined ? new MemoryJournal() : new FileJournal(journalDirectory),
       host: host ?? this.cluster.identity.name,
       boot: readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
+      isUpgrading: this.#options.isUpgrading,
       onNotice: (shard, notice) => this.#sessionNotice(shard, notice),
       onIntentPeers: (shard, peers) => this.#writeBack?.intentsAreOn(shard, peers),
       volumesOf: (shard) => this.volumes.numbersIn(shard),

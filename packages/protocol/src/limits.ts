@@ -51,9 +51,9 @@ export const LIMITS = {
   /** Milliseconds without a heartbeat after which a session expires. */
   sessionLeaseMs: 10_000,
   /**
-   * The same for a mount whose process has ended while its host's peer is up. Its programs still
-   * have their files open, and a new process resumes the session. At a load of 30, such a process
-   * took 11 s to start.
+   * The same for a mount whose process has ended while its host's peer is up, or whose host is
+   * being upgraded. Its programs still have their files open, and a new process resumes the session.
+   * At a load of 30, such a process took 11 s to start.
    */
   sessionReturnMs: 60_000,
   /**

@@ -23,7 +23,7 @@ import {
 import { keepTrying } from '@holdfast/waiting';
 import { type RequestJournal, SEQUENCES_PER_REQUEST } from './request-journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
-import { wasBegun } from './resuming.ts';
+import { type Heartbeat, wasBegun } from './resuming.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
 import { newSessionId, newShardSession, type ShardSession } from './shard-session.ts';
@@ -45,6 +45,8 @@ export interface SessionOptions {
   readonly host: string;
   /** Identifies the host's current boot, so that shards can detect a reboot. */
   readonly boot?: string;
+  /** Asked at each heartbeat. While it is true, shards wait longer for the journal's next process. */
+  readonly isUpgrading?: (() => boolean) | undefined;
   readonly onNotice: NoticeListener;
   /** Called after each heartbeat with the peers on which the shard expects intent logs, if any. */
   readonly onIntentPeers?: (shard: ShardId, peers: readonly PeerNumber[]) => void;
@@ -359,7 +361,8 @@ export class Session {
     const attempt = async (): Promise<void> => {
       const session = this.#with(shard);
       const isUsed = (): boolean => session.opened !== undefined || session.hasEnded;
-      if (isUsed() || (await wasBegun(this.#options.cluster, session))) await this.#opened(shard);
+      if (isUsed() || (await wasBegun(this.#options.cluster, session, this.#heartbeat())))
+        await this.#opened(shard);
       // Otherwise `close` would open the session only to end it.
       else if (!isUsed()) this.#sessions.delete(shard);
     };
@@ -420,7 +423,7 @@ export class Session {
     const signal = AbortSignal.timeout(LIMITS.sessionTrustMs / 2);
     const sentAtMs = performance.now();
     try {
-      const header = { shard, session: id, hasSuccessor: this.#options.journal.hasSuccessor };
+      const header = { shard, session: id, ...this.#heartbeat() };
       const answer = await this.#options.cluster.callLeader<{
         hasAmpleSpace?: boolean;
         intentPeers?: readonly PeerNumber[];
@@ -438,6 +441,17 @@ export class Session {
       if (error instanceof HoldfastError && error.code === 'SESSION_EXPIRED')
         await this.#endedUnasked(session);
     }
+  }
+
+  #heartbeat(): Heartbeat {
+    const { journal, isUpgrading } = this.#options;
+    return { hasSuccessor: journal.hasSuccessor, ...(isUpgrading?.() && { isUpgrading: true }) };
+  }
+
+  /** Sends a heartbeat to each shard now. Ignores outages. */
+  async sendHeartbeats(): Promise<void> {
+    const begun = [...this.#sessions.values()].filter(({ timer }) => timer !== undefined);
+    await Promise.all(begun.map((session) => this.#keepalive(session)));
   }
 
   /** Until when (performance.now) the shard cannot have ended the session. */

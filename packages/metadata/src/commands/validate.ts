@@ -284,7 +284,7 @@ const OPERATIONS: {
     owner: optional(latin1(64)),
   },
   'close-session': {},
-  'note-absence': { of: session, isAway: flag },
+  'note-absence': { of: session, isAway: flag, isUpgrading: optional(flag) },
   'expire-session': { expired: session, intents: optional(epoch) },
   'keep-intents': { peers: list(peer, INTENT_PEERS_MAX), epoch },
   'replay-intents': {

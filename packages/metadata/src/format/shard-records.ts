@@ -79,6 +79,8 @@ export interface SessionRecord {
   readonly ended: boolean;
   /** Its process has ended while its host is still up, and no successor has reported yet. */
   readonly isAway: boolean;
+  /** Its host is being upgraded, so its process and its host's peer will be away together. */
+  readonly isUpgrading: boolean;
 }
 
 /** {@link SessionRecord} in bytes. */
@@ -95,6 +97,7 @@ export const SESSION = recordType<SessionRecord>('session', {
   intentEpoch: { short: 't', absent: 0 },
   ended: { short: 'e', absent: false },
   isAway: { short: 'w', absent: false },
+  isUpgrading: { short: 'u', absent: false },
 });
 
 /** An answer that is stored for retries. */

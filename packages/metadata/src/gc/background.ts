@@ -146,6 +146,8 @@ export interface OpenSession {
   readonly host: string;
   /** At the last report, its process had ended and its host was alive. */
   readonly isAway: boolean;
+  /** At the last report, its host was being upgraded. */
+  readonly isUpgrading: boolean;
 }
 
 /** All open sessions of the shard: a new leader waits a lease for each before it expires any. */
@@ -155,8 +157,8 @@ export async function openSessions(state: StateSource): Promise<OpenSession[]> {
     const { session } = SESSION_ID.decode(bytes);
     const record = state.get(sessionKey(session));
     if (record === undefined) continue;
-    const { host, isAway } = SESSION.decode(record);
-    found.push({ session, host, isAway });
+    const { host, isAway, isUpgrading } = SESSION.decode(record);
+    found.push({ session, host, isAway, isUpgrading });
   }
   return found;
 }

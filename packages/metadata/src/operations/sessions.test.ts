@@ -37,7 +37,7 @@ describe('sessions', () => {
     shard.open(1);
     expect(shard.state.size).toBe(before);
     expect(await openSessions(shard.state)).toEqual([
-      { session: sessionId(1), host: 'host-1', isAway: false },
+      { session: sessionId(1), host: 'host-1', isAway: false, isUpgrading: false },
     ]);
   });
 

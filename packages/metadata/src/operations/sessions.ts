@@ -67,6 +67,7 @@ export function openSession(
     intentEpoch: 0,
     ended: false,
     isAway: false,
+    isUpgrading: false,
   };
   transaction.write(SESSION, sessionKey(session), record);
   return {};
@@ -82,7 +83,7 @@ function endSession({ transaction, nowNs }: Context, session: SessionId): void {
   for (const sequence of record.kept) transaction.remove(ANSWER, answerKey(session, sequence));
   const { ordinal } = record;
   const nothing = { ordinal: 0, answeredBelow: 0, kept: [], intentPeers: [], intentEpoch: 0 };
-  const ended = { ...record, ...nothing, ended: true, isAway: false };
+  const ended = { ...record, ...nothing, ended: true, isAway: false, isUpgrading: false };
   transaction.write(SESSION, sessionKey(session), ended);
   transaction.remove(SESSION_ID, ordinalKey(ordinal));
   const live = transaction.read(LIVE_SESSIONS, liveSessionsKey())?.ordinals ?? [];
@@ -153,10 +154,11 @@ export function keepIntents(
  */
 export function noteAbsence(
   { transaction }: Context,
-  { of, isAway }: Of<'note-absence'>,
+  { of, isAway, isUpgrading = false }: Of<'note-absence'>,
 ): OperationAnswer {
   const record = transaction.read(SESSION, sessionKey(of));
-  if (record?.ended === false) transaction.write(SESSION, sessionKey(of), { ...record, isAway });
+  if (record?.ended === false)
+    transaction.write(SESSION, sessionKey(of), { ...record, isAway, isUpgrading });
   return {};
 }
 

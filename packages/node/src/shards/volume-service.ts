@@ -46,7 +46,12 @@ import { NoCacheSubtrees } from './no-cache/no-cache-subtrees.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
 import { BlockedVolumes } from './sessions/blocked-volumes.ts';
 import { SessionCallbacks } from './sessions/callbacks.ts';
-import { type SessionChannel, SessionLeases, SWEEP_MS } from './sessions/leases.ts';
+import {
+  type SessionChannel,
+  type SessionHeartbeat,
+  SessionLeases,
+  SWEEP_MS,
+} from './sessions/leases.ts';
 import { LockWaits } from './sessions/lock-waits.ts';
 import { waitUntilLeft } from './sessions/single-host.ts';
 import type { VolumeShard } from './shard.ts';
@@ -96,7 +101,7 @@ export class VolumeService {
       shard: shard.shard,
       state,
       now: this.#now,
-      note: (of, isAway) => this.#propose({ op: 'note-absence', of, isAway }),
+      note: (of, absence) => this.#propose({ op: 'note-absence', of, ...absence }),
       isPeerDown: options.isPeerDown,
       expire: (session) => this.#expire(session, replay),
       onConnected: (session) => this.#recalls.askAgain(session),
@@ -478,7 +483,7 @@ export class VolumeService {
   async keepalive(
     session: SessionId,
     channel: SessionChannel,
-    o: { readonly hasSuccessor: boolean },
+    o: SessionHeartbeat,
   ): Promise<{ leaseMs: number; intentPeers: readonly number[] }> {
     // A leader that was deposed during a stall must not renew a lease that its successor has ended.
     await this.#options.host.readBarrier(this.#id);

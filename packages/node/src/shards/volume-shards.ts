@@ -65,7 +65,12 @@ const VIEW = shapeOf(
   z.strictObject({ shard: SHARD, session: SESSION, volume: VOLUME, view: z.custom<View>() }),
 );
 const KEEPALIVE = shapeOf(
-  z.strictObject({ shard: SHARD, session: SESSION, hasSuccessor: z.boolean() }),
+  z.strictObject({
+    shard: SHARD,
+    session: SESSION,
+    hasSuccessor: z.boolean(),
+    isUpgrading: z.boolean().default(false),
+  }),
 );
 const ANSWER = shapeOf(
   z.strictObject({
@@ -380,12 +385,12 @@ export class VolumeShards {
   }
 
   async #keepalive({
-    header: { shard, session, hasSuccessor },
+    header: { shard, session, ...heartbeat },
     connection,
   }: WireRequest<ReturnType<typeof KEEPALIVE>>): Promise<{
     header: { leaseMs: number; hasAmpleSpace: boolean };
   }> {
-    const answer = await this.service(shard).keepalive(session, connection, { hasSuccessor });
+    const answer = await this.service(shard).keepalive(session, connection, heartbeat);
     this.#bound(connection);
     // The connection may have closed while its last heartbeat was being handled.
     if (!connection.isOpen) this.#left(connection);

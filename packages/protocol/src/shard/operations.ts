@@ -254,9 +254,14 @@ export type Operation =
   | { readonly op: 'close-session' }
   /**
    * Internal: records for the next leader that the session's process has ended while its host is
-   * up, or that a new process has resumed the session.
+   * up, or that a new process has resumed the session. `isUpgrading`: its host is being upgraded.
    */
-  | { readonly op: 'note-absence'; readonly of: SessionId; readonly isAway: boolean }
+  | {
+      readonly op: 'note-absence';
+      readonly of: SessionId;
+      readonly isAway: boolean;
+      readonly isUpgrading?: boolean;
+    }
   /**
    * The leader expires a session, whose later commands are refused with SESSION_EXPIRED. `intents`
    * is the epoch of the intent logs that were replayed first, or 0 for none. Refused with CONFLICT

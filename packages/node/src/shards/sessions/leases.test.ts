@@ -43,7 +43,7 @@ function leader(replay?: Pick<ReplayOptions, 'propose' | 'take'>) {
         });
       if (!world.isReachable) throw new RangeError('no quorum');
     },
-    note: async (of, isAway) => run(INTERNAL_SESSION, { op: 'note-absence', of, isAway }),
+    note: async (of, absence) => run(INTERNAL_SESSION, { op: 'note-absence', of, ...absence }),
   });
   const run = (
     session: SessionId,
@@ -142,6 +142,25 @@ describe('session leases', () => {
       expect(world.expired).toEqual([]);
       pass(2 * SWEEP_MS);
       expect(world.expired).toEqual([A]);
+    },
+  );
+
+  it.each([false, true])(
+    'are longer while a host is upgraded, though its peer is down (new leader: %s)',
+    async (isNewLeader) => {
+      const { world, leases, run, pass } = leader();
+      leases.lead();
+      for (const session of [A, B]) {
+        run(session, { ...OPEN, host: 'upgraded' });
+        await leases.heard(session, channel(), { hasSuccessor: true, isUpgrading: true });
+      }
+      if (isNewLeader) leases.lead();
+      await leases.heard(B, channel(), { hasSuccessor: true });
+      world.down = 'upgraded';
+      pass(LIMITS.sessionReturnMs - SWEEP_MS);
+      expect(world.expired).toEqual([B]);
+      pass(2 * SWEEP_MS);
+      expect(world.expired).toEqual([B, A]);
     },
   );
 

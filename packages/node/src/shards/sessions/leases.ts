@@ -42,8 +42,26 @@ interface Lease {
   hasSuccessor: boolean;
   /** Its process has ended, and the successor has not yet sent a heartbeat. */
   isAway: boolean;
-  /** The value of `isAway` that was recorded in the shard for the next leader. */
-  isNotedAway: boolean;
+  /** Its last heartbeat said that its host is being upgraded. */
+  isUpgrading: boolean;
+  /** What was recorded in the shard for the next leader. Undefined when that is not known. */
+  noted: Absence | undefined;
+}
+
+/** What the next leader must know to give a session its longer lease. */
+interface Absence {
+  readonly isAway: boolean;
+  readonly isUpgrading: boolean;
+}
+
+const PRESENT: Absence = { isAway: false, isUpgrading: false };
+
+/** What a heartbeat says of its session. */
+export interface SessionHeartbeat {
+  /** Another process will resume the session if this one ends. */
+  readonly hasSuccessor: boolean;
+  /** This process and the peer of its host are about to be replaced, while its files stay open. */
+  readonly isUpgrading?: boolean;
 }
 
 /** Options of {@link SessionLeases}. */
@@ -55,7 +73,7 @@ export interface SessionLeasesOptions {
   /** Proposes expire-session for a session that was silent too long. An error with `isOutcomeUnknown` says that it may yet be committed. */
   readonly expire: (session: SessionId) => Promise<unknown>;
   /** Proposes note-absence. */
-  readonly note: (session: SessionId, isAway: boolean) => Promise<unknown>;
+  readonly note: (session: SessionId, absence: Absence) => Promise<unknown>;
   /** Called when notices can reach a session again. Earlier ones were lost. */
   readonly onConnected?: (session: SessionId) => void;
   /** Whether a host has a peer, and the cluster has judged that peer down. Default: never. */
@@ -120,9 +138,11 @@ export class SessionLeases {
   async #load(): Promise<void> {
     const leases = this.#leases;
     const open = await openSessions(this.#options.state);
-    for (const { session, host, isAway } of open) {
+    for (const { session, host, ...noted } of open) {
       if (!this.#endedMeanwhile.has(session) && !leases.has(session)) {
-        leases.set(session, { ...this.#fresh(host), isAway, isNotedAway: isAway });
+        // The last leader may have been the upgraded host's peer, with no time to note the rest.
+        const isAway = noted.isAway || noted.isUpgrading;
+        leases.set(session, { ...this.#fresh(host), ...noted, isAway, noted });
       }
     }
     this.#endedMeanwhile.clear();
@@ -130,7 +150,7 @@ export class SessionLeases {
 
   #fresh(host: string): Lease {
     const heardAt = this.#options.now();
-    const now = { isExpiring: false, hasSuccessor: false, isAway: false, isNotedAway: false };
+    const now = { isExpiring: false, hasSuccessor: false, ...PRESENT, noted: PRESENT };
     return { host, heardAt, announcedAt: heardAt, channel: undefined, isDoomed: false, ...now };
   }
 
@@ -143,14 +163,13 @@ export class SessionLeases {
 
   /**
    * Records a heartbeat. Only a leader that has just been confirmed may call this. Notices go to
-   * `channel` from now on. `hasSuccessor` says that another process will resume the session if this
-   * one ends. Throws SESSION_EXPIRED (with `hasEnded` in its detail, which is false for an unknown
-   * session), NOT_LEADER, or NO_QUORUM while the session's expiry is being decided.
+   * `channel` from now on. Throws SESSION_EXPIRED (with `hasEnded` in its detail, which is false for
+   * an unknown session), NOT_LEADER, or NO_QUORUM while the session's expiry is being decided.
    */
   async heard(
     session: SessionId,
     channel: SessionChannel,
-    { hasSuccessor }: { readonly hasSuccessor: boolean },
+    { hasSuccessor, isUpgrading = false }: SessionHeartbeat,
   ): Promise<void> {
     const loading = this.#loading;
     await loading;
@@ -163,9 +182,12 @@ export class SessionLeases {
     lease.heardAt = this.#options.now();
     lease.hasSuccessor = hasSuccessor;
     lease.isAway = false;
+    lease.isUpgrading = isUpgrading;
     // An acknowledgement would let the session trust its caches beyond its expiry.
     if (lease.isExpiring || lease.isDoomed)
       throw new HoldfastError('NO_QUORUM', 'the session is being ended');
+    // At once, since this leader may be the peer that stops next.
+    if (isUpgrading) await this.#note(session, lease);
     const isNew = lease.channel !== channel;
     // Orphans are announced again periodically. Their release may have been refused, or abandoned
     // in an outage, and nothing else would trigger a retry.
@@ -260,15 +282,15 @@ export class SessionLeases {
   }
 
   /**
-   * Records a change of `isAway` in the shard. A successor that arrives before the next sweep costs
-   * no commit.
+   * Records a change of a session's {@link Absence} in the shard. A successor that arrives before the
+   * next sweep costs no commit. Never rejects: the next sweep tries again.
    */
-  #note(session: SessionId, lease: Lease): void {
-    const { isAway } = lease;
-    if (isAway === lease.isNotedAway) return;
-    lease.isNotedAway = isAway;
-    this.#options.note(session, isAway).catch(() => {
-      lease.isNotedAway = !isAway;
+  async #note(session: SessionId, lease: Lease): Promise<void> {
+    const { isAway, isUpgrading, noted } = lease;
+    if (isAway === noted?.isAway && isUpgrading === noted.isUpgrading) return;
+    lease.noted = { isAway, isUpgrading };
+    await this.#options.note(session, lease.noted).catch(() => {
+      lease.noted = undefined;
     });
   }
 
@@ -280,11 +302,11 @@ export class SessionLeases {
     this.#sweptAt = now;
     for (const [session, lease] of this.#leases) {
       lease.heardAt += stalledMs;
-      this.#note(session, lease);
+      void this.#note(session, lease);
       // A dying host may still close its connections. Its peer being down distinguishes that from a
       // restart of the daemon.
       const isRestarting = lease.isAway && this.#options.isPeerDown?.(lease.host) !== true;
-      const silenceMs = isRestarting ? this.#returnMs : this.#leaseMs;
+      const silenceMs = isRestarting || lease.isUpgrading ? this.#returnMs : this.#leaseMs;
       const isDue = lease.isDoomed || now - lease.heardAt > silenceMs;
       if (lease.isExpiring || !isDue) continue;
       lease.isExpiring = true;
