@@ -31,8 +31,6 @@ services:
     # All containers wait for this one. On a busy host it counts like about ten of them (25 with cgroup v1).
     cpu_shares: 25600
     stop_grace_period: 90s
-    # The mount notes each change here until it is sent. In the container's own file system that would go to the disk too.
-    tmpfs: ["/run/holdfast/mounts:mode=0755"]
     # Variables without a value are handed on when they are set, and not at all otherwise.
     environment:
       - HOLDFAST_JOIN_TOKEN
@@ -56,6 +54,8 @@ services:
       - /mnt:/mnt:rshared
       # Where containers get their volumes from: what they hold gives no rights at /mnt/cluster.
       - /run/holdfast/volumes:/run/holdfast/volumes:rshared
+      # The mount notes its open files and unsent changes here. At an upgrade, the next container goes on with them.
+      - /run/holdfast/mounts:/run/holdfast/mounts
       - ${HOLDFAST_DATA:-/var/lib/holdfast}:/var/lib/holdfast
       # The configuration, if there is one, and the note by which the host knows that it is a member when
       # its data is lost. It must lie on another disk than the data.

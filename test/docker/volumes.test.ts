@@ -13,6 +13,7 @@ import { expectOtherOptionsRefused } from './other-options.ts';
 import { expectDatabaseKeptToOneHost, expectReplicasFindAllFiles } from './replicas.ts';
 import { expectStartsAtBoot, expectStrandedFound } from './restarts.ts';
 import { expectTakeOver } from './take-over.ts';
+import { expectUpgradeInPlace } from './upgrade-in-place.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 const COMPOSE = ['docker-compose', '-p', 'holdfast', '-f', join(PROJECT, 'docker/compose.yaml')];
@@ -377,6 +378,9 @@ describe('Docker volumes on three hosts', () => {
     expect(state.stdout.trim()).toBe('true');
     await host(2).docker(['rm', '-f', 'ticker']);
   });
+
+  it('keeps open files through an upgrade, and through the way back from a broken build', () =>
+    expectUpgradeInPlace([host(2), host(3)], { holdfast: IMAGE, base: BASE }));
 
   it('serves no volumes on a host that lost its disk, until it has joined again', {
     tags: 'long',

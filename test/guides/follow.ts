@@ -19,11 +19,18 @@ export type Tell = (command: GuideCommand) => void;
 /**
  * Follows a page. `…` in a command is a token that was printed before; the hosts have the lab's names and addresses.
  * Throws an Error that names the line when a command fails, or does not print what the page shows.
+ * The sections with the headings in `without` are for readers with other hosts.
  */
-export async function follow(lab: Lab, path: string, tell: Tell = () => {}): Promise<void> {
+export async function follow(
+  lab: Lab,
+  path: string,
+  tell: Tell = () => {},
+  without: readonly string[] = [],
+): Promise<void> {
   let token = '';
   for (const command of commandsOf(path)) {
     if (command.at === 'build' && PREPARED.test(command.text)) continue;
+    if (without.includes(command.section)) continue;
     tell(command);
     const text = command.text
       .replaceAll(/\bhost(\d)\b/g, 'h$1')

@@ -1,15 +1,22 @@
 /** `pnpm guides [PAGE...]`: follows guides on fresh hosts; those that go on from another one, after it. */
 import type { Lab } from '../lab/lab.ts';
-import { follow } from './follow.ts';
-import { databaseImage } from './prepare.ts';
+import { follow, type Tell } from './follow.ts';
+import { databaseImage, nextRelease } from './prepare.ts';
 import { onFreshHosts, pathOf, WAYS, type Way } from './ways.ts';
 
 /** The pages that are followed on the same hosts after the guide of a way. */
 const SEQUELS: Readonly<Record<Way, readonly string[]>> = {
-  container: ['replace-host', 'leaving'],
-  stack: [],
+  container: ['upgrade', 'replace-host', 'leaving'],
+  stack: ['upgrade'],
   plugin: [],
-  systemd: ['compose', 'database'],
+  systemd: ['upgrade', 'compose', 'database'],
+};
+
+/** The section of the guide to upgrading for each way. */
+const UPGRADES: Readonly<Partial<Record<Way, string>>> = {
+  container: 'As a container',
+  stack: 'In a Swarm',
+  systemd: 'With systemd',
 };
 
 const asked = process.argv.slice(2);
@@ -18,14 +25,16 @@ const unknown = asked.find((page) => !known.includes(page));
 if (unknown !== undefined) throw new Error(`no guide '${unknown}': ${known.join(', ')}`);
 const isWanted = (page: string): boolean => asked.length === 0 || asked.includes(page);
 
-async function followPage(lab: Lab, page: string): Promise<void> {
+async function followPage(lab: Lab, way: Way, page: string): Promise<void> {
   if (page === 'replace-host') await lab.host(3).powercut();
   if (page === 'database') await databaseImage(lab);
+  if (page === 'upgrade') await nextRelease(lab, way === 'systemd' ? 'archive' : 'image');
+  const others =
+    page === 'upgrade' ? Object.values(UPGRADES).filter((one) => one !== UPGRADES[way]) : [];
   const began = performance.now();
   const seconds = (): string => `${((performance.now() - began) / 1000).toFixed(0)} s`;
-  await follow(lab, pathOf(page), ({ at, text }) => {
-    console.log(`${seconds().padStart(7)}  ${at}  ${text}`);
-  });
+  const tell: Tell = ({ at, text }) => console.log(`${seconds().padStart(7)}  ${at}  ${text}`);
+  await follow(lab, pathOf(page), tell, others);
   console.log(`${page}: followed in ${seconds()}\n`);
 }
 
@@ -34,6 +43,6 @@ for (const way of Object.keys(WAYS) as Way[]) {
   if (!pages.some(isWanted)) continue;
   // Guides need three hosts, and one to take another's place.
   await onFreshHosts(way, pages.includes('replace-host') ? 4 : 3, async (lab) => {
-    for (const page of pages) await followPage(lab, page);
+    for (const page of pages) await followPage(lab, way, page);
   });
 }

@@ -8,6 +8,8 @@ export interface GuideCommand {
   readonly text: string;
   /** Lines that the page shows below it; `…` stands for anything. */
   readonly shown: readonly string[];
+  /** The heading above it. */
+  readonly section: string;
   /** PAGE:LINE, for people. */
   readonly place: string;
 }
@@ -20,19 +22,21 @@ const HERE = /<<'(\w+)'$/m;
 
 /** The commands in the page's blocks of kind `console`, in their order. A line that ends with \ goes on. */
 export function commandsOf(path: string): GuideCommand[] {
-  const commands: { at: string; text: string; shown: string[]; place: string }[] = [];
+  const commands: { at: string; text: string; shown: string[]; section: string; place: string }[] =
+    [];
   let isConsole = false;
   let isOpen = false;
+  let section = '';
   readFileSync(path, 'utf8')
     .split('\n')
     .forEach((line, index) => {
       const last = commands.at(-1);
       if (line.startsWith('```')) isConsole = line === '```console';
-      else if (!isConsole) return;
+      else if (!isConsole) section = /^## (.*)$/.exec(line)?.[1] ?? section;
       else if (isOpen && last !== undefined) last.text += `\n${line}`;
       else if (PROMPT.test(line)) {
         const [, at = '', text = ''] = PROMPT.exec(line) ?? [];
-        commands.push({ at, text, shown: [], place: `${path}:${index + 1}` });
+        commands.push({ at, text, shown: [], section, place: `${path}:${index + 1}` });
       } else last?.shown.push(line);
       const end = HERE.exec(commands.at(-1)?.text ?? '')?.[1];
       isOpen =

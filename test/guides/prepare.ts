@@ -1,23 +1,40 @@
 /** Hosts on which nothing of Holdfast is, but for its image on the first, as its reader has built it. */
-import { rmSync } from 'node:fs';
+import { copyFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Lab } from '../lab/lab.ts';
 import { run } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
+import { changedArchive, changedImage, STAMPED } from '../upgrade/variants.ts';
 
-const ROOT = new URL('../..', import.meta.url).pathname;
+/** This tree, and what `npm run package` makes in it. */
+export const ROOT = new URL('../..', import.meta.url).pathname;
+export const ARCHIVE = join(ROOT, `holdfast-linux-${process.arch}.tar.gz`);
 
 /** Stands in for the images that guides name and no registry gives to the lab. */
-const BASE = 'holdfast-base:1';
+export const BASE = 'holdfast-base:1';
 
 /** Builds the image `holdfast` on the first host; all hosts get a base under the name that guides use. */
-export async function buildImage(lab: Lab): Promise<void> {
+export async function buildImage(lab: Lab, tree = ROOT): Promise<void> {
   await baseImage(lab);
-  const how = ['-q', '-f', join(ROOT, 'docker/Dockerfile'), '--build-arg', `BASE_IMAGE=${BASE}`];
-  await lab.host(1).docker(['build', ...how, '-t', 'holdfast', ROOT], { timeoutMs: 280_000 });
+  await imageOf(lab, tree, 'holdfast');
 }
 
+/** Builds a tree's image on the first host, which has the base. */
+export async function imageOf(lab: Lab, tree: string, name: string): Promise<void> {
+  // A tree that is not from git has its commit in a file.
+  const { stdout: commit } = await run(['git', 'rev-parse', 'HEAD'], { cwd: tree, check: false });
+  const values = [`BASE_IMAGE=${BASE}`, `HOLDFAST_COMMIT=${commit.trim()}`];
+  const how = [
+    '-q',
+    '-f',
+    join(tree, 'docker/Dockerfile'),
+    ...values.flatMap((one) => ['--build-arg', one]),
+  ];
+  await lab.host(1).docker(['build', ...how, '-t', name, tree], { timeoutMs: 280_000 });
+}
+
+/** Gives all hosts the base. */
 async function baseImage(lab: Lab): Promise<void> {
   const tar = join(tmpdir(), `holdfast-rootfs-${process.pid}.tar`);
   try {
@@ -30,9 +47,28 @@ async function baseImage(lab: Lab): Promise<void> {
 }
 
 /** Makes the archive, as its reader has. */
-export async function makePackage(lab: Lab): Promise<void> {
+export async function makePackage(lab: Lab, tree = ROOT): Promise<void> {
   await baseImage(lab);
-  await run(['npm', 'run', 'package'], { cwd: ROOT, timeoutMs: 280_000 });
+  const made = await packageOf(tree);
+  if (made !== ARCHIVE) copyFileSync(made, ARCHIVE);
+}
+
+/** Makes a tree's archive, and resolves to its path. */
+export async function packageOf(tree: string): Promise<string> {
+  await run(['npm', 'run', 'package'], { cwd: tree, timeoutMs: 280_000 });
+  return join(tree, basename(ARCHIVE));
+}
+
+/** Gives all hosts the next release, under the names that the guide to upgrading has. It is this build with another commit. */
+export async function nextRelease(lab: Lab, kind: 'archive' | 'image'): Promise<void> {
+  const first = lab.host(1);
+  if (kind === 'image') {
+    await changedImage(first, 'holdfast', 'holdfast:0.2.0', STAMPED);
+    return lab.share('holdfast:0.2.0', first);
+  }
+  const archive = join(lab.root, 'holdfast-0.2.0-linux-x64.tar.gz');
+  await changedArchive(ARCHIVE, archive, STAMPED);
+  for (const host of lab.hosts) await host.exec(['cp', archive, '/opt']);
 }
 
 /** What a container of PostgreSQL does before it starts the server, as `$as postgres`. For a shell. */

@@ -23,15 +23,16 @@ export function pathOf(page: string): string {
   return join(import.meta.dirname, '../../docs', folder, `${page}.md`);
 }
 
-/** Does some work on fresh hosts that have what the guide of a way begins with, and takes them down. */
+/** Does some work on fresh hosts that have what the guide of a way begins with, and takes them down. `tree` is built instead of this one. */
 export async function onFreshHosts(
   way: Way,
   hosts: number,
   work: (lab: Lab) => Promise<void>,
+  tree?: string,
 ): Promise<void> {
   const lab = await Lab.up({ hosts, hasSystemd: way === 'systemd' });
   try {
-    await (way === 'systemd' ? makePackage(lab) : buildImage(lab));
+    await (way === 'systemd' ? makePackage(lab, tree) : buildImage(lab, tree));
     if (way === 'stack' || way === 'plugin') await lab.share('holdfast', lab.host(1));
     await work(lab);
   } catch (error) {

@@ -29,6 +29,7 @@ import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import { VolumeFences } from './fencing/fences.ts';
 import { noteStaleFiles, staleFilesText } from './fencing/stale-files.ts';
+import { holderOf } from './restart/holder.ts';
 import { clearState, loadInit, memoryDirectory } from './restart/restart.ts';
 import type { MountObserver } from './server/dispatcher.ts';
 import { MountServer } from './server/mount-server.ts';
@@ -107,6 +108,7 @@ async function run(options: DaemonOptions): Promise<number> {
     dataDirectory: options.dataDirectory,
     addresses: options.addresses,
     journalDirectory,
+    isUpgrading: () => holderOf(stateDirectory) !== undefined,
     onChangesLost: (volume, error) => log.error({ event: 'changes.lost', volume, error }),
     onChangesDamaged: (where) => log.error({ event: 'changes.damaged', where, message: DAMAGED }),
     onSharedMemoryRefused: (volume, use) =>
@@ -210,6 +212,8 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
     process.on('SIGUSR2', () => resolve('cut-off'));
   });
   log.info({ event: `mount.${outcome}` });
+  // During an upgrade, the shards must hear of it before this host's peer stops too.
+  const heartbeats = outcome === 'handover' ? client.sendHeartbeats() : Promise.resolve();
   const areMappingsSent =
     outcome !== 'cut-off' ||
     (await sent(withDeadline('mapped pages', MAPPINGS_MS_MAX, () => server.writeMappingsBack())));
@@ -223,6 +227,7 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
     await step('release', CLOSE_MS_MAX, () =>
       sent(areCachesDropped ? client.release() : client.sync()),
     );
+    await step('heartbeats', CLOSE_MS_MAX, () => heartbeats);
     await client.abandon();
     return EXIT_RESTART;
   }

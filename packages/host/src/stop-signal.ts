@@ -28,6 +28,21 @@ export function stopReason(words: (signal: NodeJS.Signals) => string): AbortSign
   return stop.signal;
 }
 
+/** Runs work that must not be left half done. SIGTERM, SIGINT and SIGHUP only get a word through `tell` meanwhile. */
+export async function withoutInterruption<T>(
+  tell: (words: string) => void,
+  work: () => Promise<T>,
+): Promise<T> {
+  const signals = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
+  const passOver = (): void => tell('this cannot be interrupted, and ends by itself');
+  for (const signal of signals) process.on(signal, passOver);
+  try {
+    return await work();
+  } finally {
+    for (const signal of signals) process.off(signal, passOver);
+  }
+}
+
 /**
  * To be called when a service has stopped: should something that nobody waits for any more (a socket,
  * a timer) keep the process, it ends all the same, and says what that was.

@@ -1,8 +1,13 @@
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { CONTAINER_NAME, startContainer } from '@holdfast/host/container/holdfast-container';
+import {
+  CONTAINER_NAME,
+  type ContainerStart,
+  startContainer,
+} from '@holdfast/host/container/holdfast-container';
 import { PLUGIN_NAME, startPlugin } from '@holdfast/host/container/managed-plugin';
-import { stopSignal } from '@holdfast/host/stop-signal';
+import { stopSignal, withoutInterruption } from '@holdfast/host/stop-signal';
+import { isUpgradeUnfinished, upgradeContainer } from '@holdfast/host/upgrade/container-upgrade';
 import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
@@ -11,6 +16,9 @@ import { contextOf } from '../context.ts';
 
 /** Milliseconds between two looks whether the container is there. */
 const LOOK_MS = 5_000;
+
+/** The health check of docker/stack.yaml looks for this file. */
+const INSTALLED = '/dev/shm/holdfast-installed';
 
 interface InstallOptions {
   readonly engine: string;
@@ -24,7 +32,7 @@ export function addInstall(program: Command): void {
   program
     .command('install')
     .description(
-      'for the image only: run Holdfast as a container of this host, and put the holdfast command on the host',
+      'for the image only: run Holdfast as a container of this host, or upgrade it to this image, and put the holdfast command on the host',
     )
     .option('--engine <path>', "the engine's socket", ENGINE_SOCKET)
     .option(
@@ -35,7 +43,7 @@ export function addInstall(program: Command): void {
     .option('--token-file <path>', 'a new host joins with the token in this file')
     .addHelpText(
       'after',
-      '\ndocker run --rm -v /run/docker.sock:/run/docker.sock holdfast install\n\nNO_PROXY and variables that begin with HOLDFAST_ are handed on to the container. HOLDFAST_DATA\nnames the data directory on the host, by an absolute path: give it again at each upgrade.',
+      '\ndocker run --rm -v /run/docker.sock:/run/docker.sock holdfast install\n\nNO_PROXY and variables that begin with HOLDFAST_ are handed on to the container. HOLDFAST_DATA\nnames the data directory on the host, by an absolute path.\n\nA container with another image is replaced, and keeps its settings. Open files stay open, and\nprograms wait for a few seconds. If this image does not come up, the earlier one is put back.',
     )
     .action(async (options: InstallOptions, command: Command) => {
       const { output } = contextOf(command);
@@ -60,13 +68,26 @@ export function addInstall(program: Command): void {
         ]);
         return;
       }
-      const { state, hasOtherImage } = await startContainer(api, environment);
-      output.result({ state, hasOtherImage }, () => [
-        DONE[state],
-        ...(hasOtherImage ? [OTHER_IMAGE] : []),
-        NEXT,
-      ]);
+      const state = await install(api, environment, { progress: (step) => output.progress(step) });
+      output.result({ state }, () => [DONE[state], ...(state === 'upgraded' ? [] : [NEXT])]);
     });
+}
+
+/** Makes the container, or upgrades one that has another image. */
+async function install(
+  api: EngineApi,
+  environment: NodeJS.ProcessEnv,
+  {
+    progress,
+    leavesStopped = false,
+  }: { progress: (step: string) => void; leavesStopped?: boolean },
+): Promise<ContainerStart['state'] | 'upgraded'> {
+  if (!(await isUpgradeUnfinished(api))) {
+    const { state, hasOtherImage } = await startContainer(api, environment);
+    if (!hasOtherImage || (state === 'stopped' && leavesStopped)) return state;
+  }
+  await withoutInterruption(progress, () => upgradeContainer(api, environment, progress));
+  return 'upgraded';
 }
 
 const NEXT =
@@ -76,11 +97,15 @@ const DONE = {
   started: `Holdfast runs in the container '${CONTAINER_NAME}'`,
   present: `Holdfast was there already in the container '${CONTAINER_NAME}'`,
   stopped: `somebody has stopped the container '${CONTAINER_NAME}': 'docker start ${CONTAINER_NAME}' starts it`,
+  upgraded: `the container '${CONTAINER_NAME}' now runs this image`,
 } as const;
 
-const OTHER_IMAGE = `the container has another image: to change it, move the containers that use volumes off this host, run 'docker stop ${CONTAINER_NAME} && docker rm ${CONTAINER_NAME}', and install again`;
+const OTHER_IMAGE = `the container '${CONTAINER_NAME}' has another image than this service, which replaces it when its task next starts`;
 
-/** Until it is told to stop. The container stays then: others use its volumes. */
+/**
+ * Until it is told to stop. The container stays then: others use its volumes. Only the start upgrades it, and throws when that
+ * fails: Swarm starts tasks one after the other, and rolls back when one fails.
+ */
 async function keep(api: EngineApi, environment: NodeJS.ProcessEnv): Promise<void> {
   const log = createLog('info', 'installer');
   let said = '';
@@ -91,6 +116,8 @@ async function keep(api: EngineApi, environment: NodeJS.ProcessEnv): Promise<voi
   };
   const look = async (): Promise<void> => {
     try {
+      // Somebody is upgrading it by hand.
+      if (await isUpgradeUnfinished(api)) return;
       const { state, hasOtherImage } = await startContainer(api, environment);
       if (hasOtherImage) say('warn', 'container.other-image', { advice: OTHER_IMAGE });
       else say('info', `container.${state}`);
@@ -98,8 +125,11 @@ async function keep(api: EngineApi, environment: NodeJS.ProcessEnv): Promise<voi
       say('warn', 'container.failed', { reason: String(error) });
     }
   };
-  await look();
+  const stopped = stopSignal();
+  const progress = (message: string): void => say('info', 'container.upgrading', { message });
+  say('info', `container.${await install(api, environment, { progress, leavesStopped: true })}`);
+  writeFileSync(INSTALLED, '');
   const timer = setInterval(() => void look(), LOOK_MS);
-  await stopSignal();
+  await stopped;
   clearInterval(timer);
 }

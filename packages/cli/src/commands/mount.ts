@@ -65,7 +65,7 @@ export function addMount(program: Command): void {
         ...(options.wait === undefined ? {} : { waitMs: options.wait }),
         ...(options.metrics === undefined ? {} : { metrics: options.metrics }),
       });
-      if (options.foreground === true) becomeKeeper(mount, args);
+      if (options.foreground === true) await becomeKeeper(mount, args);
       await startKeeper(mount, args);
       output.result({ mounted: mount.path }, () => [`mounted at ${mount.path}`]);
     });

@@ -4,7 +4,7 @@ import type { ShardLeaders } from './send-command.ts';
 import type { ShardSession } from './shard-session.ts';
 
 /** What a heartbeat says beside the shard and the session. */
-export interface Heartbeat {
+export interface HeartbeatFlags {
   readonly hasSuccessor: boolean;
   readonly isUpgrading?: boolean;
 }
@@ -15,7 +15,7 @@ export interface Heartbeat {
 export async function wasBegun(
   cluster: ShardLeaders,
   { shard, id, from }: ShardSession,
-  heartbeat: Heartbeat,
+  heartbeat: HeartbeatFlags,
 ): Promise<boolean> {
   if (from > 0) return true;
   try {

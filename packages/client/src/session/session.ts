@@ -23,7 +23,7 @@ import {
 import { keepTrying } from '@holdfast/waiting';
 import { type RequestJournal, SEQUENCES_PER_REQUEST } from './request-journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
-import { type Heartbeat, wasBegun } from './resuming.ts';
+import { type HeartbeatFlags, wasBegun } from './resuming.ts';
 import { Rollbacks } from './rollbacks.ts';
 import { type ShardLeaders, sendCommand } from './send-command.ts';
 import { newSessionId, newShardSession, type ShardSession } from './shard-session.ts';
@@ -443,7 +443,7 @@ export class Session {
     }
   }
 
-  #heartbeat(): Heartbeat {
+  #heartbeat(): HeartbeatFlags {
     const { journal, isUpgrading } = this.#options;
     return { hasSuccessor: journal.hasSuccessor, ...(isUpgrading?.() && { isUpgrading: true }) };
   }

@@ -3,7 +3,7 @@
 # replaced without any process losing its open files. POSIX sh; runs with dash, bash and busybox,
 # with the mount of util-linux or of busybox.
 #
-#   keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]
+#   keeper.sh [--adopt] [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]
 #   keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY --unmount
 #   keeper.sh --watch DAEMON_PID
 #
@@ -18,7 +18,9 @@
 # until that one's answers have expired in the kernel. Without the backoff, daemons that keep dying would never get that far.
 # It gets TERM when it is to be replaced, and USR2 when it is to end though files are still open.
 # Signals: TERM, INT: unmount and end, once no container has a volume any more. USR2 after these: cut
-# containers off too. HUP: replace the daemon (upgrade); not under 'holdfast run'.
+# containers off too. HUP: replace the daemon; not under 'holdfast run'.
+# While a holder has the device too (see restart/holder.ts), this keeper leaves the mount to the next one instead of unmounting.
+# That one gets --adopt, and the device as its standard input.
 # Files in STATE_DIRECTORY: keeper.pid, daemon.pid, restarts, and what the daemon leaves to its successor.
 # Where that lies on a disk, the link 'memory' leads the daemon to a tmpfs: its descriptor 4.
 set -u
@@ -49,13 +51,18 @@ if [ "${1-}" = --watch ]; then
   exit 0
 fi
 
+adopting=
+if [ "${1-}" = --adopt ]; then
+  adopting=1
+  shift
+fi
 volumes=
 if [ "${1-}" = --volumes ]; then
   volumes=${2-}
   shift 2
 fi
 if [ $# -lt 3 ]; then
-  echo "usage: keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]" >&2
+  echo "usage: keeper.sh [--adopt] [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]" >&2
   exit 2
 fi
 mountpoint=$1
@@ -73,6 +80,8 @@ daemon=
 stopping=
 unmounting=
 replacing=
+# A daemon that was killed, and of which a thread may still wait for the next one.
+lingering=
 failures=0
 # Times that the daemon ended without being asked to, for who looks after the host.
 restarts=0
@@ -106,13 +115,24 @@ is_mounted() {
   return 1
 }
 
-# Whether a process is a keeper or mount daemon: both have the device as descriptor 3.
+# holds_device PID [DESCRIPTOR]: whether a process has the device. A keeper and a mount daemon have it as descriptor 3.
 holds_device() {
-  [ "$(readlink "/proc/$1/fd/3" 2>/dev/null)" = /dev/fuse ]
+  # It is /fuse when the container that opened it is gone.
+  case $(readlink "/proc/$1/fd/${2-3}" 2>/dev/null) in /dev/fuse | /fuse) ;; *) return 1 ;; esac
+}
+
+# Whether a holder keeps the connection alive. Sets $holder, and $held_memory to its descriptor of the tmpfs, or to '-'.
+is_held() {
+  read -r version holder held_device held_memory 2>/dev/null <"$state/holder" &&
+    [ "$version" = 1 ] && holds_device "$holder" "$held_device"
 }
 
 # A mount whose keeper and daemon are gone answers ENOTCONN for ever; nothing of it can be saved.
 replace_dead_mount() {
+  if is_held; then
+    say error mount.refused "process $holder holds $mountpoint for an upgrade: 'holdfast run' takes it over"
+    exit 78
+  fi
   for file in "$state/keeper.pid" "$state/daemon.pid"; do
     owner=$(cat "$file" 2>/dev/null)
     if [ -n "$owner" ] && holds_device "$owner"; then
@@ -182,11 +202,20 @@ mount_device() {
   fi
 }
 
+# Goes on with the connection and the state of the last keeper.
+adopt_device() {
+  is_held || exit 78
+  [ "$held_memory" = - ] || exec 4<"/proc/$holder/fd/$held_memory"
+  exec 3<&0 </dev/null
+  rm -f "$state/restarts"
+  say info mount.adopted "taking over $mountpoint with its open files"
+}
+
 # Another connection: whatever an earlier one left has no meaning.
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/sent" "$state/pages" "$state/requests" "$state/memory"
+    "$state/sent" "$state/pages" "$state/requests" "$state/memory" "$state/holder"
 }
 
 # Sleeps so many seconds, once a process can be started again. Outside of 'command eval', a failed fork ends this shell.
@@ -224,6 +253,7 @@ wait_daemon() {
     kill -0 "$daemon" 2>/dev/null || break
     if is_killed "$daemon"; then
       status=137
+      lingering=$daemon
       return
     fi
   done
@@ -268,10 +298,35 @@ unmount() {
 
 # Between two daemons this is left until the next has started: that is the one which may have to be cut off.
 unmount_if_stopping() {
-  if [ -n "$stopping" ] && [ -n "$daemon" ] && [ -z "$unmounting" ]; then
+  [ -n "$stopping" ] && [ -n "$daemon" ] && [ -z "$unmounting" ] || return 0
+  if is_held; then
+    hand_over
+  else
     unmounting=1
     unmount "$daemon"
   fi
+}
+
+# No container or service can stop while it has a lingering thread. So this daemon first gives that thread its answer.
+hand_over() {
+  replacing=1
+  (
+    while [ -n "$lingering" ] && is_killed "$lingering"; do sleep 1; done
+    kill -TERM "$daemon" 2>/dev/null
+  ) 3>&- &
+}
+
+# Ends this keeper, and leaves the mount and its state as they are.
+leave() {
+  say info mount.left "leaving $mountpoint with its open files to the next keeper"
+  rm -f "$state/daemon.pid" "$state/keeper.pid"
+  exit "$1"
+}
+
+leave_if_stopping() {
+  [ -n "$stopping" ] && [ -z "$unmounting" ] && is_held || return 0
+  if [ -n "$lingering" ] && is_killed "$lingering"; then return; fi
+  leave 0
 }
 
 on_term() {
@@ -280,8 +335,10 @@ on_term() {
 }
 
 on_usr2() {
-  if [ -n "$stopping" ] && [ -n "$daemon" ]; then
+  if [ -n "$unmounting" ] && [ -n "$daemon" ]; then
     kill -USR2 "$daemon" 2>/dev/null
+  else
+    unmount_if_stopping
   fi
 }
 
@@ -303,12 +360,14 @@ if [ "$1" = --unmount ]; then
 fi
 
 mkdir -p "$state" || exit 78
-if is_mounted; then
+if [ -z "$adopting" ] && is_mounted; then
   replace_dead_mount
 fi
 refuse_beside_daemon
-hide_volumes
-forget_state
+if [ -z "$adopting" ]; then
+  hide_volumes
+  forget_state
+fi
 trap on_term TERM INT
 trap on_hup HUP
 # A part of 'holdfast run' leaves the terminal's signals to it, and gets TERM when it is its turn.
@@ -318,10 +377,11 @@ fi
 trap on_usr2 USR2
 # PIPE: the mount outlasts the reader of its log.
 trap : URG PIPE
-mount_device
+if [ -n "$adopting" ]; then adopt_device; else mount_device; fi
 echo $$ >"$state/keeper.pid"
 
 while :; do
+  leave_if_stopping
   if [ -n "$stopping" ] && [ ! -e "$state/init.json" ]; then
     # The signal came while this was being mounted. Nobody was served.
     umount -l "$mountpoint" 2>/dev/null
@@ -352,7 +412,10 @@ while :; do
     rmdir "$state" 2>/dev/null
     exit 0
   fi
+  leave_if_stopping
   if [ "$status" -eq 78 ]; then
+    # The build before the upgrade can still serve it.
+    if is_held; then leave 78; fi
     hide_volumes
     umount -l "$mountpoint"
     clean_up

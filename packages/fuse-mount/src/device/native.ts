@@ -23,7 +23,13 @@ const cFallocate = libc.func('int fallocate(int fd, int mode, int64_t offset, in
 const cPrctl = libc.func(
   'int prctl(int option, unsigned long a, unsigned long b, unsigned long c, unsigned long d)',
 );
+const cDup2 = libc.func('int dup2(int fd, int target)');
+const cClose = libc.func('int close(int fd)');
+const cSyscall = libc.func('long syscall(long number, ...)');
 
+/** The same on all architectures. glibc has functions for them only since 2.36. */
+const SYS_PIDFD_OPEN = 434;
+const SYS_PIDFD_GETFD = 438;
 const F_SETFD = 2;
 const F_GETFL = 3;
 const F_SETFL = 4;
@@ -76,6 +82,23 @@ export function setCloseOnExec(descriptor: number): number {
 /** A second descriptor of the same open file, or the negative errno. */
 export function duplicate(descriptor: number): number {
   return orErrno(cFcntl(descriptor, F_DUPFD_CLOEXEC, 'int', 3));
+}
+
+/** dup2(2): makes `target` a descriptor of the same open file. Returns it, or the negative errno. */
+export function duplicateAs(descriptor: number, target: number): number {
+  return orErrno(cDup2(descriptor, target));
+}
+
+/**
+ * A descriptor of a file that another process has open, or the negative errno. See pidfd_getfd(2): it needs Linux 5.6, and the
+ * right to trace that process.
+ */
+export function duplicateFrom(pid: number, descriptor: number): number {
+  const other = orErrno(cSyscall(SYS_PIDFD_OPEN, 'long', pid, 'long', 0));
+  if (other < 0) return other;
+  const own = orErrno(cSyscall(SYS_PIDFD_GETFD, 'long', other, 'long', descriptor, 'long', 0));
+  cClose(other);
+  return own;
 }
 
 /** Waits in a thread of the pool until a descriptor can be read; resolves with poll(2)'s result: 0 after `timeoutMs`. */

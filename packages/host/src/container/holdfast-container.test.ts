@@ -25,14 +25,12 @@ function bindsOf(service: string): string[] {
 }
 
 it('uses of the host what docker/compose.yaml does', () => {
-  const { Binds, CapAdd, SecurityOpt, Devices, Tmpfs } = CONTAINER_HOST_CONFIG;
+  const { Binds, CapAdd, SecurityOpt, Devices } = CONTAINER_HOST_CONFIG;
   expect(bindsOf(compose)).toEqual([...Binds].sort());
   expect(compose).toContain(`container_name: ${CONTAINER_NAME}\n`);
   expect(compose).toContain(`pid: ${CONTAINER_HOST_CONFIG.PidMode}\n`);
   expect(compose).toContain(`userns_mode: ${CONTAINER_HOST_CONFIG.UsernsMode}\n`);
   expect(compose).toContain(`cpu_shares: ${CONTAINER_HOST_CONFIG.CpuShares}\n`);
-  const inMemory = Object.entries(Tmpfs).map((entry) => entry.join(':'));
-  expect(compose).toContain(`tmpfs: ["${inMemory.join('", "')}"]\n`);
   expect(compose).toContain(`cap_add: [${CapAdd.join(', ')}]\n`);
   expect(compose).toContain(`security_opt: ["${SecurityOpt.join('", "')}"]\n`);
   expect(compose).toContain(

@@ -10,6 +10,10 @@ export const CONTAINER_NAME = 'holdfast';
 /** The container beside it that answers Docker while it is stopped or paused. */
 export const SOCKET_CONTAINER = 'holdfast-socket';
 
+/** Where the container has the host's data directory, and the state of its mounts. */
+export const DATA_PATH = '/var/lib/holdfast';
+export const MOUNTS_PATH = '/run/holdfast/mounts';
+
 /** Seconds that it gets to store what was written, and to unmount. */
 const STOP_SECONDS = 90;
 
@@ -30,11 +34,11 @@ export const CONTAINER_HOST_CONFIG = {
   CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE'],
   SecurityOpt: ['apparmor:unconfined'],
   Devices: [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rwm' }],
-  Tmpfs: { '/run/holdfast/mounts': 'mode=0755' },
   Binds: [
     '/mnt:/mnt:rshared',
     '/run/holdfast/volumes:/run/holdfast/volumes:rshared',
-    '/var/lib/holdfast:/var/lib/holdfast',
+    `${MOUNTS_PATH}:${MOUNTS_PATH}`,
+    `${DATA_PATH}:${DATA_PATH}`,
     '/etc/holdfast:/etc/holdfast',
     '/run/docker/plugins:/run/docker/plugins',
     '/run/docker.sock:/run/docker.sock',
@@ -55,8 +59,22 @@ export const SOCKET_HOST_CONFIG = {
 const containerSchema = z.object({
   Image: z.string(),
   State: z.object({ Status: z.string() }),
-  Config: z.object({ Image: z.string() }),
+  Config: z.object({
+    Image: z.string(),
+    Env: z.array(z.string()).nullish(),
+    Labels: z.record(z.string(), z.string()).nullish(),
+    Cmd: z.array(z.string()).nullish(),
+    StopTimeout: z.number().nullish(),
+  }),
+  HostConfig: z.looseObject({}).default({}),
+  Mounts: z
+    .array(z.object({ Type: z.string(), Source: z.string().default(''), Destination: z.string() }))
+    .default([]),
 });
+
+/** What the engine says of a container. */
+export type KnownContainer = z.infer<typeof containerSchema>;
+
 const infoSchema = z.object({
   DockerRootDir: z.string().default('/var/lib/docker'),
   Swarm: z
@@ -80,10 +98,9 @@ export async function startContainer(
   environment: NodeJS.ProcessEnv,
 ): Promise<ContainerStart> {
   checkData(environment);
-  const own = await inspect(api, ownContainer());
-  if (own === undefined) throw notInContainer();
-  const present = await inspect(api, CONTAINER_NAME);
-  if (present !== undefined && present.State.Status !== 'created')
+  const own = await ownInspection(api);
+  const present = await inspectContainer(api, CONTAINER_NAME);
+  if (present !== undefined && (present.State.Status !== 'created' || present.Image !== own.Image))
     return {
       state: ['exited', 'dead'].includes(present.State.Status) ? 'stopped' : 'present',
       hasOtherImage: present.Image !== own.Image,
@@ -132,13 +149,13 @@ function withData(config: { readonly Binds: readonly string[] }, data = ''): obj
 }
 
 /** It keeps nothing, so one of before gives way: the two are always of one image. */
-async function renewSocketContainer(
+export async function renewSocketContainer(
   api: EngineApi,
   image: string,
   data: string | undefined,
 ): Promise<void> {
   const path = `/containers/${SOCKET_CONTAINER}`;
-  if ((await inspect(api, SOCKET_CONTAINER)) !== undefined)
+  if ((await inspectContainer(api, SOCKET_CONTAINER)) !== undefined)
     await api.call('DELETE', `${path}?force=true`);
   await api.call('POST', `/containers/create?name=${SOCKET_CONTAINER}`, {
     Image: image,
@@ -149,10 +166,18 @@ async function renewSocketContainer(
   await api.call('POST', `${path}/start`);
 }
 
-async function inspect(
+/** The container in which this process runs. Throws BAD_REQUEST outside of the image. */
+export async function ownInspection(api: EngineApi): Promise<KnownContainer> {
+  const own = await inspectContainer(api, ownContainer());
+  if (own === undefined) throw notInContainer();
+  return own;
+}
+
+/** Undefined when the engine has no container of that name or id. */
+export async function inspectContainer(
   api: EngineApi,
   name: string,
-): Promise<z.infer<typeof containerSchema> | undefined> {
+): Promise<KnownContainer | undefined> {
   try {
     return containerSchema.parse(await api.call('GET', `/containers/${name}/json`));
   } catch (error) {
@@ -181,6 +206,11 @@ function notInContainer(): HoldfastError {
   );
 }
 
+/** The variables of an environment that are handed on to the container. */
+export function givenSettings(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => HANDED_ON.test(name)));
+}
+
 /**
  * What Holdfast is told of its host, as NAME=VALUE. In a Swarm the engine knows the address of this host, and those of the managers. One of them is a peer where the cluster
  * was begun on a manager.
@@ -195,7 +225,6 @@ export async function hostSettings(
     ...(swarm?.NodeAddr && { HOLDFAST_ADDRESS: swarm.NodeAddr }),
     ...(managers.length > 0 && { HOLDFAST_JOIN_PEER: managers.join(',') }),
   };
-  const given = Object.entries(environment).filter(([name]) => HANDED_ON.test(name));
-  const all: NodeJS.ProcessEnv = { ...found, ...Object.fromEntries(given) };
+  const all: NodeJS.ProcessEnv = { ...found, ...givenSettings(environment) };
   return Object.entries(all).map(([name, value]) => `${name}=${value}`);
 }

@@ -4,6 +4,7 @@ import { addAbortListener } from 'node:events';
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { holderOf } from '@holdfast/fuse-mount/holder';
 import { HoldfastError } from '@holdfast/protocol';
 import { probeMount } from '../doctor/mount-check.ts';
 import { removeSpareIdentity } from './mount-identity.ts';
@@ -38,13 +39,21 @@ export async function guardMount({ path }: MountPoint): Promise<void> {
   }
 }
 
-/** Replaces this process by the keeper, so that whoever supervises us supervises it. */
-export function becomeKeeper(mount: MountPoint, args: readonly string[]): never {
+/**
+ * Replaces this process by the keeper, so that whoever supervises us supervises it. It adopts a mount that is held for an
+ * upgrade. Throws as `takeDevice`.
+ */
+export async function becomeKeeper(mount: MountPoint, args: readonly string[]): Promise<never> {
   makeStateDirectory(mount);
+  const holder = isMounted(mount.path) ? holderOf(mount.stateDirectory) : undefined;
+  if (holder !== undefined) {
+    const { takeDeviceAsInput } = await import('@holdfast/fuse-mount/take-device');
+    takeDeviceAsInput(holder);
+  }
   const environment = Object.entries(process.env).filter(([, value]) => value !== undefined);
   process.execve?.(
     '/bin/sh',
-    ['sh', ...args],
+    ['sh', ...(holder === undefined ? args : args.toSpliced(1, 0, '--adopt'))],
     Object.fromEntries(environment) as Record<string, string>,
   );
   throw new HoldfastError(
@@ -79,9 +88,15 @@ export async function startKeeper(mount: MountPoint, args: readonly string[]): P
 
 /**
  * Ends the keeper, which unmounts; or the daemon, or the dead mount, that a killed keeper left. NOT_FOUND when there is
- * none of these, DEADLINE while the mount is in use, UNKNOWN_OUTCOME when the last changes could not be sent.
+ * none of these, CONFLICT during an upgrade, DEADLINE while the mount is in use, UNKNOWN_OUTCOME when the last changes could not be sent.
  */
 export async function endKeeper(mount: MountPoint): Promise<void> {
+  const holder = holderOf(mount.stateDirectory);
+  if (holder !== undefined)
+    throw new HoldfastError(
+      'CONFLICT',
+      `process ${holder.pid} holds ${mount.path} for an upgrade; wait until that is over`,
+    );
   const pid = keeperPid(mount);
   const isSent = await (pid === undefined ? endWithoutKeeper(mount) : endByKeeper(mount, pid));
   if (!isSent) throw unsent(mount);
@@ -93,6 +108,8 @@ export async function endKeeper(mount: MountPoint): Promise<void> {
  */
 export async function endOrphanedMount(mount: MountPoint, hurry: AbortSignal): Promise<void> {
   if (keeperPid(mount) !== undefined) return;
+  // The next keeper adopts it, and its daemon goes on as after any kill.
+  if (holderOf(mount.stateDirectory) !== undefined) return killMountDaemon(mount);
   if (daemonPid(mount) === undefined && !(await isDead(mount.path))) return;
   const cutOff = addAbortListener(hurry, () => {
     const daemon = daemonPid(mount);

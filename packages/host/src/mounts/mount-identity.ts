@@ -11,7 +11,7 @@ import { mountsDirectory } from './mount-target.ts';
 export async function identityOfMount(volumesPath: string): Promise<ClientIdentity | undefined> {
   if (dirname(volumesPath) !== volumesDirectory()) return undefined;
   const stateDirectory = join(mountsDirectory(), basename(volumesPath));
-  const keeper = keeperPid({ path: volumesPath, stateDirectory });
+  const keeper = keeperPid({ stateDirectory });
   if (keeper === undefined) return undefined;
   const journalDirectory = join(
     memoryDirectoryOfKeeper(stateDirectory, keeper),

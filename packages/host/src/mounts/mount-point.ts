@@ -126,7 +126,7 @@ export async function checkCanMount(mount: MountPoint, dataDirectory: string): P
 }
 
 /** The process that keeps the mount, if it lives. */
-export function keeperPid(mount: MountPoint): number | undefined {
+export function keeperPid(mount: Pick<MountPoint, 'stateDirectory'>): number | undefined {
   return processIn(mount, 'keeper.pid')?.pid;
 }
 
@@ -145,7 +145,7 @@ export function mountsOf(dataDirectory: string): MountPoint[] {
 }
 
 /** The mount's daemon, if it lives. It does when only its keeper was killed. */
-export function daemonPid(mount: MountPoint): number | undefined {
+export function daemonPid(mount: Pick<MountPoint, 'stateDirectory'>): number | undefined {
   return processIn(mount, 'daemon.pid')?.pid;
 }
 
@@ -159,7 +159,10 @@ export function unmountArguments(mount: MountPoint): string[] | undefined {
 }
 
 /** The process whose number is in a file of the mount's state, with its command line, if it lives. */
-function processIn(mount: MountPoint, file: string): { pid: number; words: string[] } | undefined {
+function processIn(
+  mount: Pick<MountPoint, 'stateDirectory'>,
+  file: string,
+): { pid: number; words: string[] } | undefined {
   const path = join(mount.stateDirectory, file);
   if (!existsSync(path)) return undefined;
   const pid = Number(readFileSync(path, 'utf8').trim());

@@ -1,0 +1,26 @@
+/** Gets a mount's connection from another process. Opening /proc/PID/fd/N would make a new one, which has no mount. */
+import { closeSync } from 'node:fs';
+import { getSystemErrorName } from 'node:util';
+import { HoldfastError } from '@holdfast/protocol';
+import type { MountDescriptors } from '../restart/holder.ts';
+import { duplicateAs, duplicateFrom } from './native.ts';
+
+/** A descriptor of the /dev/fuse that a process has open. Throws FORBIDDEN when the kernel refuses. */
+export function takeDevice({ pid, device }: MountDescriptors): number {
+  return checked(pid, duplicateFrom(pid, device));
+}
+
+/** The same as standard input, for the program that replaces this one: Node.js lets no descriptor above 2 pass. */
+export function takeDeviceAsInput(from: MountDescriptors): void {
+  const device = takeDevice(from);
+  checked(from.pid, duplicateAs(device, 0));
+  closeSync(device);
+}
+
+function checked(pid: number, result: number): number {
+  if (result >= 0) return result;
+  throw new HoldfastError(
+    'FORBIDDEN',
+    `cannot take /dev/fuse from process ${pid} (${getSystemErrorName(result)}); that needs Linux 5.6, root with CAP_SYS_PTRACE, and kernel.yama.ptrace_scope below 3`,
+  );
+}

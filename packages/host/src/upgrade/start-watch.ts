@@ -1,0 +1,54 @@
+/** Looks at a host that is starting after an upgrade. No look touches the mount, so none can hang. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
+import type { HostPart } from '@holdfast/node';
+import { HoldfastError } from '@holdfast/protocol';
+import { sendCall } from '@holdfast/volume-driver/front/calls';
+import { isMember } from '@holdfast/volume-jobs/this-host';
+import { processUsing } from '../data-directory.ts';
+import { heldStateDirectories } from './held-mounts.ts';
+import { type StartLook, StartVerdict } from './start-verdict.ts';
+
+/** Milliseconds between two looks, and for an answer. */
+const LOOK_MS = 250;
+const ANSWER_MS_MAX = 3_000;
+
+/** Resolves when this host's Holdfast works, at once on a host without a cluster. Throws UNREACHABLE with the reason. */
+export async function untilStarted(dataDirectory: string, needsCluster: boolean): Promise<void> {
+  if (!isMember(dataDirectory)) return;
+  const verdict = new StartVerdict(needsCluster);
+  const mounts = heldStateDirectories();
+  const beganMs = performance.now();
+  let peerPid: number | undefined;
+  for (;;) {
+    const signal = AbortSignal.timeout(ANSWER_MS_MAX);
+    const [peer, ...served] = await Promise.all([
+      askPeer(dataDirectory),
+      ...mounts.map((directory) => daemonAnswers(directory, signal)),
+    ]);
+    peerPid ??= processUsing(dataDirectory);
+    const look = { peer, peerProcess: stateOf(peerPid), areMountsServed: served.every(Boolean) };
+    const now = verdict.judge(look, performance.now() - beganMs);
+    if (now.state === 'up') return;
+    if (now.state === 'failed') throw new HoldfastError('UNREACHABLE', now.reason);
+    await sleep(LOOK_MS);
+  }
+}
+
+function stateOf(pid: number | undefined): StartLook['peerProcess'] {
+  if (pid === undefined) return 'none';
+  return existsSync(`/proc/${pid}`) ? 'running' : 'ended';
+}
+
+/** What this host's peer says at /healthz and /readyz. Undefined when it does not answer. */
+export async function askPeer(dataDirectory: string): Promise<StartLook['peer']> {
+  const signal = AbortSignal.timeout(ANSWER_MS_MAX);
+  const get = (path: string): ReturnType<typeof sendCall> =>
+    sendCall(join(dataDirectory, 'admin.sock'), { method: 'GET', path, body: '' }, signal);
+  const [health, readiness] = await Promise.all([get('/healthz'), get('/readyz')]);
+  if (health?.status !== 200) return undefined;
+  const { parts = [] } = JSON.parse(health.body) as { parts?: HostPart[] };
+  return { parts, isReady: readiness?.status === 200 };
+}
