@@ -83,6 +83,7 @@ const ROOMS = [
   'leaders',
   'volumes',
   'jobs',
+  'space',
   'status',
   'api',
 ];

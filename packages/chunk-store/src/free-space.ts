@@ -20,6 +20,19 @@ export interface StoreSpace {
   readonly usedBytes: number;
 }
 
+/** Bytes of the whole disk of a chunk store. Other files take what is left of `totalBytes`. */
+export interface StoreDisk {
+  readonly totalBytes: number;
+  /** Free for chunks. */
+  readonly freeBytes: number;
+  /** Unused, but not for chunks: the store's reserve, that of the file system, and what lies beyond the capacity. */
+  readonly reserveBytes: number;
+  /** Records of the chunks that are here. */
+  readonly liveBytes: number;
+  /** Records that compaction has yet to remove. */
+  readonly deadBytes: number;
+}
+
 /** What gives a record more space than others have. */
 export interface SpaceUse {
   readonly claim?: ReservationClaim | undefined;
@@ -31,6 +44,8 @@ interface Look {
   readonly atMs: number;
   readonly totalBytes: number;
   readonly diskFreeBytes: number;
+  /** What the file system keeps free for root. */
+  readonly rootBytes: number;
   /** Free on the disk, and set aside for the growing segment. */
   readonly freeBytes: number;
   /** What the writer had appended then. */
@@ -78,6 +93,21 @@ export class FreeSpace {
   /** What is promised counts as free: it comes and goes with the writers. */
   async space(): Promise<StoreSpace> {
     return this.#spaceBy(await this.#recentLook());
+  }
+
+  /** See {@link StoreDisk}. */
+  async disk(): Promise<StoreDisk> {
+    const look = await this.#recentLook();
+    const { space } = this.#parts;
+    const { freeBytes } = this.#spaceBy(look);
+    const liveBytes = Math.max(0, space.liveBytes - space.graveBytes);
+    return {
+      totalBytes: look.totalBytes,
+      freeBytes,
+      reserveBytes: Math.max(0, this.#onDiskBy(look) + look.rootBytes - freeBytes),
+      liveBytes,
+      deadBytes: space.totalBytes - liveBytes,
+    };
   }
 
   /** As {@link space}, but what is promised does not count as free. */
@@ -221,7 +251,7 @@ export class FreeSpace {
   async #lookAgain(atMs: number): Promise<Look> {
     const { writer } = this.#parts;
     const { disk, segment, setAside } = await this.#ask();
-    const { bavail, blocks, bsize } = disk;
+    const { bavail, bfree, blocks, bsize } = disk;
     // No await from here: the writer's figures belong together.
     const ahead = segment === writer.segment ? Math.max(0, setAside - writer.offset) : 0;
     this.#isDoubted = false;
@@ -229,6 +259,7 @@ export class FreeSpace {
       atMs,
       totalBytes: blocks * bsize,
       diskFreeBytes: bavail * bsize,
+      rootBytes: (bfree - bavail) * bsize,
       freeBytes: bavail * bsize + ahead,
       appendedBytes: writer.appendedBytes,
     };

@@ -1,6 +1,8 @@
 export { type CopiesDigest, type Digest, mixed } from './digests.ts';
-export type { StoreSpace } from './free-space.ts';
+export type { StoreDisk, StoreSpace } from './free-space.ts';
 export { ChunkMetrics } from './metrics.ts';
+export { recordBytes } from './record.ts';
+export { isSegmentName } from './segment-files.ts';
 export {
   type ChunkRules,
   type DigestAnswer,

@@ -9,6 +9,11 @@ import { CHUNK_STORE_LIMITS } from './limits.ts';
 
 const NAME = /^segment-(\d{8})$/;
 
+/** Whether a file in a store's directory is a segment. */
+export function isSegmentName(name: string): boolean {
+  return NAME.test(name);
+}
+
 interface OpenSegment {
   readonly handle: Promise<FileHandle>;
   users: number;

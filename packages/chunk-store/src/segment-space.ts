@@ -113,6 +113,14 @@ export class SegmentSpace {
     return sum;
   }
 
+  /** The part of the live bytes that only says that chunks are gone. */
+  get graveBytes(): number {
+    let sum = 0;
+    for (const counts of this.#graves.values())
+      for (const [segment, count] of counts) if (this.has(segment)) sum += count;
+    return sum * recordBytes(0);
+  }
+
   get totalBytes(): number {
     let sum = 0;
     for (const space of this.#segments.values()) sum += space.live + space.dead;

@@ -15,7 +15,7 @@ import { ChunkIndex } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
 import { PartitionDigests } from './digests.ts';
-import { FreeSpace, type SpaceUse, type StoreSpace } from './free-space.ts';
+import { FreeSpace, type SpaceUse, type StoreDisk, type StoreSpace } from './free-space.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
 import { HolderFile } from './holder-file.ts';
@@ -416,6 +416,11 @@ export class ChunkStore {
   /** Bytes of the disk that chunks may use in all, that are free, and that records take. */
   space(): Promise<StoreSpace> {
     return this.#freeSpace.space();
+  }
+
+  /** What takes the whole disk, as far as the store knows. */
+  disk(): Promise<StoreDisk> {
+    return this.#freeSpace.disk();
   }
 
   /** Whether there is ample free space. If so, some is set aside for `holder`, until it lapses, also over a restart. */

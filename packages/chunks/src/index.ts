@@ -3,3 +3,4 @@ export type { ChunkCluster, ChunkConnection } from './cluster.ts';
 export { ChunkReader } from './read.ts';
 export { memoryForSegment, SegmentCache } from './segment-cache.ts';
 export { ChunkWriter, type CopyPolicy } from './write.ts';
+export { writeQuorum } from './write-quorum.ts';

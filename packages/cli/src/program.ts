@@ -53,6 +53,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   'docker-socket': async () => (await import('./commands/docker-socket.ts')).addDockerSocket,
   handover: async () => (await import('./commands/handover.ts')).addHandover,
   status: async () => (await import('./commands/status.ts')).addStatus,
+  df: async () => (await import('./commands/df.ts')).addDf,
+  'what-if': async () => (await import('./commands/what-if.ts')).addWhatIf,
   volume: async () => (await import('./commands/volume.ts')).addVolume,
   trash: async () => (await import('./commands/trash.ts')).addTrash,
   snapshot: async () => (await import('./commands/snapshot.ts')).addSnapshot,

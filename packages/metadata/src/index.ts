@@ -34,6 +34,12 @@ export { DelegatedVolume, isLocalQuery, type OwnUse } from './delegation/delegat
 export { holdingsOfSession } from './delegation/holdings.ts';
 export { keyFromText, keyText } from './format/key-text.ts';
 export {
+  type ChunkContents,
+  chunkContents,
+  type VolumeUsage,
+  volumeUsage,
+} from './free-space/volume-usage.ts';
+export {
   type FreedChunk,
   type FreedPlace,
   filesWithInline,

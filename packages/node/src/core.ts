@@ -92,6 +92,7 @@ export interface Core extends CoreInput {
   /** See VolumeShards.glance. */
   readonly glance: QueryShard;
   readonly askReplica: AskReplica;
+  readonly replicaState: VolumeShards['replicaState'];
   readonly intentPeers: VolumeShards['intentPeers'];
   readonly blockedVolumes: VolumeShards['blockedVolumes'];
   /** The system shard on this peer, if it is a member or has been one. */
@@ -197,8 +198,11 @@ function watchState(
   });
 }
 
-function statusOf(shards: VolumeShards): Pick<Core, 'intentPeers' | 'blockedVolumes'> {
+function statusOf(
+  shards: VolumeShards,
+): Pick<Core, 'replicaState' | 'intentPeers' | 'blockedVolumes'> {
   return {
+    replicaState: (shard) => shards.replicaState(shard),
     intentPeers: (shard) => shards.intentPeers(shard),
     blockedVolumes: () => shards.blockedVolumes(),
   };

@@ -54,6 +54,7 @@ import { createToken } from './membership/tokens.ts';
 import { openChunks } from './open-chunks.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
+import { SpaceSurvey } from './space/space-survey.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
 import type { HostPart } from './status/host-parts.ts';
@@ -66,6 +67,7 @@ import {
   volumeCountHere,
 } from './status/peer-answer.ts';
 import { whoMisses } from './status/reachability.ts';
+import { RepairMeter } from './status/repair-meter.ts';
 import { type ClusterStatus, clusterStatus, notReady, peerSpaces } from './status/status.ts';
 
 /** Milliseconds between looks at our own certificate. */
@@ -242,6 +244,7 @@ async function serve(
   const source = {
     hostParts,
     repair: () => repair.status(),
+    repairMeter: new RepairMeter(),
     copies: () => copies.progress(),
     absentData: () => absent.status(),
     leftVolumes: (countMax: number) => left.status(countMax),
@@ -259,6 +262,7 @@ async function serve(
   const trash = new TrashKeeper({ ...core, now: Date.now, spaces });
   serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));
   serveCallBacks(rpc, core);
+  const space = new SpaceSurvey(core, store);
   serveRegistry(wire, { registry, map, volumes, snapshots: core.snapshots, jobs, status });
   await rpc.listen();
   teardown.add('grpc', () => rpc.close());
@@ -271,7 +275,7 @@ async function serve(
   void watchOwnReach(core, core.leadership.reach);
   const controller = new Controller({ ...core, liveness });
   startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left });
-  const operations = adminOperations(core, { heartbeat, source, spaces, store, findAbsent });
+  const operations = adminOperations(core, { heartbeat, source, space, spaces, store, findAbsent });
   observePeer(core.metrics, {
     map: () => map.current,
     shards: () => shardStatuses(core),
@@ -416,6 +420,7 @@ function adminOperations(
   o: {
     readonly heartbeat: HeartbeatSender;
     readonly source: ConditionSource;
+    readonly space: SpaceSurvey;
     readonly spaces: AdminOperations['spaces'];
     readonly store: ChunkStore;
     readonly findAbsent: AdminOperations['findAbsent'];
@@ -429,6 +434,8 @@ function adminOperations(
     snapshots,
     look: core.queryShard,
     status: statusForAdmins(core, o.source),
+    space: o.space,
+    config: core.config,
     spaces: o.spaces,
     findAbsent: o.findAbsent,
     map: () => {

@@ -13,8 +13,11 @@ export { type JoinOptions, type JoinResult, joinCluster } from './membership/joi
 export { addressWarning } from './membership/own-address.ts';
 export { renewClient } from './membership/renewal.ts';
 export { createLog, type EventFields, type Log } from './process/log.ts';
+export type { DividedSpace, SpaceBreakdown, SpaceParts } from './space/breakdown.ts';
+export type { UsedVolume } from './space/space-survey.ts';
 export { startPeer } from './start.ts';
 export type { HostPart } from './status/host-parts.ts';
 export type { ShardStatus } from './status/peer-answer.ts';
 export type { ShownPeer, ShownStatus } from './status/shown-status.ts';
 export type { ClusterStatus, PeerStatus, StatusReason } from './status/status.ts';
+export type { Forecast, VolumeFate } from './status/what-if.ts';

@@ -25,6 +25,8 @@ export const RPC = {
   run: '/holdfast.v1.Shards/Run',
   look: '/holdfast.v1.Shards/Look',
   replica: '/holdfast.v1.Shards/Replica',
+  figures: '/holdfast.v1.Shards/Figures',
+  disk: '/holdfast.v1.Shards/Disk',
   shards: '/holdfast.v1.Shards/Status',
   digests: '/holdfast.v1.Shards/Digests',
 } as const;

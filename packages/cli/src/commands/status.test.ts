@@ -26,7 +26,16 @@ const status: ClusterStatus = {
   clusterId: 'c',
   clusterName: 'c',
   health: 'warning',
-  reasons: [{ code: 'peer.down', message: "peer 2 'n2' is down", fix: 'start it' }],
+  reasons: [
+    {
+      code: 'peer.down',
+      message: "peer 2 'n2' is down",
+      fix: 'start it',
+      severity: 'warning',
+      subject: { kind: 'host', name: 'n2' },
+    },
+  ],
+  work: [],
   reminders: [],
   builds: [],
   epoch: 7 as Epoch,
@@ -119,8 +128,8 @@ describe('holdfast status', () => {
 
   it('shows the volumes that are being filled from a backup', () => {
     const restores = [
-      { volume: 'x', from: 'r:x', state: 'failed', trouble: 'no backup' },
-      { volume: 'db', from: 'r:db@then', state: 'restoring', percent: 43, host: 'h1' },
+      { volume: 'x', from: 'r:x', state: 'failed', since: '', trouble: 'no backup' },
+      { volume: 'db', from: 'r:db@then', state: 'restoring', since: '', percent: 43, host: 'h1' },
     ] as const;
     expect(statusLines({ ...status, restores }).slice(-3)).toEqual([
       'VOLUME  FROM       STATE      DONE  ON',

@@ -63,6 +63,7 @@ export function statusLines(status: ShownStatus): string[] {
       `  ${code}: ${message}`,
       `    next: ${fix}`,
     ]),
+    ...status.work.map(workLine),
     '',
     ...table(
       [
@@ -107,6 +108,14 @@ export function statusLines(status: ShownStatus): string[] {
     ...restoreLines(status),
     ...trashLines(status),
   ];
+}
+
+function workLine({ message, done, leftMs }: ShownStatus['work'][number]): string {
+  const progress = [
+    ...(done === undefined ? [] : [`${Math.floor(100 * done)} % done`]),
+    ...(leftMs === undefined ? [] : [`about ${durationText(leftMs)} left`]),
+  ];
+  return `  under way: ${message}${progress.length === 0 ? '' : ` (${progress.join(', ')})`}`;
 }
 
 /** Each part that some host reports gets a column. */

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { staleFilesOf, staleFilesText } from '@holdfast/fuse-mount/stale-files';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
-import type { ClusterStatus } from '@holdfast/node';
+import type { ClusterStatus, UsedVolume } from '@holdfast/node';
 import {
   askAnew,
   backupSourceText,
@@ -66,13 +66,21 @@ export function addVolume(program: Command): void {
   addVolumeSet(volume);
   volume
     .command('ls')
-    .description('list the volumes')
+    .description('list the volumes, with what they use')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { volumes } = await admin<{ volumes: VolumeRecord[] }>('GET', '/v1/volumes');
+      type Listing = { volumes: UsedVolume[]; isCurrent: boolean };
+      const { volumes, isCurrent } = await admin<Listing>('GET', '/v1/volumes');
+      if (!isCurrent)
+        output.progress(
+          "no quorum confirms this list, so it may be out of date; see 'holdfast status'",
+        );
       const all = await withCompleteness(admin, volumes);
       output.result(all, () =>
-        table(['NAME', 'SHARD', 'REPLICAS', 'QUOTA', 'STATE', 'USED ON'], all.map(row)),
+        table(
+          ['NAME', 'SHARD', 'REPLICAS', 'USED', 'QUOTA', 'INODES', 'STATE', 'USED ON'],
+          all.map(row),
+        ),
       );
     });
   addInspect(volume);
@@ -96,7 +104,7 @@ function addInspect(volume: Command): void {
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, dataDirectory, output } = contextOf(command);
       const path = `/v1/volumes/${encodeURIComponent(name)}`;
-      const { volume: found } = await admin<{ volume: VolumeRecord }>('GET', path);
+      const { volume: found } = await admin<{ volume: UsedVolume }>('GET', path);
       const snapshots = await listSnapshots(admin, name, {
         isMeasured: true,
         onProgress: (line) => output.progress(line),
@@ -249,13 +257,14 @@ function originText({ volumeName, snapshot, shard }: VolumeOrigin): string {
   return `${volumeName}@${snapshot}${where}`;
 }
 
-function describe(volume: VolumeRecord, completeness: Completeness): string[] {
+function describe(volume: UsedVolume, completeness: Completeness): string[] {
   const { name, number, shard, createdAt, attachedTo, policy, from, database } = volume;
   const facts = {
     name,
     number: String(number),
     shard: String(shard),
     ...stateFacts(volume, completeness),
+    used: usageText(volume),
     created: createdAt,
     ...(volume.restore !== undefined && { 'made from': backupSourceText(volume.restore.source) }),
     ...(volume.restore?.trouble !== undefined && { trouble: volume.restore.trouble }),
@@ -271,6 +280,12 @@ function describe(volume: VolumeRecord, completeness: Completeness): string[] {
     ),
   };
   return Object.entries(facts).map(([fact, value]) => `${`${fact}:`.padEnd(FACT_COLUMNS)}${value}`);
+}
+
+function usageText({ usedBytes, usedInodes }: UsedVolume): string {
+  if (usedBytes === undefined || usedInodes === undefined)
+    return 'not known: its shard does not answer';
+  return `${bytesText(usedBytes)} in ${countText(usedInodes, 'inode')}`;
 }
 
 function stateFacts(
@@ -289,12 +304,14 @@ function stateText({ state, restore }: VolumeRecord): string {
   return state === 'ready' && !isComplete ? restoreText(restore) : state;
 }
 
-function row(volume: VolumeRecord & Completeness): string[] {
+function row(volume: UsedVolume & Completeness): string[] {
   return [
     volume.name,
     String(volume.shard),
     String(volume.policy.replicas),
+    volume.usedBytes === undefined ? '-' : bytesText(volume.usedBytes),
     bytesText(volume.policy.quotaBytes, 'none'),
+    String(volume.usedInodes ?? '-'),
     volume.incomplete === undefined ? stateText(volume) : 'incomplete',
     volume.attachedTo.join(',') || '-',
   ];

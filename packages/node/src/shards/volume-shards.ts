@@ -9,6 +9,7 @@ import {
   isFreedHere,
   openSessions,
   ownerOfSession,
+  type StateSource,
   view,
 } from '@holdfast/metadata';
 import {
@@ -297,6 +298,11 @@ export class VolumeShards {
     if (state === undefined) return [];
     const sessions = await openSessions(state);
     return sessions.map(({ session }) => intentLogsOf(state, session).peers);
+  }
+
+  /** The state of a shard's replica on this peer, whoever leads. */
+  replicaState(shard: ShardId): StateSource | undefined {
+    return this.#open.get(shard)?.machine.state;
   }
 
   /** The service of a shard. Throws NOT_LEADER, with a leader hint, unless this peer leads it. */

@@ -35,6 +35,7 @@ export function mixedBuilds(builds: readonly RunningBuild[]): StatusReason[] {
     {
       code: 'builds.mixed',
       message: `different builds run: ${texts.join(', ')}`,
+      command: 'holdfast node ls',
       fix: "upgrade the hosts that have the older one; 'holdfast node ls' shows which do",
     },
   ];

@@ -1,6 +1,8 @@
 /** Finds peers whose port for chunks and metadata is closed, or gets no large packets. Heartbeats notice neither. */
+
 import type { PeerRecord } from '@holdfast/protocol';
 import { dropsLargePackets, knock } from '@holdfast/wire';
+import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
 /** A kernel answers within so many ticks, also if one packet is lost. They are counted, since this process may stand still. */
@@ -61,12 +63,14 @@ export function closedPortReason({ peer, why }: ClosedPort): StatusReason {
     return {
       code: 'packets.dropped',
       message: `small packets from this host reach peer ${peer.number} '${peer.name}' at ${peer.wireAddress}, but large ones do not`,
+      subject: hostNamed(peer.name),
       fix: 'lower the MTU of the hosts to what the network between them carries, or correct that of the tunnel or switch',
     };
   }
   return {
     code: 'port.closed',
     message: `peer ${peer.number} '${peer.name}' runs, but this host cannot reach its chunks and metadata at ${peer.wireAddress} (${why})`,
+    subject: hostNamed(peer.name),
     fix: 'open that port between all hosts; if the address is a name, check DNS; if the peer is starting or stopping, ask again',
   };
 }

@@ -1,4 +1,5 @@
 import { bytesText, type CopyGoal, type CopyProgress, type PeerRecord } from '@holdfast/protocol';
+import { volumeNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
 /** A volume whose number of copies was changed, and whose data does not have that number yet. */
@@ -51,6 +52,7 @@ export function thinner(changes: readonly CopyChange[]): readonly StatusReason[]
     .map(({ volume, copies, missingBytes }) => ({
       code: 'copies.changing',
       message: `volume '${volume}' is to have ${copies} copies: ${missingBytes > 0 ? `${bytesText(missingBytes)} are still to be copied` : 'peers still count what they lack'}`,
+      subject: volumeNamed(volume),
       fix: 'nothing: it ends by itself while peers have space',
     }));
 }

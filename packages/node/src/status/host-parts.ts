@@ -1,4 +1,5 @@
 /** What the status says of the processes that run beside a peer: its host's mount and volume driver. */
+import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
 /**
@@ -26,6 +27,8 @@ export function failingParts(host: {
     .map((part) => ({
       code: `part.${part.state}`,
       message: `the ${part.name} of host '${host.name}' is ${part.state}${part.error ? `: ${part.error}` : ''}`,
+      subject: hostNamed(host.name),
+      ...(part.state !== 'starting' && { command: 'holdfast doctor' }),
       fix: remedy(part, host.name),
     }));
 }

@@ -30,6 +30,7 @@ import type { SystemShard } from '../shards/system-shard.ts';
 import { buildsHere } from './builds.ts';
 import type { HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
+import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 import { tooFewPeers } from './too-few-peers.ts';
 import type { StatusReason } from './volume-reasons.ts';
@@ -69,6 +70,7 @@ export interface PeerCondition {
   /** Of the cluster map that it has. */
   readonly epoch: number;
   readonly repair: RepairStatus;
+  readonly repairProgress: RepairProgress;
   /** Of its chunk store. */
   readonly space: StoreSpace;
   readonly metadata: MetadataCondition;
@@ -175,6 +177,7 @@ export interface PeerAnswer {
 export interface ConditionSource {
   readonly hostParts: () => readonly HostPart[];
   readonly repair: () => RepairStatus;
+  readonly repairMeter: RepairMeter;
   readonly space: () => Promise<StoreSpace>;
   readonly diskFailure: () => HoldfastError | undefined;
   /** See HeartbeatSender.refusal. */
@@ -205,6 +208,8 @@ export async function answerHere(
   const epoch = parts.map.current?.epoch ?? 0;
   const trash = source.trash();
   const failure = source.diskFailure()?.message;
+  const repair = source.repair();
+  const repairProgress = source.repairMeter.note(repair.behindPartitions, performance.now());
   const here = shardStatuses(parts);
   const shards = isBrief ? here : await Promise.all(here.map((one) => withStillNeeded(parts, one)));
   return {
@@ -223,7 +228,8 @@ export async function answerHere(
       : {
           condition: {
             epoch,
-            repair: source.repair(),
+            repair,
+            repairProgress,
             space,
             metadata: parts.stateGuard.condition(),
             copies: isBrief ? [] : source.copies(),

@@ -1,8 +1,10 @@
 /** Finds and names peers that cannot be reached at their address. */
+
 import { type PeerNumber, type PeerRecord, SYSTEM_SHARD } from '@holdfast/protocol';
 import type { PeerCall } from '@holdfast/repair';
 import { withDeadline } from '@holdfast/waiting';
 import type { ShardStatus } from './peer-answer.ts';
+import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
 /** Milliseconds for the status of another peer, which itself waits a second for this one. */
@@ -86,11 +88,13 @@ export function unanswering(input: Silences): StatusReason[] {
       return {
         code: 'peer.silent',
         message: `peer ${number} '${name}' is unreachable: ${silence}`,
+        subject: hostNamed(name),
         fix: `start ${name}, or Holdfast there, or check the network between the two; ${readdress}`,
       };
     return {
       code: 'peer.silent',
       message: `peer ${number} '${name}' is listed as up, but ${silence}`,
+      subject: hostNamed(name),
       fix: `${readdress}; else ask again before you stop another peer: it may be starting, very busy, or behind a firewall`,
     };
   });

@@ -9,6 +9,8 @@ export interface RestoreStatus {
   /** REPOSITORY:VOLUME[@BACKUP], or words that name a local Docker volume. */
   readonly from: string;
   readonly state: 'restoring' | 'failed';
+  /** When it entered that state, ISO 8601. */
+  readonly since: string;
   /** 0 … 100; absent while nobody knows how much there is. */
   readonly percent?: number;
   /** Where it is filled, or was last; absent while nobody does it. */
@@ -22,13 +24,14 @@ export function restoreStatuses(volumes: Iterable<StoredVolume>): readonly Resto
   const all = [...volumes].flatMap(({ record, removal }): RestoreStatus[] => {
     const { restore, name } = record;
     if (restore === undefined || restore.state === 'done' || removal !== undefined) return [];
-    const { source, state, claim, trouble } = restore;
+    const { source, state, since, claim, trouble } = restore;
     const percent = restoredPercent(restore);
     return [
       {
         volume: name,
         from: backupSourceText(source),
         state,
+        since,
         ...(percent !== undefined && { percent }),
         ...(claim !== undefined && { host: claim.host }),
         ...(trouble !== undefined && { trouble }),

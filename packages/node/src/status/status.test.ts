@@ -233,9 +233,21 @@ describe('the health of a cluster', () => {
   });
 
   it('is a warning while a volume could not be filled from its backup, not while it is being filled', () => {
-    const going = { volume: 'db', from: 'r:db', state: 'restoring', percent: 4 } as const;
+    const going = {
+      volume: 'db',
+      from: 'r:db',
+      state: 'restoring',
+      since: '',
+      percent: 4,
+    } as const;
     expect(lookAt({ restores: [going] })).toMatchObject({ health: 'ok', restores: [going] });
-    const failed = { volume: 'x', from: 'r:x', state: 'failed', trouble: 'no backup' } as const;
+    const failed = {
+      volume: 'x',
+      from: 'r:x',
+      state: 'failed',
+      since: '',
+      trouble: 'no backup',
+    } as const;
     const { health, reasons } = lookAt({ restores: [failed, going] });
     expect(health).toBe('warning');
     expect(reasons).toMatchObject([

@@ -39,6 +39,7 @@ import {
 import { leaderFirst, type Silences, unanswering } from './reachability.ts';
 import type { RestoreStatus } from './restore-status.ts';
 import { isNeededBy, mayHaveOnlyLog, mergeShards } from './shard-members.ts';
+import { hostNamed, shardNumbered } from './subject.ts';
 import {
   blocked,
   crowdedOut,
@@ -46,10 +47,13 @@ import {
   incomplete,
   late,
   leftIncomplete,
+  type RatedReason,
+  rated,
   type StatusReason,
   shortened,
   unbacked,
 } from './volume-reasons.ts';
+import { type RunningWork, runningWork } from './work.ts';
 
 export type { StatusReason } from './volume-reasons.ts';
 
@@ -71,11 +75,12 @@ export interface ClusterStatus {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly health: Health;
-  readonly reasons: readonly StatusReason[];
+  readonly reasons: readonly RatedReason[];
   /** What is left to do of an upgrade. It does not count for the health, which an upgrade waits for between two hosts. */
-  readonly reminders: readonly StatusReason[];
+  readonly reminders: readonly RatedReason[];
   /** Of all peers that answer, and of all clients that are connected to them. */
   readonly builds: readonly RunningBuild[];
+  readonly work: readonly RunningWork[];
   readonly epoch: number;
   /** The peer that answers. */
   readonly answeredBy: PeerNumber;
@@ -122,8 +127,8 @@ interface StatusInput extends Silences {
   readonly refusal?: HoldfastError | undefined;
 }
 
-/** Makes the answer. */
-export function describeCluster(input: StatusInput): ClusterStatus {
+/** Makes the answer. `nowMs`: since the epoch. */
+export function describeCluster(input: StatusInput, nowMs = Date.now()): ClusterStatus {
   const { map, peers, shards, trash, builds = [] } = input;
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const missed = unreadable(input.absentData ?? [], peers);
@@ -174,8 +179,9 @@ export function describeCluster(input: StatusInput): ClusterStatus {
     clusterName: input.clusterName,
     health: errors.length > 0 ? 'error' : warnings.length > 0 ? 'warning' : 'ok',
     // All else that a refused peer knows is of the past.
-    reasons: input.refusal === undefined ? [...errors, ...warnings] : errors,
-    reminders: mixedBuilds(builds),
+    reasons: [...rated('error', errors), ...rated('warning', input.refusal ? [] : warnings)],
+    reminders: rated('info', mixedBuilds(builds)),
+    work: runningWork(input, moving, nowMs),
     builds,
     epoch: map.epoch,
     answeredBy: input.self,
@@ -198,6 +204,7 @@ function refused(refusal: HoldfastError): StatusReason {
     return {
       code: 'host.refused',
       message: `another peer refuses this host, so what is shown here may be out of date: ${refusal.message}`,
+      command: 'holdfast doctor',
       fix: "check the clocks of all hosts, first that of the leader of shard 0; 'holdfast doctor' compares a host's clock with its certificate",
     };
   }
@@ -214,6 +221,7 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
     .map(({ shard, members }) => ({
       code: 'shard.leaderless',
       message: `shard ${shard} has no leader among its members ${members.join(', ')}`.trimEnd(),
+      subject: shardNumbered(shard),
       fix: 'start the members that do not run',
     }));
 }
@@ -243,12 +251,15 @@ function absent(input: StatusInput, isDataAbsent: boolean): StatusReason[] {
     .map((peer) => ({
       code: `peer.${peer.state}`,
       message: `peer ${peer.number} '${peer.name}' is ${peer.state}${leftText(peer)}`,
-      fix:
-        peer.state === 'draining' &&
-        peer.left !== undefined &&
-        isLeftVoting(peer.left, peers, shards)
-          ? `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`
-          : wayOut(peer, isDataAbsent, leaderFirst(input)),
+      subject: hostNamed(peer.name),
+      ...(peer.state === 'draining' &&
+      peer.left !== undefined &&
+      isLeftVoting(peer.left, peers, shards)
+        ? {
+            fix: `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`,
+            command: `holdfast node activate ${peer.name}`,
+          }
+        : wayOut(peer, isDataAbsent, leaderFirst(input))),
     }));
 }
 
@@ -257,19 +268,32 @@ function leftText({ left }: PeerStatus): string {
   return isEmpty(left) ? ', and empty' : `: ${holdingsText(left)} left`;
 }
 
-function wayOut(peer: PeerStatus, isDataAbsent: boolean, first: string | undefined): string {
+function wayOut(
+  peer: PeerStatus,
+  isDataAbsent: boolean,
+  first: string | undefined,
+): Pick<StatusReason, 'fix' | 'command'> {
   const { name, state, isDrained, left } = peer;
-  if (peer.diskFailure !== undefined) return 'as for disk.failed';
-  if (first !== undefined && state !== 'draining') return first;
+  if (peer.diskFailure !== undefined) return { fix: 'as for disk.failed' };
+  if (first !== undefined && state !== 'draining') return { fix: first };
   const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
-  if (isDataAbsent && state !== 'draining') return start;
+  if (isDataAbsent && state !== 'draining') return { fix: start };
+  // Without --force, both 'node rm' and 'node replace' are refused while the peer may have the only copy of something.
+  const remove = `holdfast node rm ${name}`;
   if (isDrained === true && left !== undefined && isEmpty(left))
-    return `stop it, or have it forgotten with 'holdfast node rm ${name}'; 'holdfast node activate ${name}' gives it data again`;
-  if (state === 'draining') return 'nothing: its data is being copied to others';
+    return {
+      fix: `stop it, or have it forgotten with '${remove}'; 'holdfast node activate ${name}' gives it data again`,
+      command: remove,
+    };
+  if (state === 'draining') return { fix: 'nothing: its data is being copied to others' };
   if (isDrained === true)
-    return `${start}, and others get the rest; if it will not come back, 'holdfast node rm ${name}'`;
+    return {
+      fix: `${start}, and others get the rest; if it will not come back, '${remove}'`,
+      command: remove,
+    };
   const orWait = state === 'out' ? ', or wait if it has just joined and is starting' : '';
-  return `${start}${orWait}; if it will not come back, 'holdfast node replace ${name}'`;
+  const command = `holdfast node replace ${name}`;
+  return { fix: `${start}${orWait}; if it will not come back, '${command}'`, command };
 }
 
 /** Shards that cannot lose as many peers as they should. */
@@ -280,6 +304,7 @@ function growing(map: ClusterMap, shards: readonly ShardStatus[]): StatusReason[
     .map(({ shard, members }) => ({
       code: 'shard.growing',
       message: `shard ${shard} has ${members.length} of ${wanted} members yet`,
+      subject: shardNumbered(shard),
       fix: "nothing: it grows by itself when peers are up; 'holdfast node ls' shows which are not",
     }));
 }
@@ -321,6 +346,7 @@ function thin(map: ClusterMap): StatusReason[] {
         holders === 2
           ? 'only two peers keep data: writes stop when one of them is lost'
           : 'only one peer keeps data: losing its disk loses everything',
+      command: 'holdfast token create',
       fix: "add peers with 'holdfast join TOKEN'",
     },
   ];
@@ -335,6 +361,7 @@ function unrepaired({ number, name, repair }: PeerStatus): StatusReason[] {
     {
       code: 'repair.behind',
       message: `peer ${number} '${name}' lacks copies: ${behindPartitions} partitions behind, ${missingChunks} chunks missing`,
+      subject: hostNamed(name),
       fix: 'nothing: repair fetches them while the peers that hold them are up',
     },
   ];
@@ -351,6 +378,7 @@ function catchingUp(
     {
       code: 'shard.behind',
       message: `peer ${number} '${name}' is behind with the metadata of shard ${[...shards].join(', ')}`,
+      subject: hostNamed(name),
       fix: `stop no other peer until it has caught up; if it does not, check the disk and the network of ${name}`,
     },
   ];
@@ -372,6 +400,8 @@ function crowded({ number, name, space }: PeerStatus): StatusReason[] {
     {
       code: 'space.low',
       message: `peer ${number} '${name}' has ${freeBytes} of ${totalBytes} bytes left for data`,
+      subject: hostNamed(name),
+      command: 'holdfast df',
       fix: `remove files, add peers, or give ${name} more space (a larger disk or --capacity)`,
     },
   ];

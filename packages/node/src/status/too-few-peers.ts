@@ -21,6 +21,7 @@ export function tooFewPeers(
     {
       code: 'peers.too-few',
       message: `large writes fail in ${countText(names.length, 'volume')} (${shown}): fewer peers are up than min-replicas asks for`,
+      command: 'holdfast what-if',
       fix: "start, replace or remove the peers that have failed, or lower the number with 'holdfast volume set'",
     },
   ];

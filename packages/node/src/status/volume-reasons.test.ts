@@ -17,6 +17,7 @@ it.each([
     {
       code: 'volume.blocked',
       message: expect.stringMatching(message),
+      subject: 'volume' in why ? { kind: 'volume', name: 'v' } : { kind: 'shard', name: '2' },
       fix: expect.stringMatching(fix),
     },
   ]);

@@ -8,6 +8,7 @@ import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { RestoreStatus } from './restore-status.ts';
+import { CLUSTER, repositoryNamed, type Subject, shardNumbered, volumeNamed } from './subject.ts';
 
 /** Something an operator should know. */
 export interface StatusReason {
@@ -15,6 +16,24 @@ export interface StatusReason {
   readonly message: string;
   /** What to do next. */
   readonly fix: string;
+  /** Absent: the whole cluster. */
+  readonly subject?: Subject;
+  /** The next step as a command. It is never one that deletes data: `fix` names those, with their conditions. */
+  readonly command?: string;
+}
+
+/** A reason as the status shows it. The worst severity is the health, and 'info' does not count. */
+export interface RatedReason extends StatusReason {
+  readonly severity: 'error' | 'warning' | 'info';
+  readonly subject: Subject;
+}
+
+/** Gives reasons their severity. */
+export function rated(
+  severity: RatedReason['severity'],
+  reasons: readonly StatusReason[],
+): RatedReason[] {
+  return reasons.map((reason) => ({ subject: CLUSTER, ...reason, severity }));
 }
 
 /** Volumes that are told one by one. */
@@ -28,6 +47,8 @@ export function late(schedules: readonly ScheduleStatus[]): readonly StatusReaso
     .map(({ volume, madeAt, failure }) => ({
       code,
       message: `volume '${volume}' has had no scheduled snapshot ${madeAt === undefined ? 'at all' : `since ${madeAt}`} though two were due${failure === undefined ? '' : `: ${failure}`}`,
+      subject: volumeNamed(volume),
+      command: `holdfast snapshot ls ${volume}`,
       fix: `see that its shard has a leader and its disks have space, then 'holdfast snapshot ls ${volume}'; it is tried again by itself`,
     }));
   return shortened(code, reasons);
@@ -41,12 +62,16 @@ export function unbacked(backups: readonly BackupStatus[]): StatusReason[] {
     .map(({ volume, last }) => ({
       code,
       message: `volume '${volume}' has had no backup that succeeded ${last === undefined ? 'at all' : `since ${last.at}`}, longer than its backup period`,
+      subject: volumeNamed(volume),
+      command: `holdfast backup create ${volume}`,
       fix: `run 'holdfast backup create ${volume}', and find out why the schedule or timer did not; 'holdfast backup period ${volume} none' ends the warning`,
     }));
   const found = backups.filter(({ verification }) => (verification?.problems ?? 0) > 0);
   const damaged = found.map(({ volume, last, verification }) => ({
     code: 'backup.damaged',
     message: `the backups of volume '${volume}' at ${last?.repository} have ${verification?.problems} problems, found at ${verification?.at}`,
+    subject: volumeNamed(volume),
+    command: 'holdfast backup verify',
     fix: "run 'holdfast backup verify' to see them; 'holdfast backup repo repair' removes what is lost, and the next backups send it again",
   }));
   return [...shortened(code, reasons), ...shortened('backup.damaged', damaged)];
@@ -62,16 +87,21 @@ export function failing(
 ): readonly StatusReason[] {
   const code = 'backup.failing';
   const jobs = [
-    ...backups.map(({ volume, job }) => ({ what: `the backup of volume '${volume}'`, job })),
+    ...backups.map(({ volume, job }) => ({ what: 'backup', subject: volumeNamed(volume), job })),
     ...repositories.flatMap(({ name, prune, verify }) => [
-      { what: `the prune of repository '${name}'`, job: prune },
-      { what: `the verification of repository '${name}'`, job: verify },
+      { what: 'prune', subject: repositoryNamed(name), job: prune },
+      { what: 'verification', subject: repositoryNamed(name), job: verify },
     ]),
   ];
-  const reasons = jobs.flatMap(({ what, job }) => {
+  const reasons = jobs.flatMap(({ what, subject, job }) => {
     if (job === undefined || job.failures < FAILURES_TOLD) return [];
-    const message = `${what} failed ${job.failures} times, the last time: ${job.failure ?? 'no reason is known'}`;
-    return [{ code, message, fix: 'as the reason says; it is tried again by itself' }];
+    const message = `the ${what} of ${subject.kind} '${subject.name}' failed ${job.failures} times, the last time: ${job.failure ?? 'no reason is known'}`;
+    const command =
+      what === 'backup'
+        ? `holdfast backup schedule run ${subject.name}`
+        : `holdfast backup repo run ${subject.name} ${what === 'prune' ? what : 'verify'}`;
+    const fix = 'as the reason says; it is tried again by itself';
+    return [{ code, message, subject, command, fix }];
   });
   const damaged = repositories.flatMap(({ name, verification }) =>
     verification === undefined || verification.problems === 0
@@ -80,6 +110,8 @@ export function failing(
           {
             code: 'backup.damaged',
             message: `repository '${name}' has ${verification.problems} problems, found at ${verification.at}`,
+            subject: repositoryNamed(name),
+            command: `holdfast backup verify --repo ${name}`,
             fix: "run 'holdfast backup verify' to see them; 'holdfast backup repo repair' removes what is lost",
           },
         ],
@@ -95,6 +127,7 @@ export function incomplete(restores: readonly RestoreStatus[]): readonly StatusR
     .map(({ volume, from, trouble = 'nobody said why' }) => ({
       code,
       message: `volume '${volume}' could not be filled from ${from}: ${trouble}`,
+      subject: volumeNamed(volume),
       fix: `create it again with the same options to have it tried once more, or remove it with all that is in it: 'holdfast volume rm --force ${volume}'`,
     }));
   return shortened(code, reasons);
@@ -106,6 +139,7 @@ export function leftIncomplete(volumes: readonly LeftVolume[]): readonly StatusR
   const reasons = volumes.map(({ volume, why }) => ({
     code,
     message: why,
+    subject: volumeNamed(volume),
     fix: `as the message says, or remove the volume with all that is in it: 'holdfast volume rm --force ${volume}'`,
   }));
   return shortened(code, reasons);
@@ -117,10 +151,12 @@ export function blocked(volumes: readonly BlockedVolume[]): readonly StatusReaso
   const reasons = volumes.map(({ shard, volume, host, owner, seconds, failure }) => {
     const what = volume === undefined ? `volumes of shard ${shard} have` : `volume '${volume}' has`;
     const waited = `${what} waited for host '${host}' for ${seconds} s`;
+    const subject = volume === undefined ? shardNumbered(shard) : volumeNamed(volume);
     if (failure !== undefined)
       return {
         code,
         message: `${waited}: the host is silent, and its last synced writes cannot be applied: ${failure}`,
+        subject,
         fix: `start Holdfast on '${host}' or the peers that are away; for a peer that is lost, 'holdfast node rm --force NAME' gives up those writes`,
       };
     const [role, id] = owner.split('/');
@@ -131,6 +167,7 @@ export function blocked(volumes: readonly BlockedVolume[]): readonly StatusReaso
     return {
       code,
       message: `${waited}: the host sends heartbeats, but does not return its delegation`,
+      subject,
       fix: `see in the log of the mount on '${host}' why it cannot write back; or stop Holdfast there, which loses what is not synced; if you do not trust that host, ${lockOut}`,
     };
   });
@@ -145,6 +182,7 @@ export function crowdedOut(trash: TrashStatus | undefined): readonly StatusReaso
     {
       code: 'trash.space-low',
       message: `space gets short: removed volumes are soon deleted before their time, the oldest first ('${oldest?.volume}'); the trash has ${trashText(trash)}`,
+      command: 'holdfast trash ls',
       fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add space",
     },
   ];

@@ -27,10 +27,11 @@ import { addRepositories } from './repository-routes.ts';
 import * as schemas from './schemas.ts';
 import { addSharedMemory } from './shared-memory-route.ts';
 import { addSnapshots } from './snapshot-routes.ts';
+import { addSpace, type SpaceOperations } from './space-routes.ts';
 import { addTrash } from './trash-routes.ts';
 
 /** What the routes call. */
-export interface AdminOperations extends ProbeOperations {
+export interface AdminOperations extends ProbeOperations, SpaceOperations {
   readonly registry: Registry;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
@@ -49,6 +50,7 @@ const ADMINS = ['node', 'admin'] as const;
 export async function addRoutes(api: Api, operations: AdminOperations): Promise<void> {
   addProbes(api, operations);
   addCluster(api, operations);
+  addSpace(api, operations);
   addNodes(api, operations);
   addDrains(api, operations);
   addTurn(api, operations);
@@ -162,24 +164,28 @@ function addTurn(api: Api, { registry }: AdminOperations): void {
   }));
 }
 
-function addVolumes(api: Api, { registry, volumes, spaces }: AdminOperations): void {
+function addVolumes(api: Api, { registry, volumes, space, spaces }: AdminOperations): void {
   const tags = ['volumes'];
   const querystring = schemas.NO_QUERY;
   const params = schemas.NAME;
   const list = {
-    summary: 'All volumes',
+    summary: 'All volumes, with what they use; also without a quorum',
     tags,
     querystring,
     response: schemas.answers(schemas.VOLUMES),
   };
-  api.get('/v1/volumes', { schema: list }, () => registry.view({ view: 'volumes' }));
+  api.get('/v1/volumes', { schema: list }, async () => {
+    const listing = await space.list();
+    return { ...listing, volumes: await space.withUsage(listing.volumes) };
+  });
   const response = schemas.answers(schemas.ONE_VOLUME);
   const one = { summary: 'One volume', tags, querystring, params, response };
   api.get('/v1/volumes/:name', { schema: one }, async (request) => {
     const { name } = request.params;
     const { volume } = await registry.view({ view: 'volume', name });
     if (volume === undefined) throw await noSuchVolume(registry, name);
-    return { volume };
+    const [used = volume] = await space.withUsage([volume]);
+    return { volume: used };
   });
   const create = {
     summary: 'Make a volume; success when it exists with the same policy and origin',

@@ -2,6 +2,8 @@
 import { DATABASES } from '@holdfast/protocol';
 import { z } from 'zod';
 import { PART_STATES } from '../../status/host-parts.ts';
+import { SUBJECT_KINDS } from '../../status/subject.ts';
+import { WORK_KINDS } from '../../status/work.ts';
 import { ASKED_POLICY, POLICY } from '../policy-schema.ts';
 
 const COUNT = z.int().min(0);
@@ -138,13 +140,35 @@ export const NEW_TOKEN = z.strictObject({
     .describe('such as 30m, 12h, 7d or never; when absent 24h, and never for a client'),
 });
 
+const REASON_FIELDS = {
+  code: z.string(),
+  message: z.string(),
+  fix: z.string().describe('what to do next'),
+};
+const SUBJECT = z
+  .object({
+    kind: z.enum(SUBJECT_KINDS),
+    name: z.string().optional().describe('the number of a shard; absent for the cluster'),
+  })
+  .describe('what it is about')
+  .meta({ id: 'Subject' });
 const REASON = z
   .object({
-    code: z.string(),
-    message: z.string(),
-    fix: z.string().describe('what to do next'),
+    ...REASON_FIELDS,
+    severity: z.enum(['error', 'warning', 'info']).describe('info does not count for the health'),
+    subject: SUBJECT,
+    command: z.string().optional().describe('the next step as a command; it never deletes data'),
   })
   .meta({ id: 'Reason' });
+const WORK = z
+  .object({
+    kind: z.enum(WORK_KINDS),
+    subject: SUBJECT,
+    message: z.string(),
+    done: z.number().optional().describe('the share that is done, 0 to 1; absent if not known'),
+    leftMs: COUNT.optional().describe('if it goes on as fast as so far; absent if not known'),
+  })
+  .meta({ id: 'Work' });
 
 const NODE_FIELDS = {
   number: z.int(),
@@ -249,6 +273,7 @@ export const STATUS = z
       .readonly()
       .describe('what is left to do of an upgrade; it does not count for the health'),
     builds: z.array(BUILD).readonly().describe('of all processes that run, on all hosts'),
+    work: z.array(WORK).readonly().describe('what is under way'),
     epoch: COUNT,
     answeredBy: z.int(),
     nodes: z.array(NODE_STATUS).readonly(),
@@ -308,6 +333,7 @@ export const STATUS = z
           volume: z.string(),
           from: z.string(),
           state: z.enum(['restoring', 'failed']),
+          since: z.string().describe('ISO 8601'),
           percent: COUNT.optional(),
           host: z.string().optional(),
           trouble: z.string().optional(),
@@ -411,6 +437,10 @@ const VOLUME = z
     name: z.string(),
     shard: COUNT,
     policy: POLICY,
+    usedBytes: COUNT.optional().describe(
+      'of its files, as of the last write-back; only from GET, and absent if no replica of its shard answers',
+    ),
+    usedInodes: COUNT.optional().describe('its files, directories and links, likewise'),
     backupRuns: JOB_RUNS.optional(),
     snapshotRuns: z
       .object({
@@ -446,7 +476,12 @@ const VOLUME = z
 /** Answer: a volume. */
 export const ONE_VOLUME = z.object({ volume: VOLUME });
 /** Answer: all volumes. */
-export const VOLUMES = z.object({ volumes: z.array(VOLUME).readonly() });
+export const VOLUMES = z.object({
+  volumes: z.array(VOLUME).readonly(),
+  isCurrent: z
+    .boolean()
+    .describe('false: no quorum has confirmed the list, so it may be out of date'),
+});
 
 /** Answer: what became of a removed volume. */
 export const REMOVED = z.object({
@@ -483,4 +518,7 @@ export const MADE_TOKEN = z.object({
 /** Answer of /healthz. */
 export const ALIVE = z.object({ alive: z.boolean(), parts: PARTS });
 /** Answer of /readyz. */
-export const READY = z.object({ ready: z.boolean(), reasons: z.array(REASON).readonly() });
+export const READY = z.object({
+  ready: z.boolean(),
+  reasons: z.array(z.object(REASON_FIELDS)).readonly(),
+});

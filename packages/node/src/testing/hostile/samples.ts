@@ -198,6 +198,8 @@ export function controlSamples(volume: number): readonly Sample[] {
     { method: RPC.callBack, header: {} },
     { method: RPC.run, header: { ...at, operation: { op: 'create-snapshot', name: 's' } } },
     { method: RPC.look, header: { ...at, view: { view: 'attributes', ino: 1 } } },
+    { method: RPC.figures, header: { about: 'usage', shard: 1, volumes: [1] } },
+    { method: RPC.disk, header: {} },
     { method: RPC.shards, header: {} },
     { method: RPC.digests, header: {} },
   ];

@@ -1,0 +1,64 @@
+import type { Forecast, VolumeFate } from '@holdfast/node';
+import { countText } from '@holdfast/protocol';
+import type { Command } from 'commander';
+import { contextOf } from '../context.ts';
+import { table } from '../output.ts';
+
+const ABOUT = `
+Hosts that do not answer now count as gone too, so without options it shows how things stand.
+It changes nothing, and works without a quorum. With --json, keepsWorking is the short answer.
+
+Examples:
+  holdfast what-if --without h3        may I switch h3 off?
+  holdfast what-if --without h2,h3
+  holdfast what-if --zone rack-b`;
+
+const FATE_TEXTS: Readonly<Record<VolumeFate['fate'], string>> = {
+  safe: 'is safe',
+  'fewer-copies': 'has fewer copies',
+  'stops-writing': 'stops writing',
+  'unreadable-data': 'has unreadable data',
+  'stands-still': 'stands still',
+};
+
+/** `holdfast what-if` */
+export function addWhatIf(program: Command): void {
+  program
+    .command('what-if')
+    .description('show what would happen to each volume if some hosts died now')
+    .option('--without <names...>', 'hosts or zones, separated by commas or spaces')
+    .option('--zone <names...>', 'zones only, for one that is named like a host')
+    .addHelpText('after', ABOUT)
+    .action(async (options: { without?: string[]; zone?: string[] }, command: Command) => {
+      const { admin, output } = contextOf(command);
+      const { without = [], zone = [] } = options;
+      const query = new URLSearchParams({ without: without.join(), zone: zone.join() });
+      const forecast = await admin<Forecast>('GET', `/v1/what-if?${query.toString()}`);
+      output.result(forecast, () => forecastLines(forecast));
+    });
+}
+
+/** What `holdfast what-if` prints. */
+export function forecastLines(forecast: Forecast): string[] {
+  const { without, alreadyAway, volumes, healing } = forecast;
+  const when = without.length === 0 ? 'as things stand' : `without ${without.join(', ')}`;
+  const rows = volumes.map(({ name, fate, why, attachedTo }) => [
+    name,
+    FATE_TEXTS[fate],
+    attachedTo.join(',') || '-',
+    why,
+  ]);
+  return [
+    `${when}: ${verdict(forecast)}`,
+    ...(alreadyAway.length > 0 ? [`away already, and counted: ${alreadyAway.join(', ')}`] : []),
+    healing.message,
+    ...(rows.length === 0 ? [] : ['', ...table(['VOLUME', 'THEN', 'USED ON', 'WHY'], rows)]),
+  ];
+}
+
+function verdict({ keepsWorking, volumes, stoppedShards }: Forecast): string {
+  if (keepsWorking) return 'all volumes keep working';
+  const harmed = volumes.filter(({ fate }) => fate !== 'safe' && fate !== 'fewer-copies').length;
+  if (harmed === 0) return `${countText(stoppedShards.length, 'shard')} would stand still`;
+  return `${harmed} of ${countText(volumes.length, 'volume')} would not work as before`;
+}

@@ -1,0 +1,138 @@
+/** Routes of the admin API that tell where the space has gone, and what would happen without some hosts. */
+import type { ClusterMap } from '@holdfast/protocol';
+import { z } from 'zod';
+import type { SpaceSurvey } from '../../space/space-survey.ts';
+import type { ClusterStatus } from '../../status/status.ts';
+import { FATES, peersNamed, type WhatIfInput, whatIf } from '../../status/what-if.ts';
+import type { Api } from './api.ts';
+import { answers, NO_QUERY } from './schemas.ts';
+
+const COUNT = z.int().min(0);
+const NAMES = z.array(z.string()).readonly();
+
+const DIVIDED_FIELDS = {
+  totalBytes: COUNT.describe('the sum of the parts'),
+  parts: z
+    .object({
+      files: COUNT.describe('one copy of the files as they are now'),
+      snapshots: COUNT.describe('one copy of what only snapshots show'),
+      trash: COUNT.describe('one copy of removed volumes'),
+      copies: COUNT.describe('all further copies'),
+      overwritten: COUNT.describe('one copy of the unused parts of chunks that are in use'),
+      freed: COUNT.describe('deleted chunks, kept for a day or until they are compacted'),
+      metadata: COUNT.describe(
+        'logs, state and indexes, with small writes that are not packed yet',
+      ),
+      reserve: COUNT.describe('unused, but kept free or beyond --capacity'),
+      other: COUNT.describe('other files on the same disk'),
+      unexplained: COUNT.describe(
+        'chunks that no volume accounts for, such as those written just now',
+      ),
+      free: COUNT.describe('free for data'),
+    })
+    .describe('bytes')
+    .meta({ id: 'SpaceParts' }),
+};
+const DIVIDED = z.object(DIVIDED_FIELDS).meta({ id: 'DividedSpace' });
+const SPACE = z
+  .object({
+    ...DIVIDED_FIELDS,
+    hosts: z
+      .array(
+        z.object({
+          number: z.int(),
+          name: z.string(),
+          zone: z.string(),
+          space: DIVIDED.optional().describe(
+            "its disk, with its chunks divided in the cluster's proportions; absent if it does not answer",
+          ),
+        }),
+      )
+      .readonly(),
+    volumes: z
+      .array(
+        z.object({
+          number: z.int(),
+          name: z.string(),
+          state: z.enum(['creating', 'ready', 'trashed', 'removing']),
+          copies: COUNT,
+          space: DIVIDED.optional().describe(
+            'what its chunks take on all disks; absent until they are counted',
+          ),
+        }),
+      )
+      .readonly(),
+    countedAt: z.string().optional().describe('ISO 8601: when the oldest count of chunks began'),
+  })
+  .describe('the disks of all hosts that answer')
+  .meta({ id: 'Space' });
+
+const FATE = z
+  .object({
+    name: z.string(),
+    fate: z.enum(FATES).describe('the worst that is true of it'),
+    why: z.string(),
+    copies: COUNT.describe('that its data has while all hosts run'),
+    copiesLeft: COUNT.describe('the fewest that some of its data is sure to have'),
+    unreadableShare: z.number().describe('of its data that may have no copy left, 0 to 1'),
+    canWrite: z.boolean(),
+    heals: z.boolean().describe('whether it has all its copies in the end, without those hosts'),
+    attachedTo: NAMES.describe('hosts whose engine has it mounted'),
+  })
+  .meta({ id: 'VolumeFate' });
+const FORECAST = z
+  .object({
+    without: NAMES.describe('the hosts that were asked about'),
+    alreadyAway: NAMES.describe('other hosts that do not answer now, and count as gone too'),
+    keepsWorking: z.boolean().describe('whether every volume can still be read and written'),
+    stoppedShards: z.array(COUNT).readonly(),
+    volumes: z.array(FATE).readonly().describe('the worst first'),
+    healing: z.object({
+      heals: z.boolean().describe('whether all copies are made again without those hosts'),
+      message: z.string(),
+      bytes: COUNT.optional().describe('to be copied, roughly'),
+      startsInMs: COUNT.optional().describe('from the loss of the hosts'),
+      endsInMs: COUNT.optional().describe('likewise, at the earliest'),
+    }),
+  })
+  .meta({ id: 'Forecast' });
+const WITHOUT = z.strictObject({
+  without: z.string().optional().describe('names of hosts or zones, separated by commas'),
+  zone: z.string().optional().describe('names of zones, for those that a host is named like'),
+});
+
+/** What the routes call. */
+export interface SpaceOperations {
+  readonly space: SpaceSurvey;
+  readonly config: WhatIfInput['config'];
+  readonly status: () => Promise<ClusterStatus>;
+  readonly map: () => ClusterMap;
+}
+
+/** Adds them. Both answer without a quorum. */
+export function addSpace(api: Api, { space, config, status, map }: SpaceOperations): void {
+  const tags = ['cluster'];
+  const breakdown = {
+    tags,
+    summary: 'What takes the disks: of the cluster, of each host and of each volume',
+    querystring: NO_QUERY,
+    response: answers(SPACE),
+  };
+  api.get('/v1/space', { schema: breakdown }, () => space.breakdown());
+  const forecast = {
+    tags,
+    summary: 'What would happen to each volume if some hosts died now',
+    querystring: WITHOUT,
+    response: answers(FORECAST),
+  };
+  api.get('/v1/what-if', { schema: forecast }, async ({ query }) => {
+    const asked = { names: namesIn(query.without), zones: namesIn(query.zone) };
+    const without = peersNamed(map().peers, asked);
+    const [{ nodes, shards }, volumes] = await Promise.all([status(), space.knownVolumes()]);
+    return whatIf({ without, map: map(), nodes, shards, volumes, config });
+  });
+}
+
+function namesIn(list = ''): string[] {
+  return list.split(',').filter((name) => name !== '');
+}

@@ -1,0 +1,157 @@
+/** Divides the disks of a cluster into what takes them. No part is negative, and the parts add up to the byte. */
+import type { ChunkContents } from '@holdfast/metadata';
+import type { PeerRecord, VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+import type { HostDisk } from './host-disk.ts';
+
+const NOTHING = {
+  files: 0,
+  snapshots: 0,
+  trash: 0,
+  copies: 0,
+  overwritten: 0,
+  freed: 0,
+  metadata: 0,
+  reserve: 0,
+  other: 0,
+  unexplained: 0,
+  free: 0,
+};
+
+/** Bytes on the disks, by what takes them. The schema of GET /v1/space describes each part. */
+export type SpaceParts = Readonly<typeof NOTHING>;
+type Part = keyof SpaceParts;
+
+/** Some space, and its parts. */
+export interface DividedSpace {
+  readonly totalBytes: number;
+  readonly parts: SpaceParts;
+}
+
+/** The answer of GET /v1/space. Its parts are the sums of those of the hosts. */
+export interface SpaceBreakdown extends DividedSpace {
+  /** `space` is absent if the peer did not answer. */
+  readonly hosts: readonly (Pick<PeerRecord, 'number' | 'name' | 'zone'> & {
+    readonly space?: DividedSpace;
+  })[];
+  /** `space` is what the volume's chunks take with all their copies. It is absent until they are counted. */
+  readonly volumes: readonly (Pick<VolumeRecord, 'number' | 'name' | 'state'> & {
+    readonly copies: number;
+    readonly space?: DividedSpace;
+  })[];
+  /** When the oldest count of chunks began, ISO 8601. What was written since is unexplained. */
+  readonly countedAt?: string;
+}
+
+/** What {@link breakDown} looks at. */
+export interface BreakdownInput {
+  readonly hosts: readonly (Pick<PeerRecord, 'number' | 'name' | 'zone'> & {
+    readonly disk: HostDisk | undefined;
+  })[];
+  readonly volumes: readonly VolumeRecord[];
+  readonly contents: ReadonlyMap<VolumeNumber, ChunkContents>;
+  /** The most copies that a chunk can have now: the peers in a partition. */
+  readonly copiesMax: number;
+}
+
+/** Where the disks have less than the volumes should take, the last of these are what is missing. */
+const CHUNK_PARTS: readonly Part[] = [
+  'files',
+  'snapshots',
+  'trash',
+  'overwritten',
+  'metadata',
+  'copies',
+  'freed',
+];
+
+/**
+ * The shards know what chunks hold, and the peers know how many bytes of chunks they have, but no peer knows whose
+ * chunks they are. So the live chunks of each host are divided in the proportions of the whole cluster.
+ */
+export function breakDown({ hosts, volumes, contents, copiesMax }: BreakdownInput): SpaceBreakdown {
+  const ofVolumes = volumes.map((volume) => {
+    const { number, name, state, policy } = volume;
+    const copies = Math.min(policy.replicas, copiesMax);
+    const counted = contents.get(number);
+    const space = counted && divided(volumeParts(volume, counted, copies));
+    return { number, name, state, copies, ...(space && { space }) };
+  });
+  const expected = sumOf(ofVolumes.map(({ space }) => space));
+  const onDisks = new Budget(hosts.reduce((sum, { disk }) => sum + (disk?.liveBytes ?? 0), 0));
+  const pool = { ...NOTHING };
+  for (const part of CHUNK_PARTS) pool[part] = onDisks.take(expected[part]);
+  pool.unexplained = onDisks.left;
+  const ofHosts = hosts.map(({ number, name, zone, disk }) => ({
+    number,
+    name,
+    zone,
+    ...(disk && { space: divided(hostParts(disk, pool)) }),
+  }));
+  const whole = divided(sumOf(ofHosts.map(({ space }) => space)));
+  return { ...whole, hosts: ofHosts, volumes: ofVolumes };
+}
+
+function volumeParts({ state }: VolumeRecord, counted: ChunkContents, copies: number): SpaceParts {
+  const { files, snapshots, overwritten, freed, overhead } = counted;
+  const kept = files + snapshots + overwritten;
+  if (state === 'removing') return { ...NOTHING, freed: (kept + freed + overhead) * copies };
+  return {
+    ...NOTHING,
+    ...(state === 'trashed' ? { trash: kept } : { files, snapshots, overwritten }),
+    copies: kept * Math.max(0, copies - 1),
+    freed: freed * copies,
+    metadata: overhead * copies,
+  };
+}
+
+/** Takes the host's live chunks out of `pool`. */
+function hostParts(disk: HostDisk, pool: Record<Part, number>): SpaceParts {
+  // A file system that compresses stores more than its size says: then the last parts get less than they should.
+  const budget = new Budget(disk.totalBytes);
+  const free = budget.take(disk.freeBytes);
+  const reserve = budget.take(disk.reserveBytes);
+  const chunks = draw(pool, budget.take(disk.liveBytes));
+  const metadata = chunks.metadata + budget.take(disk.metadataBytes);
+  const freed = chunks.freed + budget.take(disk.deadBytes);
+  return { ...chunks, free, reserve, metadata, freed, other: budget.left };
+}
+
+/** Takes whole bytes from each part of the pool in proportion, `bytes` in all. The pool must have as many. */
+function draw(pool: Record<Part, number>, bytes: number): SpaceParts {
+  const drawn = { ...NOTHING };
+  let [wanted, inPool] = [bytes, divided(pool).totalBytes];
+  for (const part of Object.keys(pool) as Part[]) {
+    if (pool[part] === 0) continue;
+    drawn[part] = Number((BigInt(pool[part]) * BigInt(wanted)) / BigInt(inPool));
+    wanted -= drawn[part];
+    inPool -= pool[part];
+    pool[part] -= drawn[part];
+  }
+  return drawn;
+}
+
+/** Bytes that are given out until none is left. */
+class Budget {
+  left: number;
+
+  constructor(bytes: number) {
+    this.left = bytes;
+  }
+
+  take(bytes: number): number {
+    const taken = Math.min(bytes, this.left);
+    this.left -= taken;
+    return taken;
+  }
+}
+
+function divided(parts: SpaceParts): DividedSpace {
+  return { totalBytes: Object.values(parts).reduce((sum, bytes) => sum + bytes, 0), parts };
+}
+
+function sumOf(spaces: readonly (DividedSpace | undefined)[]): SpaceParts {
+  const sum = { ...NOTHING };
+  for (const { parts } of spaces.filter((space) => space !== undefined))
+    for (const part of Object.keys(sum) as Part[]) sum[part] += parts[part];
+  return sum;
+}
