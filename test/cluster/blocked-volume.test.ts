@@ -59,7 +59,7 @@ describe('a volume whose holder sends heartbeats, but answers no recall', () => 
     await execute(1, ROOT_VOLUME, { op: 'open-session', host: 'deaf' });
     await beat();
     heartbeat = setInterval(() => void beat().catch(() => {}), LIMITS.sessionKeepaliveMs);
-    expect(await execute(2, number, { op: 'acquire-delegation', exclusive: true })).toMatchObject({
+    expect(await execute(2, number, { op: 'acquire-delegation', mode: 'write' })).toMatchObject({
       answer: { delegation: { granted: true } },
     });
   }

@@ -33,7 +33,7 @@ export interface HolderOptions {
 interface Held {
   readonly session: TestSession;
   readonly volume: DelegatedVolume;
-  /** At the top of the volume; undefined: all of the volume is held. */
+  /** The top of the subtree; undefined: all of the volume is held. */
   readonly directory: InodeNumber | undefined;
   readonly steps: LoggedStep[];
 }
@@ -117,11 +117,8 @@ export class Holder {
   async #hold(session: TestSession, operation: Operation): Promise<Held | undefined> {
     const { execute, volume, roll } = this.#options;
     const around = 'parent' in operation ? operation.parent : 'ino' in operation && operation.ino;
-    const acquire = { op: 'acquire-delegation', exclusive: true } as const;
-    const wanted =
-      around && roll(2) === 0
-        ? { ...acquire, around, shared: roll(2) === 0 ? [] : [around] }
-        : acquire;
+    const acquire = { op: 'acquire-delegation', mode: 'write' } as const;
+    const wanted = around && roll(2) === 0 ? { ...acquire, directories: [around] } : acquire;
     let acquired = await execute(session, wanted);
     if (acquired.ok && acquired.answer.delegation?.granted === false)
       acquired = await execute(session, acquire);
@@ -162,6 +159,9 @@ export class Holder {
     const { session, directory } = this.#held;
     this.#held = undefined;
     const back = { op: 'return-delegation' } as const;
-    await this.#options.execute(session, directory === undefined ? back : { ...back, directory });
+    await this.#options.execute(
+      session,
+      directory === undefined ? back : { ...back, directories: [directory] },
+    );
   }
 }

@@ -49,7 +49,7 @@ class HeldFile {
       this.#shard.view({ view: 'records', from, count: random.pick([1, 1, 64]) });
     this.#held = new DelegatedVolume({ session, volume, ask });
     this.#shard.write(this.#neighbour, inlineExtent(0, 'x'));
-    this.#shard.do({ op: 'acquire-delegation', exclusive: true });
+    this.#shard.do({ op: 'acquire-delegation', mode: 'write' });
   }
 
   async write(): Promise<void> {

@@ -304,7 +304,9 @@ export class Interpreter {
         return { op: 'rollback-volume', snapshot, keep: pick(SNAPSHOT_NAMES, b) };
       }
       case 'delegation':
-        return { op: a % 2 === 0 ? 'acquire-delegation' : 'return-delegation' };
+        return a % 2 === 0
+          ? { op: 'acquire-delegation', mode: 'read' }
+          : { op: 'return-delegation' };
       default:
         return undefined;
     }

@@ -92,7 +92,7 @@ async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Pr
   });
 }
 
-/** What the note says that a peer leaves when it is refused, see docs/decisions/0027-twins.md. Undefined without one. */
+/** What the note says that a peer leaves when it is refused, see docs/decisions/0027-duplicate-identities.md. Undefined without one. */
 async function refusalBesideTwin(dataDirectory: string): Promise<HoldfastError | undefined> {
   const note = join(dataDirectory, 'TWIN');
   const address = await readFile(note, 'utf8').catch(() => undefined);

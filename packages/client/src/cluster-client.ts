@@ -10,8 +10,6 @@ import {
   HoldfastError,
   membersOf,
   type PeerNumber,
-  type SessionId,
-  type SessionNotice,
   type ShardId,
   type SharedMemoryUse,
   SYSTEM_SHARD,
@@ -29,19 +27,17 @@ import { missingPeers } from './cluster/missing-peers.ts';
 import { SavedMap } from './cluster/saved-map.ts';
 import { loadIdentityKeepingSpare, loadIdentityOrSpare } from './cluster/spare-identity.ts';
 import { ClusterFileSystem } from './file-system/cluster-file-system.ts';
-import { addressOf, FileData } from './file-system/file-data.ts';
+import { addressOf } from './file-system/file-data.ts';
 import type { ListAccess } from './file-system/volume-list.ts';
 import { spaceOfPeers } from './free-space/statfs.ts';
-import { answerLeader } from './session/callbacks.ts';
 import { FileJournal, MemoryJournal } from './session/request-journal.ts';
-import { Session } from './session/session.ts';
 import { SessionEnds } from './session/session-ends.ts';
 import { SnapshotNumbers } from './snapshots/snapshot-numbers.ts';
 import { withSnapshots } from './snapshots/with-snapshots.ts';
+import { type Holdings, type NoticeHeader, OpenVolumes } from './volume/open-volumes.ts';
 import { wallClockNs } from './wall-clock.ts';
 import { DirtyChunks } from './write-back/data/dirty-chunks.ts';
 import { ChangeLog } from './write-back/journal/change-log.ts';
-import { WriteBack, type WriteBackStatus } from './write-back/write-back.ts';
 
 /** Milliseconds for which an answer about free space is good enough for statfs. */
 const SPACE_VALID_MS = 5_000;
@@ -121,6 +117,13 @@ function holderOf(host: string, journalDirectory: string): string {
   return createHash('sha256').update(`${host}\0${journalDirectory}`).digest('hex').slice(0, 16);
 }
 
+/** The part of a client that has a session. */
+interface Files {
+  readonly volumes: OpenVolumes;
+  readonly fileSystem: FileSystem;
+  readonly snapshotNumbers: SnapshotNumbers;
+}
+
 /** A program's connection to a cluster. */
 export class ClusterClient {
   readonly cluster: Cluster;
@@ -131,14 +134,10 @@ export class ClusterClient {
   readonly #options: ClusterClientOptions;
   /** The voters of each shard, kept until the map changes: each `fsync` asks for them. */
   readonly #voters = new Map<ShardId, { map: ClusterMap; peers: readonly PeerNumber[] }>();
-  #session: Session | undefined;
   readonly #sessionEnds = new SessionEnds();
-  #writeBack: WriteBack | undefined;
-  #fileSystem: ClusterFileSystem | undefined;
-  #browsable: FileSystem | undefined;
+  /** Made at the first use of a volume's files. */
+  #files: Files | undefined;
   #certificate: CertificateWatch | undefined;
-  #snapshots: SnapshotNumbers | undefined;
-  #recalls = 0;
 
   private constructor(cluster: Cluster, options: ClusterClientOptions) {
     this.cluster = cluster;
@@ -148,7 +147,8 @@ export class ClusterClient {
     this.snapshots = new Snapshots({
       cluster,
       volumes: this.volumes,
-      view: (volume, view, signal) => this.#beginSession().view(addressOf(volume), view, signal),
+      view: (volume, view, signal) =>
+        this.#opened.volumes.session.view(addressOf(volume), view, signal),
     });
     this.#options = options;
   }
@@ -178,7 +178,8 @@ export class ClusterClient {
         ? {}
         : { operationWaitMs: options.operationWaitMs }),
       onNotice: (method, header) => {
-        if (client !== undefined) client.#notice(method, header);
+        if (client !== undefined && method === 'session.notice')
+          client.#files?.volumes.notice(header as NoticeHeader);
       },
     });
     client = new ClusterClient(cluster, options);
@@ -212,8 +213,7 @@ export class ClusterClient {
 
   /** The namespace; made at the first call, with a session of its own. */
   fileSystem(): FileSystem {
-    this.#browsable ??= this.#makeFileSystem();
-    return this.#browsable;
+    return this.#opened.fileSystem;
   }
 
   /**
@@ -223,9 +223,9 @@ export class ClusterClient {
    * session, which would not have its locks. Run one at a time for each volume. Throws the work's
    * errors, outages, ROLLED_BACK and SESSION_EXPIRED.
    */
-  inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
-    this.fileSystem();
-    return this.#writeBack?.inBulk(volume, work) ?? work();
+  async inBulk<T>(volume: VolumeNumber, work: () => Promise<T>): Promise<T> {
+    const record = this.volumes.knownByNumber(volume) ?? (await this.volumes.byNumber(volume));
+    return this.#opened.volumes.of(record).changes.inBulk(work);
   }
 
   /**
@@ -248,110 +248,94 @@ export class ClusterClient {
     await keepTrying(() => this.cluster.ready(), isClosed);
     if (isClosed()) return;
     const shards = this.cluster.map.shards.filter(({ shard }) => shard !== SYSTEM_SHARD);
-    await Promise.all(shards.map(async ({ shard }) => this.#session?.resume(shard)));
+    await Promise.all(shards.map(async ({ shard }) => this.#files?.volumes.session.resume(shard)));
   }
 
   /** Sends a heartbeat to each shard now. Ignores outages. */
   async sendHeartbeats(): Promise<void> {
-    await this.#session?.sendHeartbeats();
+    await this.#files?.volumes.session.sendHeartbeats();
   }
 
-  #beginSession(): Session {
-    const { journalDirectory, host } = this.#options;
-    this.#session ??= new Session({
-      cluster: this.cluster,
-      journal:
-        journalDirectory === undefined ? new MemoryJournal() : new FileJournal(journalDirectory),
-      host: host ?? this.cluster.identity.name,
-      boot: readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim(),
-      isUpgrading: this.#options.isUpgrading,
-      onNotice: (shard, notice) => this.#sessionNotice(shard, notice),
-      onIntentPeers: (shard, peers) => this.#writeBack?.intentsAreOn(shard, peers),
-      volumesOf: (shard) => this.volumes.numbersIn(shard),
-      onEnded: async (volumes) => {
-        this.#sessionEnds.ended(volumes);
-        await this.#fileSystem?.sessionEnded(volumes);
-      },
-      onRolledBack: async (volume) => this.#fileSystem?.voided(volume, 'rollback'),
-      onTaken: (volume) => {
-        if (this.#fileSystem?.leaving.isOpen(volume) !== true) return;
-        // The files are stale at once. Do not wait for the kernel, which may be waiting for this
-        // refusal.
-        this.#fileSystem.voided(volume, 'taken').catch(() => {});
-      },
-      nowNs: wallClockNs,
-    });
-    return this.#session;
+  get #opened(): Files {
+    this.#files ??= this.#openFiles();
+    return this.#files;
   }
 
-  #makeFileSystem(): FileSystem {
+  #openFiles(): Files {
     const { cacheBytes = cacheBytesMax(), journalDirectory } = this.#options;
-    const log = new ChangeLog(journalDirectory);
-    const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
-    // Without a journal there are no dirty chunks, so short-lived clients reserve no space.
-    const holder = journalDirectory && holderOf(this.cluster.identity.name, journalDirectory);
-    const reservationHolder = holder ? { holder, owedBytes } : undefined;
-    const writer = new ChunkWriter(this.cluster, () => Date.now(), reservationHolder);
-    const contents: DirtyChunks = new DirtyChunks({
-      directory: journalDirectory && join(journalDirectory, 'dirty'),
-      writer,
-      source: new SegmentCache(new ChunkReader(this.cluster, memoryForSegment), cacheBytes),
-      isWriteBack: ({ number }) => this.#writeBack?.isWriteBack(number) === true,
-      policyOf: (volume) => this.volumes.recentPolicy(volume) ?? this.volumes.policyOf(volume),
-      notes: log.chunkNotes,
-    });
-    const chunks = { sink: contents, source: contents, cacheBytes };
-    const session = new WriteBack({
-      session: this.#beginSession(),
-      log,
-      isForBulkOnly: journalDirectory === undefined,
-      intents: {
-        call: (peer, method, header) => callPeer(this.cluster, peer, { method, header }),
-        votersOf: (shard) => this.#votersOf(shard),
-      },
-      contents,
-      mayPack: (volume) => {
-        const policy = this.volumes.knownByNumber(volume)?.policy;
-        return policy === undefined || writer.mayPromise(policy);
-      },
-      isCached: (volume) => this.#fileSystem?.caching.hasDelegation(volume) === true,
-      onLost: (volume, reason) => {
-        this.#options.onChangesLost?.(volume, reason);
-        void this.#fileSystem?.voided(volume, 'session-ended');
-      },
-      onDamage: this.#options.onChangesDamaged,
-      nowNs: wallClockNs,
-    });
-    this.#writeBack = session;
-    this.#fileSystem = new ClusterFileSystem({
-      session,
-      volumes: this.volumes,
-      data: new FileData({
-        ...chunks,
-        session,
-        isCached: (node) => this.#fileSystem?.isCached(node) === true,
-        refresh: (volume) => session.refresh(volume),
-        cachedAttributes: ({ volume, ino }) => this.#fileSystem?.caching.known(volume, ino),
-        isDelegated: (node) => session.holds(node),
-        usesWriteBack: (volume, node) => {
-          const policy = contents.usesWriteBack(volume) && this.volumes.recentPolicy(volume.number);
-          return policy ? session.mayGather(node, policy.minReplicas) : false;
-        },
-      }),
+    const { volumes, contents } = this.#openVolumes(cacheBytes);
+    const live = new ClusterFileSystem({
+      volumes,
       clusterSpace: cachedFor(SPACE_VALID_MS, () => this.space()),
       close: () => this.close(),
       onSharedMemoryRefused: this.#options.onSharedMemoryRefused,
-      ...(this.#options.listAccess !== undefined && { listAccess: this.#options.listAccess }),
+      listAccess: this.#options.listAccess,
     });
-    this.#snapshots = new SnapshotNumbers(journalDirectory && join(journalDirectory, 'snapshots'));
-    return withSnapshots({
-      live: this.#fileSystem,
-      session,
+    const numbers = new SnapshotNumbers(journalDirectory && join(journalDirectory, 'snapshots'));
+    const fileSystem = withSnapshots({
+      live,
+      session: volumes,
       volumes: this.volumes,
-      numbers: this.#snapshots,
-      ...chunks,
+      numbers,
+      sink: contents,
+      source: contents,
+      cacheBytes,
       nowMs: () => performance.now(),
     });
+    return { volumes, fileSystem, snapshotNumbers: numbers };
+  }
+
+  #openVolumes(cacheBytes: number): { volumes: OpenVolumes; contents: DirtyChunks } {
+    const { cluster, volumes: records } = this;
+    const { journalDirectory, host = cluster.identity.name, isUpgrading } = this.#options;
+    const journal = journalDirectory ? new FileJournal(journalDirectory) : new MemoryJournal();
+    const log = new ChangeLog(journalDirectory, {
+      sessionOf: (shard) => volumes.session.idWith(shard),
+    });
+    // Without a journal there are no dirty chunks, so short-lived clients reserve no space.
+    const holder = journalDirectory && holderOf(cluster.identity.name, journalDirectory);
+    const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
+    const reservations = holder ? { holder, owedBytes } : undefined;
+    const writer = new ChunkWriter(cluster, () => Date.now(), reservations);
+    const contents: DirtyChunks = new DirtyChunks({
+      directory: journalDirectory && join(journalDirectory, 'dirty'),
+      writer,
+      source: new SegmentCache(new ChunkReader(cluster, memoryForSegment), cacheBytes),
+      isWriteBack: ({ number }) => volumes.get(number)?.delegation.isWritable === true,
+      policyOf: (volume) => records.recentPolicy(volume) ?? records.policyOf(volume),
+      notes: log.chunkNotes,
+    });
+    const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
+    const volumes: OpenVolumes = new OpenVolumes({
+      records,
+      session: { cluster, journal, host, boot, isUpgrading, nowNs: wallClockNs },
+      writeBack: {
+        log,
+        contents,
+        isForBulkOnly: journalDirectory === undefined,
+        intents: {
+          call: (peer, method, header) => callPeer(cluster, peer, { method, header }),
+          votersOf: (shard) => this.#votersOf(shard),
+        },
+        mayPack: (volume) => {
+          const policy = records.knownByNumber(volume)?.policy;
+          return policy === undefined || writer.mayPromise(policy);
+        },
+        onDamage: this.#options.onChangesDamaged,
+      },
+      chunks: {
+        sink: contents,
+        source: contents,
+        cacheBytes,
+        usesWriteBack: (volume, node) => {
+          const policy = contents.usesWriteBack(volume) && records.recentPolicy(volume.number);
+          return policy ? volumes.writeBack.mayGather(node, policy.minReplicas) : false;
+        },
+      },
+      onChangesLost: this.#options.onChangesLost,
+      onSessionEnded: (ended) => this.#sessionEnds.ended(ended),
+    });
+    return { volumes, contents };
   }
 
   /** The voters of a shard: this host's peer first, then those that are up. */
@@ -393,34 +377,9 @@ export class ClusterClient {
     return (await connection.call<Space>('chunk.space', {}, { deadlineMs: 2_000 })).header;
   }
 
-  #notice(method: string, header: unknown): void {
-    if (method !== 'session.notice') return;
-    const told = header as { shard: ShardId; session: SessionId; notice: SessionNotice };
-    this.#session?.notice(told);
-    const parts = { fileSystem: this.#fileSystem, writeBack: this.#writeBack };
-    void answerLeader(told, { cluster: this.cluster, ...parts });
-  }
-
-  #sessionNotice(shard: ShardId, notice: SessionNotice): void {
-    if (notice.notice === 'recall') {
-      this.#recalls += 1;
-      this.#fileSystem?.recalled(notice.volume, notice.directory);
-    }
-    if (notice.notice === 'recall-if-idle')
-      this.#writeBack?.returnIfIdle({ shard, volume: notice.volume }, notice.directory);
-    if (notice.notice === 'recall-cache-if-idle')
-      this.#fileSystem?.recalled(notice.volume, undefined, { ifIdle: true });
-    if (notice.notice === 'orphans') this.#fileSystem?.orphansAnnounced(notice);
-  }
-
-  /** The write-back status, with counts of recalls and of replies about no-cache subtrees. */
-  get holdings(): WriteBackStatus & {
-    readonly recalls: number;
-    readonly noCacheAnswers: number;
-  } {
-    const none = { delegatedVolumes: 0, delegatedDirectories: 0, unsentChanges: 0, dirtyBytes: 0 };
-    const noCacheAnswers = this.#fileSystem?.caching.noCacheAnswers ?? 0;
-    return { ...(this.#writeBack?.holdings ?? none), recalls: this.#recalls, noCacheAnswers };
+  /** This client's delegations and unsent changes, for monitoring. */
+  get holdings(): Holdings {
+    return this.#opened.volumes.holdings;
   }
 
   /**
@@ -428,7 +387,7 @@ export class ClusterClient {
    * says whether such changes are being lost.
    */
   hasUnsent(volume: VolumeNumber): boolean {
-    return this.#writeBack?.hasUnsent(volume) === true;
+    return this.#files?.volumes.get(volume)?.changes.hasUnsent === true;
   }
 
   /**
@@ -436,17 +395,17 @@ export class ClusterClient {
    * SESSION_EXPIRED if they are lost.
    */
   async sync(): Promise<void> {
-    await this.#writeBack?.syncAll();
+    await this.#files?.volumes.writeBack.syncAll();
   }
 
   /** Has the kernel drop all that it caches under delegations. Later answers may not be cached. */
   async stopCaching(): Promise<void> {
-    await this.#fileSystem?.caching.stop();
+    await this.#files?.volumes.stopCaching();
   }
 
   /** Flushes, and returns this host's write delegations. A mount must {@link stopCaching} first. */
   async release(): Promise<void> {
-    await this.#writeBack?.release((volume) => this.#fileSystem?.leaving.isOpen(volume) === true);
+    await this.#files?.volumes.release();
   }
 
   /**
@@ -454,24 +413,22 @@ export class ClusterClient {
    * hosts that cache those files.
    */
   async tellAccesses(): Promise<void> {
-    await this.#fileSystem?.tellAccesses();
+    await this.#files?.volumes.tellAccesses();
   }
 
   /** Ends the session and every connection. */
   async close(): Promise<void> {
     this.#certificate?.close();
-    if ((await this.#writeBack?.close()) === false) this.#session?.abandon();
-    else await this.#session?.close();
-    this.#snapshots?.close();
+    await this.#files?.volumes.close();
+    this.#files?.snapshotNumbers.close();
     await this.cluster.close();
   }
 
   /** Closes the connections, but leaves the session to the journal's next process. */
   async abandon(): Promise<void> {
     this.#certificate?.close();
-    this.#writeBack?.abandon();
-    this.#session?.abandon();
-    this.#snapshots?.close();
+    this.#files?.volumes.abandon();
+    this.#files?.snapshotNumbers.close();
     await this.cluster.close();
   }
 }

@@ -389,6 +389,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<Operation['op']> = new Set<Operation['op']>(
   'enter-volume',
   'leave-volume',
   'use-alone',
+  'downgrade-delegation',
   'return-delegation',
   'acknowledge-rollback',
   'release-orphans',

@@ -32,6 +32,17 @@ export {
 export type { SubtreeDelegation } from './delegation/delegated-directories.ts';
 export { DelegatedVolume, isLocalQuery, type OwnUse } from './delegation/delegated-volume.ts';
 export { holdingsOfSession } from './delegation/holdings.ts';
+export {
+  cachingSessions,
+  changesNoCache,
+  inodeNamed,
+  noCacheSubtreesOf,
+  type Position,
+  positionOf,
+  type Standing,
+  standingOf,
+  subtreesBelow,
+} from './delegation/positions.ts';
 export { keyFromText, keyText } from './format/key-text.ts';
 export {
   type ChunkContents,
@@ -53,15 +64,6 @@ export {
 } from './gc/background.ts';
 export { ReclaimPlaces } from './gc/reclaim-places.ts';
 export { reclaimSteps } from './gc/reclaim-steps.ts';
-export {
-  blockingDelegations,
-  cachingSessions,
-  changesNoCache,
-  inodeNamed,
-  noCacheSubtreesOf,
-  type Position,
-  positionOf,
-} from './no-cache/positions.ts';
 export type { LockHolder } from './operations/locks.ts';
 export {
   hasEnded,

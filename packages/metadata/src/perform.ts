@@ -39,6 +39,7 @@ import { trashVolume, untrashVolume } from './operations/trash.ts';
 import {
   acquireDelegation,
   destroyVolume,
+  downgradeDelegation,
   initVolume,
   returnDelegation,
   setQuota,
@@ -95,6 +96,7 @@ const OPERATIONS: {
     throw new HoldfastError('INTERNAL', 'intents are replayed in the name of their session');
   },
   'acquire-delegation': acquireDelegation,
+  'downgrade-delegation': downgradeDelegation,
   'return-delegation': returnDelegation,
   'stop-caching': stopCaching,
   'resume-caching': resumeCaching,

@@ -27,6 +27,7 @@ export * from './file-system/posix-acl.ts';
 export * from './file-system/shared-memory.ts';
 export * from './ids.ts';
 export { LIMITS, storableTime } from './limits.ts';
+export { DELEGATION_TUNING } from './shard/delegation-tuning.ts';
 export * from './shard/no-cache.ts';
 export * from './shard/operations.ts';
 export * from './shard/owner-operations.ts';

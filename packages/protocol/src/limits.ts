@@ -84,15 +84,7 @@ export const LIMITS = {
   delegationHoldersMax: 64,
   /** Subtree delegations that one session may hold in one volume. */
   delegatedDirectoriesMax: 256,
-  /**
-   * Up to this many, one change in a directory earns a subtree delegation. Further ones are only
-   * for the session's hot set.
-   */
-  delegatedOnTrialMax: 16,
-  /**
-   * Once a volume has this many subtree delegations, each session gets only delegatedOnTrialMax, because
-   * all are stored in one record.
-   */
+  /** Subtree delegations of all sessions in one volume. All are stored in one record. */
   delegatedInVolumeMax: 1024,
   /** No-cache subtrees of one volume. All are stored in one record. */
   noCacheSubtreesMax: 32,

@@ -22,7 +22,8 @@ function withDelegations(
   });
 }
 
-const isDelegated = async (a: PathHost) => a.mount.writeBack.holds(await a.node('/a'));
+const isDelegated = async (a: PathHost) =>
+  a.mount.volume.delegation.covers((await a.node('/a')).ino);
 
 /** Runs `act` when a host is next about to return a hold, before it sends its changes. */
 function beforeReturn(host: PathHost, act: () => Promise<unknown>): void {
@@ -89,13 +90,13 @@ describe('a read in a directory that another host holds shows', () => {
   it('the unsent changes of a file whose new name was on its way', () =>
     withDelegations(async (a, b, shard) => {
       const directory = await a.node('/a');
-      await Promise.all([a, b].map(({ mount }) => mount.writeBack.syncAll()));
+      await Promise.all([a, b].map(({ mount }) => mount.volume.changes.sync()));
       await a.move('/a/0', '/a/log');
       const [leader, arrival] = [shard.service(LEADER), Promise.withResolvers<void>()];
       vi.spyOn(leader, 'execute').mockImplementationOnce((command) =>
         arrival.promise.then(() => leader.execute(command)),
       );
-      const sent = a.mount.writeBack.syncAll();
+      const sent = a.mount.volume.changes.sync();
       await a.write('/a/log', 'unsent');
       beforeReturn(a, () => {
         arrival.resolve();
@@ -135,14 +136,17 @@ describe('a host does not cache a file that it holds', () => {
     withDelegations(async (a, b) => {
       const log = await a.node('/a/log');
       await b.make('/other');
-      expect([a.mount.writeBack.holds(log), a.files.isCached(log)]).toEqual([true, false]);
+      expect([a.mount.volume.delegation.covers(log.ino), a.files.isCached(log)]).toEqual([
+        true,
+        false,
+      ]);
     }));
 
   it('in a no-cache subtree', () =>
     withDelegations(async (a, _, shard) => {
       const log = await a.node('/a/log');
       await shard.run({ op: 'stop-caching', ino: log.ino });
-      while ((await a.stat('/')).validMs === 0 || !a.mount.writeBack.holds(log))
+      while ((await a.stat('/')).validMs === 0 || !a.mount.volume.delegation.covers(log.ino))
         await Promise.all([a.write('/a/log', 'x'), pause(STEP_MS)]);
       expect(a.files.isCached(log)).toBe(false);
     }));

@@ -61,7 +61,7 @@ describe('a host that is left alone', () => {
       await repeat(a, step, 12_000);
       const before = shard.commits;
       const steps = await repeat(a, step, 3_000);
-      expect(a.mount.writeBack.isWhole((await a.node('/')).volume)).toBe(true);
+      expect(a.mount.volume.delegation.isWhole).toBe(true);
       // The other host still releases removed files, in a commit for each batch.
       expect((shard.commits - before) / steps).toBeLessThan(0.3);
     }),
@@ -73,7 +73,7 @@ describe('a host that is left alone', () => {
       const node = await a.node('/lock');
       await b.make('/other');
       await repeat(a, () => a.flock(node, 'write').then(() => a.flock(node, 'unlock')), 30_000);
-      expect(a.mount.writeBack.isWhole(node.volume)).toBe(true);
+      expect(a.mount.volume.delegation.isWhole).toBe(true);
     }));
 
   it('takes no cache from one that still reads it', () =>

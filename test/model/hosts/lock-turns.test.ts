@@ -15,6 +15,7 @@ it.each([
       owners.push('b');
       return b.flock('/a/lock', 'unlock');
     });
+    await pause(500);
     for (let step = 0; step < 120; step++) {
       await a.write('/a/out', 'line');
       if (isBeside) await b.write('/b/out', 'line');

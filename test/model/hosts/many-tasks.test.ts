@@ -5,7 +5,7 @@ import { type PathHost, withTwoHosts } from './path-host.ts';
 import type { TestShard } from './shard.ts';
 import { pause } from './virtual-time.ts';
 
-/** On each host: more than it gets directories on trial. */
+/** On each host: more than it gets subtrees on trial. */
 const TASKS = 20;
 const STEP_MS = 200;
 const SETTLING_STEPS = 25;
@@ -54,14 +54,15 @@ describe('many tasks on each host', () => {
     }),
   );
 
-  it('give their directories back together, and get them again together', () =>
+  it('return their directories together, and get them again', () =>
     withTasks(makesFiles, async (work, shard, a) => {
       await work(SETTLING_STEPS);
       const [{ returns }, { commits }] = [a, shard];
       await shard.recallAll();
       expect(a.returns - returns).toBeLessThan(4);
       expect(shard.commits - commits).toBeLessThan(TASKS);
-      expect(await work(5)).toBeLessThan(0.25);
+      await work(2);
+      expect(await work(5)).toBeLessThan(0.1);
     }));
 
   it('lose all their directories by one replay when their mount daemon does not come back', () =>

@@ -8,14 +8,12 @@ import type {
   VolumeRecord,
 } from '@holdfast/protocol';
 import { ClusterFileSystem } from '../../../packages/client/src/file-system/cluster-file-system.ts';
-import { FileData } from '../../../packages/client/src/file-system/file-data.ts';
-import { answerLeader } from '../../../packages/client/src/session/callbacks.ts';
 import { FileJournal } from '../../../packages/client/src/session/request-journal.ts';
-import { Session } from '../../../packages/client/src/session/session.ts';
+import type { OpenVolume } from '../../../packages/client/src/volume/open-volume.ts';
+import { OpenVolumes } from '../../../packages/client/src/volume/open-volumes.ts';
 import { wallClockNs } from '../../../packages/client/src/wall-clock.ts';
 import { DirtyChunks } from '../../../packages/client/src/write-back/data/dirty-chunks.ts';
 import { ChangeLog } from '../../../packages/client/src/write-back/journal/change-log.ts';
-import { WriteBack } from '../../../packages/client/src/write-back/write-back.ts';
 import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { ModelChunks } from './model-chunks.ts';
@@ -66,99 +64,81 @@ class TellingLog extends ChangeLog {
 export class Mount {
   readonly wire: Wire;
   readonly fileSystem: FileSystem;
-  readonly writeBack: WriteBack;
-  readonly #cluster: ClusterFileSystem;
-  readonly #session: Session;
+  readonly volumes: OpenVolumes;
+  readonly #mistake: Mistake | undefined;
 
   constructor(options: MountOptions) {
     const { host, directory, shard, chunks, random, onLost, mistake } = options;
+    this.#mistake = mistake;
     this.wire = new Wire(shard, random, (header) => this.#notice(header));
-    const session = new Session({
-      cluster: (mistake === 'sends-twice' ? twice(this.wire) : this.wire) as never,
-      journal: new FileJournal(directory),
-      host,
-      onNotice: (_shard, notice) => {
-        // Not of a directory: who never gives one back stops the others for good, which is another mistake.
-        const isOfVolume = notice.notice === 'recall' && notice.directory === undefined;
-        if (isOfVolume && mistake === 'keeps-what-is-recalled')
-          void session.execute(ADDRESS, { op: 'return-delegation' }, session.internalContext());
-        else if (notice.notice === 'recall')
-          this.#cluster.recalled(notice.volume, notice.directory);
-        if (notice.notice === 'recall-if-idle')
-          this.writeBack.returnIfIdle(ADDRESS, notice.directory);
-        if (notice.notice === 'recall-cache-if-idle')
-          this.#cluster.recalled(notice.volume, undefined, { ifIdle: true });
-        if (notice.notice === 'orphans') this.#cluster.orphansAnnounced(notice);
-      },
-      volumesOf: async () => [VOLUME],
-      onEnded: (volumes) => this.#cluster.sessionEnded(volumes),
-      onRolledBack: (volume) => this.#cluster.voided(volume, 'rollback'),
-      nowNs: wallClockNs,
-    });
-    this.#session = session;
+    const cluster = (mistake === 'sends-twice' ? twice(this.wire) : this.wire) as never;
     const log = new TellingLog(directory, onLost);
     const contents = new DirtyChunks({
       directory: `${directory}/dirty`,
       writer: chunks,
       source: chunks,
-      isWriteBack: ({ number }) => this.writeBack.isWriteBack(number),
+      isWriteBack: () => this.volume.delegation.isWritable,
       policyOf: () => POLICY,
       notes: log.chunkNotes,
     });
-    this.writeBack = new WriteBack({
-      session,
-      log,
-      // Files here are too small for the real bound.
-      runBytesMin: random.chance(0.5) ? 0 : undefined,
-      intents: { call: this.wire.callPeer, votersOf: () => shard.peers },
-      contents,
-      isCached: () => this.#cluster.caching.hasDelegation(VOLUME),
-      onLost: (volume) => void this.#cluster.voided(volume, 'session-ended'),
-      nowNs: wallClockNs,
-    });
-    const refresh = (): Promise<void> => this.writeBack.refresh(VOLUME);
-    const chunksHere = { sink: contents, source: contents };
-    const volumes = { byNumber: async () => RECORD, knownByNumber: () => RECORD };
-    this.#cluster = new ClusterFileSystem({
-      session: this.writeBack,
-      volumes: volumes as never,
-      data: new FileData({
-        ...chunksHere,
-        session: this.writeBack,
-        isCached: (node) => this.#cluster.isCached(node),
-        cachedAttributes: ({ volume, ino }) => this.#cluster.caching.known(volume, ino),
-        refresh,
+    const records = {
+      byNumber: async () => RECORD,
+      knownByNumber: () => RECORD,
+      numbersIn: async () => [VOLUME],
+      get: async () => RECORD,
+    };
+    this.volumes = new OpenVolumes({
+      records: records as never,
+      session: { cluster, journal: new FileJournal(directory), host, nowNs: wallClockNs },
+      writeBack: {
+        log,
+        contents,
+        // Files here are too small for the real bound.
+        runBytesMin: random.chance(0.5) ? 0 : undefined,
+        intents: { call: this.wire.callPeer, votersOf: () => shard.peers },
+      },
+      chunks: {
+        sink: contents,
+        source: contents,
         // At random: files here are so small that no write would get a chunk of its own otherwise.
         usesWriteBack: (volume) => contents.usesWriteBack(volume) && random.chance(0.5),
-      }),
-      clusterSpace: async () => ({ totalBytes: 2 ** 40, freeBytes: 2 ** 40 }),
-      close: async () => {},
+      },
     });
-    this.fileSystem = this.#cluster;
+    this.fileSystem = new ClusterFileSystem({
+      volumes: this.volumes,
+      clusterSpace: async () => ({ totalBytes: 2 ** 40, freeBytes: 2 ** 40 }),
+      close: () => this.volumes.close(),
+    });
   }
 
   #notice(header: SessionNoticeHeader): void {
-    this.#session.notice(header);
-    const parts = { fileSystem: this.#cluster, writeBack: this.writeBack };
-    void answerLeader(header, { cluster: this.wire as never, ...parts });
+    const { session } = this.volumes;
+    const { notice } = header;
+    // Not of a directory: who never returns one stops the others for good, which is another mistake.
+    const isOfVolume = notice.notice === 'recall' && notice.directory === undefined;
+    if (isOfVolume && this.#mistake === 'keeps-what-is-recalled')
+      void session.execute(ADDRESS, { op: 'return-delegation' }, session.internalContext());
+    else this.volumes.notice(header);
+  }
+
+  /** The only volume. */
+  get volume(): OpenVolume {
+    return this.volumes.at(ADDRESS);
   }
 
   get sessionId(): SessionId {
-    return this.#session.idWith(ADDRESS.shard);
+    return this.volumes.session.idWith(ADDRESS.shard);
   }
 
   /** As SIGKILL: nothing that it does reaches anybody any more. */
   kill(): void {
     this.wire.cut();
-    this.writeBack.abandon();
-    this.#session.abandon();
+    this.volumes.abandon();
   }
 
   /** Sends what is left, and ends the session. */
-  async close(): Promise<void> {
-    await this.#cluster.close();
-    if (await this.writeBack.close()) await this.#session.close();
-    else this.#session.abandon();
+  close(): Promise<void> {
+    return this.fileSystem.close();
   }
 }
 

@@ -4,7 +4,7 @@ import { type PathHost, withTwoHosts } from './path-host.ts';
 import { pause } from './virtual-time.ts';
 
 const STEP_MS = 10;
-const SETTLING_STEPS = 600;
+const SETTLING_STEPS = 1_000;
 const COUNTED_STEPS = 200;
 
 /** What a task does again and again; `own` is its name. */
@@ -139,7 +139,7 @@ describe('tasks on two hosts', () => {
     let wasLost = false;
     await movingUp('', async (host) => {
       await host.stat('/jobs/b/0');
-      wasLost ||= host.mount.writeBack.holdings.delegatedVolumes === 0;
+      wasLost ||= host.mount.volumes.holdings.delegatedVolumes === 0;
     });
     expect(wasLost).toBe(false);
   });

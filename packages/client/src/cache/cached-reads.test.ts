@@ -5,7 +5,7 @@ import { CONTEXT, FILE, ROOT, SnapshotWorld, VOLUME } from '../snapshots/test-wo
 let world: SnapshotWorld;
 beforeEach(() => {
   vi.useFakeTimers();
-  world = new SnapshotWorld({ cachesExtents: true });
+  world = new SnapshotWorld();
 });
 afterEach(() => {
   world.session.abandon();
@@ -14,7 +14,7 @@ afterEach(() => {
 
 /** Gives the delegation back and gets another: only the root's attributes are cached then. */
 async function recall(): Promise<void> {
-  world.live.recalled(VOLUME);
+  world.volumes.get(VOLUME)?.recalled();
   for (let turn = 0; turn < 2; turn++) {
     await vi.advanceTimersByTimeAsync(20_000);
     await world.live.getAttributes(ROOT, CONTEXT);

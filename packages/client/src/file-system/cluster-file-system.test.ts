@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import {
   ACL_BIT,
   ACL_XATTR,
@@ -8,8 +5,6 @@ import {
   type InodeNumber,
   type LockRequest,
   type NodeReference,
-  type Operation,
-  type OperationAnswer,
   type RequestContext,
   ROOT_INODE,
   ROOT_VOLUME,
@@ -19,10 +14,13 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { MemoryJournal } from '../session/request-journal.ts';
+import { OpenVolumes } from '../volume/open-volumes.ts';
+import { NO_CONTENTS } from '../volume/test-client.ts';
 import { ChangeLog } from '../write-back/journal/change-log.ts';
-import { WriteBack } from '../write-back/write-back.ts';
 import { ClusterFileSystem } from './cluster-file-system.ts';
 
+const SHARD = 1 as ShardId;
 const V = 7 as VolumeNumber;
 const ROOT: NodeReference = { volume: V, ino: ROOT_INODE };
 const CONTEXT: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 1 };
@@ -35,53 +33,51 @@ const LOCK: LockRequest = {
   pid: 0,
 };
 
-/** A file system over a shard that notes what it is asked. With a `log` it may get write delegations. */
-function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}, log?: ChangeLog) {
+/** A file system over a shard that notes what it is asked. */
+function bench(known: { readonly acls?: number; readonly hasXattrs?: true } = {}) {
   const asked: string[] = [];
-  const session = {
-    execute: async (_: unknown, operation: Operation): Promise<OperationAnswer> => {
-      const { op } = operation;
-      asked.push('directory' in operation ? `${op} ${operation.directory}` : op);
-      if (operation.op === 'unlink') return { orphan: Number(operation.name) as InodeNumber };
-      return op === 'acquire-delegation' ? { delegation: { granted: true } } : {};
-    },
-    view: async (_: unknown, wanted: View) => {
-      const { view } = wanted;
-      const ino = view === 'lookup' ? Number(wanted.name) : ROOT_INODE;
-      asked.push(view);
-      return view === 'space'
-        ? { usedBytes: 0, usedInodes: 0, quotaBytes: 0, quotaInodes: 0 }
-        : { attributes: { ino, ...known }, value: new Uint8Array(1) };
-    },
-    internalContext: () => CONTEXT,
-    generation: 0,
-    requests: () => [],
-    giveUp: () => {},
-    leaseLapses: () => 0,
-    trustedUntilMs: () => Number.POSITIVE_INFINITY,
-  };
-  const record = { number: V, name: 'v', shard: 1 as ShardId } as VolumeRecord;
+  const record = { number: V, name: 'v', shard: SHARD } as VolumeRecord;
   const volumes = {
     byNumber: async () => record,
     byName: async () => record,
     knownByNumber: () => record,
     remove: async () => {},
   };
+  const open = new OpenVolumes({
+    records: volumes as never,
+    session: { cluster: {} as never, journal: new MemoryJournal(), host: 'h', nowNs: () => 1n },
+    writeBack: { log: new ChangeLog(undefined), contents: NO_CONTENTS },
+    chunks: {} as never,
+  });
+  const { session, data } = open;
+  vi.spyOn(session, 'execute').mockImplementation(async (_, operation) => {
+    const { op } = operation;
+    asked.push('directories' in operation ? `${op} ${operation.directories.join()}` : op);
+    if (operation.op === 'unlink') return { orphan: Number(operation.name) as InodeNumber };
+    return op === 'acquire-delegation' ? { delegation: { granted: true } } : {};
+  });
+  vi.spyOn(session, 'view').mockImplementation(async (_, wanted: View) => {
+    const { view } = wanted;
+    const ino = view === 'lookup' ? Number(wanted.name) : ROOT_INODE;
+    asked.push(view);
+    return (
+      view === 'space'
+        ? { usedBytes: 0, usedInodes: 0, quotaBytes: 0, quotaInodes: 0 }
+        : { attributes: { ino, ...known }, value: new Uint8Array(1) }
+    ) as never;
+  });
+  vi.spyOn(session, 'trustedUntilMs').mockReturnValue(Number.POSITIVE_INFINITY);
+  vi.spyOn(data, 'write').mockResolvedValue({});
   const fileSystem = new ClusterFileSystem({
-    session: new WriteBack({
-      session: session as never,
-      log,
-      contents: {} as never,
-      isCached: () => false,
-      onLost: () => {},
-      nowNs: () => 1n,
-    }),
-    volumes: volumes as never,
-    data: { forget: () => {}, write: async () => ({}) } as never,
+    volumes: open,
     clusterSpace: async () => ({ totalBytes: 1, freeBytes: 1 }),
     close: async () => {},
   });
-  return { asked, fileSystem, volumes };
+  const recall = (directory?: InodeNumber): void => {
+    const notice = { notice: 'recall', volume: V, directory } as const;
+    open.notice({ shard: SHARD, session: session.idWith(SHARD), notice });
+  };
+  return { asked, fileSystem, volumes, recall };
 }
 
 describe('extended attributes of an inode', () => {
@@ -125,14 +121,14 @@ describe('a delegation', () => {
 
   it('of a volume that this host removes is returned before the kernel, which waits for that, forgets', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    const { asked, fileSystem, volumes } = bench();
+    const { asked, fileSystem, volumes, recall } = bench();
     const removed = Promise.withResolvers<void>();
     fileSystem.onInvalidate(async ({ what }) => {
       if (what === 'volume') await removed.promise;
       else asked.push(what);
     });
     volumes.remove = async () => {
-      fileSystem.recalled(V);
+      recall();
       while (!asked.includes('return-delegation'))
         await new Promise((resolve) => setImmediate(resolve));
     };
@@ -144,14 +140,10 @@ describe('a delegation', () => {
   });
 
   it('of a directory is returned by a mount daemon that has not used the volume yet', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'holdfast-recalled-'));
-    const log = new ChangeLog(directory);
-    const { asked, fileSystem, volumes } = bench({}, log);
+    const { asked, volumes, recall } = bench();
     volumes.knownByNumber = () => undefined as never;
-    fileSystem.recalled(V, 2 as InodeNumber);
+    recall(2 as InodeNumber);
     await vi.waitFor(() => expect(asked).toEqual(['return-delegation 2']));
-    log.close();
-    rmSync(directory, { recursive: true });
   });
 
   it('is requested by a host that reads a volume', async () => {

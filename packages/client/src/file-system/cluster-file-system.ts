@@ -4,7 +4,6 @@ import {
   type CreateOptions,
   type FileSystem,
   HoldfastError,
-  type InodeNumber,
   type Invalidation,
   type KernelInodes,
   type ListedPage,
@@ -21,35 +20,28 @@ import {
   type RenameFlag,
   type RequestContext,
   ROOT_INODE,
-  type SessionNotice,
   type SpaceAnswer,
   type VolumeNumber,
-  type WhyStale,
   type XattrOptions,
 } from '@holdfast/protocol';
-import type { Volumes } from '../admin/volumes.ts';
-import { Invalidations } from '../cache/invalidations.ts';
-import { contentsChangedBy } from '../cache/write-set.ts';
-import { VolumeLeaving } from '../delegation/volume-leaving.ts';
+import { interruptible } from '@holdfast/waiting';
 import { type Allocation, allocateInSteps, isOneStep } from '../free-space/fallocate.ts';
 import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from '../free-space/statfs.ts';
-import type { WriteBack } from '../write-back/write-back.ts';
+import type { OpenVolume } from '../volume/open-volume.ts';
+import type { OpenVolumes } from '../volume/open-volumes.ts';
 import { attributesOf, staleWhenGone } from './answers.ts';
-import { addressOf, type FileData, type WriteOptions } from './file-data.ts';
-import { FilesInUse } from './files-in-use.ts';
+import type { WriteOptions } from './file-data.ts';
+import type { FilesInUse } from './files-in-use.ts';
 import { Locks, type LocksOptions } from './locks.ts';
 import { isRoot, type ListAccess, ROOT_NODE, refuseAcross, VolumeList } from './volume-list.ts';
-import { type CachingMember, VolumeMetadata } from './volume-metadata.ts';
 
 /** What {@link ClusterFileSystem} works with. */
 export interface ClusterFileSystemOptions {
-  readonly session: WriteBack;
-  readonly volumes: Volumes;
-  readonly data: FileData;
+  readonly volumes: OpenVolumes;
   readonly clusterSpace: () => Promise<ClusterSpace>;
   readonly close: () => Promise<void>;
   /** Default: everybody. */
-  readonly listAccess?: ListAccess;
+  readonly listAccess?: ListAccess | undefined;
   readonly onSharedMemoryRefused?: LocksOptions['onRefused'];
 }
 
@@ -59,58 +51,46 @@ export interface ClusterFileSystemOptions {
  * or write delegation.
  */
 export class ClusterFileSystem implements FileSystem {
-  readonly #session: WriteBack;
-  readonly #data: FileData;
-  readonly #metadata: VolumeMetadata;
-  readonly #list: VolumeList;
   readonly #options: ClusterFileSystemOptions;
+  readonly #volumes: OpenVolumes;
   readonly #inUse: FilesInUse;
+  readonly #list: VolumeList;
   readonly #locks: Locks;
-  /** Leaves a volume when another host wants to use it alone. */
-  readonly leaving: VolumeLeaving;
-  readonly #invalidations: Invalidations;
-  readonly #lockListeners: ((node: NodeReference) => Promise<void>)[] = [];
 
   constructor(options: ClusterFileSystemOptions) {
+    const { volumes } = options;
     this.#options = options;
-    this.#session = options.session;
-    this.#data = options.data;
-    this.#invalidations = new Invalidations(options);
-    this.#metadata = new VolumeMetadata(options.session, options.volumes, this.#invalidations);
-    this.#inUse = new FilesInUse({
-      release: (volume, inos) => this.#releaseOrphans(volume, inos),
-      prune: (nodes) => this.#invalidations.prune(nodes),
-      nowMs: () => performance.now(),
-    });
-    this.leaving = new VolumeLeaving(this.#inUse, this.#metadata, (node) => this.lockWanted(node));
+    this.#volumes = volumes;
+    this.#inUse = volumes.inUse;
     this.#locks = new Locks({
-      session: options.session,
-      volumeOf: (node, context) => this.#metadata.volumeBeside(node, context),
-      isDelegated: (volume) => options.session.isWriteBack(volume),
-      use: (node, context) => this.#metadata.volume(node, context),
-      confirm: (node) => this.lockWanted(node),
+      session: volumes.session,
+      view: (...query) => volumes.view(...query),
+      volumeOf: (node, context) => volumes.recordOf(node, context),
+      isDelegated: (volume) => volumes.get(volume)?.delegation.isWritable === true,
+      use: async (node, context) => this.#use(node, context),
+      confirm: (node) => volumes.invalidations.lockWanted(node),
       change: (...how) => this.#change(...how),
       onRefused: options.onSharedMemoryRefused,
     });
     this.#list = new VolumeList(
-      options.volumes,
-      (volume, context) => this.#metadata.queryRoot(volume, context),
+      volumes.records,
+      (record, context) => volumes.of(record).metadata.root(record.name, context),
       options.listAccess,
     );
   }
 
   async lookup(parent: NodeReference, name: string, context: RequestContext): Promise<NodeAnswer> {
     if (isRoot(parent)) return this.#list.lookup(name, context);
-    const volume = await this.#metadata.volume(parent, context);
+    const { metadata } = await this.#use(parent, context);
     return this.#inUse.finding(context, () =>
-      this.#metadata.lookUp(volume, { parent: parent.ino, name }, context),
+      metadata.lookUp({ parent: parent.ino, name }, context),
     );
   }
 
   async getAttributes(node: NodeReference, context: RequestContext): Promise<NodeAnswer> {
     if (isRoot(node)) return this.#list.answer();
-    const volume = await this.#metadata.volume(node, context);
-    return this.#metadata.lookAt(volume, node.ino, context);
+    const { metadata } = await this.#use(node, context);
+    return metadata.attributes(node.ino, context);
   }
 
   async setAttributes(
@@ -118,11 +98,9 @@ export class ClusterFileSystem implements FileSystem {
     change: AttributeChange,
     context: RequestContext,
   ): Promise<NodeAnswer> {
-    const cacheEpoch = this.#metadata.cacheEpoch(node.volume);
     if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes has fixed attributes');
     const operation = { op: 'set-attributes', ino: node.ino, ...change } as const;
-    const answer = await this.#change(node, operation, context);
-    return this.#metadata.answer(node.volume, attributesOf(answer), cacheEpoch);
+    return (await this.#changeAndShow(node, operation, context)).shown;
   }
 
   async readDirectory(
@@ -132,21 +110,21 @@ export class ClusterFileSystem implements FileSystem {
     context: RequestContext,
   ): Promise<ListedPage> {
     if (isRoot(node)) return this.#list.read(cookie, count, context);
-    const volume = await this.#metadata.volume(node, context);
-    return this.#metadata.list(volume, { ino: node.ino, after: cookie, count }, context);
+    const { metadata } = await this.#use(node, context);
+    return metadata.list({ ino: node.ino, after: cookie, count }, context);
   }
 
   async parentOf(node: NodeReference, context: RequestContext): Promise<NodeReference> {
     if (isRoot(node) || node.ino === ROOT_INODE) return ROOT_NODE;
-    const volume = await this.#metadata.volume(node, context);
+    const { metadata } = await this.#use(node, context);
     const view = { view: 'parent', ino: node.ino } as const;
-    return { ...node, ino: (await this.#metadata.detail(volume, view, context)).parent };
+    return { ...node, ino: (await metadata.detail(view, context)).parent };
   }
 
   async readLink(node: NodeReference, context: RequestContext): Promise<string> {
-    const volume = await this.#metadata.volume(node, context);
+    const { metadata } = await this.#use(node, context);
     const view = { view: 'read-link', ino: node.ino } as const;
-    return (await this.#metadata.detail(volume, view, context)).target;
+    return (await metadata.detail(view, context)).target;
   }
 
   async create(
@@ -155,7 +133,6 @@ export class ClusterFileSystem implements FileSystem {
     options: CreateOptions,
     context: RequestContext,
   ): Promise<NodeAnswer & { created: boolean }> {
-    const cacheEpoch = this.#metadata.cacheEpoch(parent.volume);
     if (isRoot(parent)) {
       if (options.kind !== 'directory')
         throw new HoldfastError('EPERM', 'the list of volumes holds only volumes');
@@ -164,8 +141,7 @@ export class ClusterFileSystem implements FileSystem {
     const { uid, gid } = context;
     const operation: Operation = { op: 'create', parent: parent.ino, name, uid, gid, ...options };
     return this.#inUse.finding(context, async () => {
-      const answer = await this.#change(parent, operation, context);
-      const made = this.#metadata.answer(parent.volume, attributesOf(answer), cacheEpoch);
+      const { answer, shown: made } = await this.#changeAndShow(parent, operation, context);
       if (options.unnamed === true)
         this.#orphaned(parent.volume, { ...answer, orphan: made.node.ino });
       return { ...made, created: answer.created ?? true };
@@ -178,13 +154,12 @@ export class ClusterFileSystem implements FileSystem {
     name: string,
     context: RequestContext,
   ): Promise<NodeAnswer> {
-    const cacheEpoch = this.#metadata.cacheEpoch(parent.volume);
     refuseAcross(node.volume, parent.volume);
     const operation = { op: 'link', ino: node.ino, parent: parent.ino, name } as const;
     return this.#inUse.finding(context, async () => {
-      const answer = await this.#change(parent, operation, context);
+      const { shown } = await this.#changeAndShow(parent, operation, context);
       this.#inUse.linked(node);
-      return this.#metadata.answer(parent.volume, attributesOf(answer), cacheEpoch);
+      return shown;
     });
   }
 
@@ -201,7 +176,9 @@ export class ClusterFileSystem implements FileSystem {
     context: RequestContext,
   ): Promise<void> {
     if (isRoot(parent))
-      return this.#list.remove(name, context, (...how) => this.#metadata.removing(...how));
+      return this.#list.remove(name, context, (volume, remove) =>
+        (this.#volumes.get(volume) as OpenVolume).removing(remove),
+      );
     const answer = await this.#change(parent, { op: 'rmdir', parent: parent.ino, name }, context);
     this.#orphaned(parent.volume, answer);
   }
@@ -232,13 +209,16 @@ export class ClusterFileSystem implements FileSystem {
     context: RequestContext,
   ): Promise<Opened> {
     this.#inUse.opened(node); // counted first: an orphan notice in between must see it
-    await this.leaving.over(node.volume);
+    await this.#volumes.get(node.volume)?.leaving.over();
     try {
       const { truncate, killPrivileges = false } = options;
-      const isThere = this.#metadata.wasNoCache(node) && this.#inUse.isFound(node);
+      const wasNoCache = this.#volumes.get(node.volume)?.metadata.wasNoCache(node.ino) === true;
+      const isThere = wasNoCache && this.#inUse.isFound(node);
       if (truncate) await this.setAttributes(node, { size: 0, killPrivileges }, context);
       else if (!isThere) await this.getAttributes(node, context);
-      return { isAlone: !options.write && (await this.#metadata.isAlone(node, context)) };
+      if (options.write) return { isAlone: false };
+      const record = await this.#volumes.recordOf(node, context);
+      return { isAlone: await this.#volumes.of(record).isAlone(record) };
     } catch (error) {
       void this.#inUse.closed(node);
       throw staleWhenGone(error);
@@ -247,7 +227,7 @@ export class ClusterFileSystem implements FileSystem {
 
   reopen(node: NodeReference, { isAlone }: Opened): void {
     this.#inUse.opened(node);
-    this.#metadata.reopened(node.volume, { isAlone });
+    this.#volumes.reopened(node.volume, { isAlone });
   }
 
   openDirectory(node: NodeReference): void {
@@ -272,12 +252,12 @@ export class ClusterFileSystem implements FileSystem {
     length: number,
     context: RequestContext,
   ): Promise<readonly Uint8Array[]> {
-    const volume = await this.#metadata.volume(node, context);
-    if (await this.#metadata.isBehindEnd(volume, { ino: node.ino, offset }, context)) return [];
-    return this.#data.read(volume, node, offset, length, context);
+    const record = await this.#volumes.recordOf(node, context);
+    if (await this.#volumes.use(record).metadata.isPastEnd(node.ino, offset, context)) return [];
+    return this.#volumes.data.read(record, node, offset, length, context);
   }
 
-  readonly readFrozen: ReadFrozen = (...what) => this.#data.readFrozen(...what);
+  readonly readFrozen: ReadFrozen = (...what) => this.#volumes.data.readFrozen(...what);
 
   async write(
     node: NodeReference,
@@ -306,65 +286,79 @@ export class ClusterFileSystem implements FileSystem {
     options: WriteOptions,
     context: RequestContext,
   ): Promise<OperationAnswer> {
-    const { generation, hasRepeats } = this.#session;
+    const { generation } = this.#volumes.session;
+    const { hasRepeats } = this.#volumes.writeBack;
     this.#inUse.changing(node.volume, 'write-extents');
-    const volume = await this.#metadata.volume(node, context);
-    return this.#metadata.withSpace(volume, context, (index) => {
+    const record = await this.#volumes.recordOf(node, context);
+    const volume = this.#volumes.use(record);
+    return volume.withSpace(context, (index) => {
       const commit = (operation: Operation, by: RequestContext): Promise<OperationAnswer> =>
-        this.#metadata.execute(volume, operation, by, {
+        volume.execute(operation, by, {
           generation,
           index,
           delegationEpoch: options.delegationEpoch,
         });
-      return this.#data.write(volume, node, pieces, { commit, hasRepeats, ...options }, context);
+      return this.#volumes.data.write(
+        record,
+        node,
+        pieces,
+        { commit, hasRepeats, ...options },
+        context,
+      );
     });
   }
 
   async flush(node: NodeReference): Promise<void> {
-    this.#session.tellLoss(node);
+    this.#volumes.get(node.volume)?.changes.tellLoss(node.ino);
   }
 
-  sync(node: NodeReference, _options: unknown, context: RequestContext): Promise<void> {
-    return this.#metadata.sync(node, context);
+  async sync(node: NodeReference, _options: unknown, context: RequestContext): Promise<void> {
+    const volumes = this.#volumes;
+    if (isRoot(node)) return interruptible(volumes.writeBack.syncAll(), context.signal);
+    const volume = volumes.get(node.volume) ?? volumes.of(await volumes.recordOf(node, context));
+    await interruptible(volume.fsync(node.ino), context.signal);
+    // The file may have been closed and reopened since its changes were lost. Report the loss only
+    // after the wait, so that a caller that is being killed does not consume the error.
+    volume.changes.tellLoss(node.ino);
   }
 
   async allocate(node: NodeReference, options: Allocation, context: RequestContext): Promise<void> {
-    const { generation } = this.#session;
+    const { session } = this.#volumes;
+    const { generation } = session;
     const availableBytes = async (): Promise<number> =>
       (await this.space(node, context)).freeBytes +
       (await this.getAttributes(node, context)).attributes.allocatedBytes;
-    const step = (part: Allocation, by = this.#session.internalContext()): Promise<unknown> =>
+    const step = (part: Allocation, by = session.internalContext()): Promise<unknown> =>
       this.#change(node, { op: 'fallocate', ino: node.ino, ...part }, by, generation);
     if (isOneStep(options)) await step(options, context);
     else await allocateInSteps(options, { availableBytes, step }, context);
   }
 
   readonly seek: FileSystem['seek'] = async (node, offset, whence, context) => {
-    const volume = await this.#metadata.volume(node, context);
+    const { metadata } = await this.#use(node, context);
     const view = { view: 'seek', ino: node.ino, offset, whence } as const;
-    return (await this.#metadata.detail(volume, view, context)).offset;
+    return (await metadata.detail(view, context)).offset;
   };
 
   readonly dataRanges: FileSystem['dataRanges'] = async (node, range, context) => {
     const view = { view: 'data-ranges', ino: node.ino, ...range } as const;
-    return this.#metadata.detail(await this.#metadata.volume(node, context), view, context);
+    return (await this.#use(node, context)).metadata.detail(view, context);
   };
 
   async getXattr(node: NodeReference, name: string, context: RequestContext): Promise<Uint8Array> {
     if (isRoot(node)) throw new HoldfastError('ENODATA');
-    const volume = await this.#metadata.volume(node, context);
-    if (this.#metadata.lacksXattr(volume.number, node.ino, name))
-      throw new HoldfastError('ENODATA');
+    const { metadata } = await this.#use(node, context);
+    if (metadata.lacksXattr(node.ino, name)) throw new HoldfastError('ENODATA');
     const view = { view: 'xattr', ino: node.ino, name } as const;
-    return (await this.#metadata.detail(volume, view, context)).value;
+    return (await metadata.detail(view, context)).value;
   }
 
   async listXattrs(node: NodeReference, context: RequestContext): Promise<readonly string[]> {
     if (isRoot(node)) return [];
-    const volume = await this.#metadata.volume(node, context);
-    if (this.#metadata.lacksXattr(volume.number, node.ino)) return [];
+    const { metadata } = await this.#use(node, context);
+    if (metadata.lacksXattr(node.ino)) return [];
     const view = { view: 'xattr-names', ino: node.ino } as const;
-    return (await this.#metadata.detail(volume, view, context)).names;
+    return (await metadata.detail(view, context)).names;
   }
 
   async setXattr(
@@ -406,65 +400,49 @@ export class ClusterFileSystem implements FileSystem {
     const cluster = await this.#options.clusterSpace();
     if (isRoot(node)) return spaceOfCluster(cluster);
     await this.#inUse.releaseGathered(node.volume, context);
-    const volume = await this.#metadata.volumeBeside(node, context);
-    return spaceOfVolume(await this.#session.space(addressOf(volume), context.signal), cluster);
+    const volume = this.#volumes.of(await this.#volumes.recordOf(node, context));
+    return spaceOfVolume(await volume.space(context.signal), cluster);
   }
 
   answered(requestId: number): void {
-    this.#session.answered(requestId);
+    this.#volumes.writeBack.answered(requestId);
   }
 
   resumed(isUnderWay: (requestId: number) => boolean): void {
-    this.#session.resumed(isUnderWay);
+    this.#volumes.writeBack.resumed(isUnderWay);
   }
 
   isCached(node: NodeReference): boolean {
-    return this.#metadata.isCached(node);
+    return this.#volumes.get(node.volume)?.metadata.isCached(node.ino) === true;
   }
 
   delegationEpochOf(node: NodeReference, mustLast = false): number | undefined {
-    return this.#session.delegationEpochOf(node, mustLast);
-  }
-
-  /** The state of the cache, for code that works beside the file system or monitors it. */
-  get caching(): Pick<VolumeMetadata, CachingMember> {
-    return this.#metadata;
+    return this.#volumes.get(node.volume)?.changes.delegationEpochOf(node.ino, mustLast);
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {
-    this.#invalidations.listen(listener);
+    this.#volumes.invalidations.listen(listener);
   }
 
   onLockWanted(listener: (node: NodeReference) => Promise<void>): void {
-    this.#lockListeners.push(listener);
+    this.#volumes.invalidations.listenForLocks(listener);
   }
 
-  /** Resolves when the locks of all files that were closed earlier have been released. */
-  async lockWanted(node: NodeReference): Promise<void> {
-    await Promise.all(this.#lockListeners.map((listener) => listener(node)));
-  }
-
-  /** A shard says that these inodes lost their last name; those not in use here are released. */
-  orphansAnnounced({
-    volume,
-    inos,
-    directories = [],
-  }: Extract<SessionNotice, { notice: 'orphans' }>): void {
-    this.#inUse.orphaned(volume, inos, { directories });
-  }
-
-  accessed(node: NodeReference): void {
-    this.#metadata.accessed(node);
-  }
-
-  /** Reports the pending access times now, and resolves when the cluster has them. */
-  async tellAccesses(): Promise<void> {
-    await this.#metadata.tellAccesses();
+  accessed({ volume, ino }: NodeReference): void {
+    this.#volumes.get(volume)?.accessTimes.accessed(ino);
   }
 
   async close(): Promise<void> {
     this.#inUse.close();
     await this.#options.close();
+  }
+
+  /** The volume of a node, for a request whose answer could be cached. Throws ESTALE if it is gone. */
+  #use(node: NodeReference, context: RequestContext): OpenVolume | Promise<OpenVolume> {
+    const volumes = this.#volumes;
+    const known = volumes.records.knownByNumber(node.volume);
+    if (known !== undefined) return volumes.use(known);
+    return volumes.recordOf(node, context).then((record) => volumes.use(record));
   }
 
   #orphaned(volume: VolumeNumber, { orphan, attributes, replaced }: OperationAnswer): void {
@@ -473,50 +451,26 @@ export class ClusterFileSystem implements FileSystem {
       this.#inUse.orphaned(volume, [orphan], { isOwn: true, allocatedBytes });
   }
 
-  /** The shard announces unreleased orphans again, so a failure here only delays their release. */
-  async #releaseOrphans(volume: VolumeNumber, inos: readonly InodeNumber[]): Promise<void> {
-    try {
-      const node = { volume, ino: ROOT_INODE };
-      await this.#change(node, { op: 'release-orphans', inos }, this.#session.internalContext());
-    } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
-    }
-  }
-
-  async #change(
+  #change(
     node: NodeReference,
     operation: Operation,
     context: RequestContext,
-    // The file may become stale while the change is in flight.
-    generation: number = this.#session.generation,
+    generation?: number,
   ): Promise<OperationAnswer> {
-    if (isRoot(node)) throw new HoldfastError('EPERM', 'the list of volumes holds only volumes');
-    this.#inUse.changing(node.volume, operation.op);
-    const volume = await this.#metadata.volumeFor(operation, node, context);
-    const ino = contentsChangedBy(operation);
-    const act = (): Promise<OperationAnswer> =>
-      this.#metadata.withSpace(volume, context, (index) =>
-        this.#metadata.execute(volume, operation, context, { generation, index }),
-      );
-    if (ino === undefined) return act();
-    return this.#data.changing({ volume: node.volume, ino }, act);
+    if (isRoot(node))
+      return Promise.reject(new HoldfastError('EPERM', 'the list of volumes holds only volumes'));
+    return this.#volumes.change(node, operation, context, generation);
   }
 
-  /** Another session wants a volume or a subtree that is delegated to this one. */
-  recalled(volume: VolumeNumber, directory?: InodeNumber, { ifIdle = false } = {}): void {
-    this.#metadata.recalled(volume, directory, { ifIdle });
-  }
-
-  /** Makes a volume's open files stale, and drops all that is cached of it. See {@link WhyStale}. */
-  async voided(volume: VolumeNumber, why: WhyStale): Promise<void> {
-    if (why !== 'taken') this.#inUse.forgetOrphans(volume);
-    // Do this before any wait: from now on no earlier handle may be used.
-    void this.#invalidations.tell({ what: 'handles', volume, why });
-    await this.#metadata.voided(volume);
-  }
-
-  /** The shard of these volumes has ended the session. Calls {@link voided} for each. */
-  async sessionEnded(volumes: readonly VolumeNumber[]): Promise<void> {
-    await Promise.all(volumes.map((volume) => this.voided(volume, 'session-ended')));
+  /** Applies an operation, and returns its answer together with the inode that it reports. */
+  async #changeAndShow(
+    node: NodeReference,
+    operation: Operation,
+    context: RequestContext,
+  ): Promise<{ readonly answer: OperationAnswer; readonly shown: NodeAnswer }> {
+    const cacheEpoch = this.#volumes.get(node.volume)?.delegation.cacheEpoch ?? 0;
+    const answer = await this.#change(node, operation, context);
+    const { metadata } = this.#volumes.get(node.volume) as OpenVolume;
+    return { answer, shown: metadata.answer(attributesOf(answer), cacheEpoch) };
   }
 }

@@ -74,7 +74,8 @@ it('wakes those who wait for a lock under a write delegation one at a time, in o
   const view = async (_: unknown, wanted: View) =>
     wanted.view === 'test-lock' ? { conflict: isTaken ? HELD : undefined } : new Promise(() => {});
   const locks = new Locks({
-    session: { internalContext: () => CONTEXT, generation: 0, view: view as never },
+    session: { internalContext: () => CONTEXT, generation: 0 },
+    view: view as never,
     isDelegated: () => true,
     confirm: async () => {},
     volumeOf: async () => ({ number: 1, shard: 1 }) as never,
@@ -110,7 +111,8 @@ it.each([
   const { tries, tryLock } = refused(expected);
   const view = async () => ({ conflict });
   const locks = new Locks({
-    session: { internalContext: () => CONTEXT, generation: 0, view: view as never },
+    session: { internalContext: () => CONTEXT, generation: 0 },
+    view: view as never,
     isDelegated: () => false,
     confirm: async () => {},
     volumeOf: async () => ({ number: 1, shard: 1 }) as never,

@@ -3,6 +3,7 @@ import { EventEmitter, once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import {
   codeOf,
+  DELEGATION_TUNING,
   HoldfastError,
   type LockAnswer,
   type LockRequest,
@@ -38,17 +39,14 @@ const REFUSALS_MAX = 256;
 const STANDBY_MS = 5_000;
 /** Milliseconds in which the refusals of one shared memory file are reported once. */
 const REPORT_EVERY_MS = 60_000;
-/**
- * The volume's read delegation is requested once in this many unlocks in the shard. That is rare,
- * because hosts that write have to recall it.
- */
-const BUSY_UNLOCKS = 128;
 /** Limit on volumes whose unlocks are counted. */
 const VOLUMES_MAX = 256;
 
 /** What {@link Locks} works with. */
 export interface LocksOptions {
-  readonly session: Pick<Session, 'internalContext' | 'generation' | 'view'>;
+  readonly session: Pick<Session, 'internalContext' | 'generation'>;
+  /** Answers a query, including this host's unsent changes. */
+  readonly view: Session['view'];
   /** Whether this host manages a volume's locks locally now, under a write delegation. */
   readonly isDelegated: (volume: VolumeNumber) => boolean;
   /** Resolves when the locks of all files that were closed here earlier are released. */
@@ -102,16 +100,16 @@ export class Locks {
     lock: LockRequest,
     context: RequestContext,
   ): Promise<ViewAnswers['test-lock']> {
-    const { session, volumeOf, isDelegated, confirm } = this.#options;
+    const { volumeOf, isDelegated, confirm } = this.#options;
     const volume = await volumeOf(node, context);
     const address = addressOf(volume);
     const view = { view: 'test-lock', ino: node.ino, lock } as const;
     if (isDelegated(node.volume) && (await isConfirmedSoon(() => confirm(node)))) {
-      const answer = await session.view(address, view, context.signal);
+      const answer = await this.#options.view(address, view, context.signal);
       if (answer.conflict === undefined || answer.isOwn === true) return answer;
     }
     const answer = await confirmedConflict(
-      (confirmed, signal) => session.view(address, { ...view, confirmed }, signal),
+      (confirmed, signal) => this.#options.view(address, { ...view, confirmed }, signal),
       context,
     );
     if (answer.isOnOtherHost === true) await this.#report(volume, node, context);
@@ -120,11 +118,11 @@ export class Locks {
 
   /** The program only gets an errno, so the reason goes to the log. */
   async #report(volume: VolumeRecord, node: NodeReference, context: RequestContext): Promise<void> {
-    const { session, onRefused } = this.#options;
+    const { onRefused } = this.#options;
     if (onRefused === undefined || this.#reported.has(nodeKey(node))) return;
     this.#reported.set(nodeKey(node), true);
     const view = { view: 'shared-memory', ino: node.ino } as const;
-    const { files } = await session.view(addressOf(volume), view, context.signal);
+    const { files } = await this.#options.view(addressOf(volume), view, context.signal);
     for (const use of files) onRefused(volume.name, use);
   }
 
@@ -163,10 +161,10 @@ export class Locks {
     const look = async (waitedMs: number): Promise<{ isFree: boolean }> => {
       const view = { view: 'wait-for-lock', ino: node.ino, lock, waitedMs } as const;
       const askShard = async (signal: AbortSignal | undefined): Promise<boolean> =>
-        (await session.view(address, view, signal)).isFree;
+        (await this.#options.view(address, view, signal)).isFree;
       const conflictNow = async (signal: AbortSignal): Promise<LockRequest | undefined> => {
         const test = { view: 'test-lock', ino: node.ino, lock } as const;
-        return (await session.view(address, test, signal)).conflict;
+        return (await this.#options.view(address, test, signal)).conflict;
       };
       const isFree = isDelegated(node.volume)
         ? await this.#waitHere(node, lock, { askShard, conflictNow }, context)
@@ -177,13 +175,13 @@ export class Locks {
     return waitForLock(tryConfirmed, look, context);
   }
 
-  /** True once in BUSY_UNLOCKS times. */
+  /** True once in so many unlocks: rarely, because hosts that write have to recall a read delegation. */
   #countUnlock({ volume, ino }: NodeReference): boolean {
     // Backups lock the root, and must not take a volume with `access=single` for their host.
     if (ino === ROOT_INODE) return false;
     const count = (this.#unlocks.get(volume) ?? 0) + 1;
     this.#unlocks.set(volume, count);
-    return count % BUSY_UNLOCKS === 0;
+    return count % DELEGATION_TUNING.unlocksPerRequest === 0;
   }
 
   /**

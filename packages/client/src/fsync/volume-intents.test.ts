@@ -21,13 +21,13 @@ import {
   type ShardId,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { FileJournal } from '../session/request-journal.ts';
-import { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
+import { startClient } from '../volume/test-client.ts';
 import { RETRY_MS } from '../write-back/batches/send-all.ts';
 import { WRITE_BACK_DELAY_MS } from '../write-back/batches/sending-limits.ts';
-import { ChangeLog } from '../write-back/journal/change-log.ts';
-import { WriteBack } from '../write-back/write-back.ts';
+import { ChangeLog, type ChangeLogOptions } from '../write-back/journal/change-log.ts';
+
+type Client = ReturnType<typeof startClient>;
 
 const VOTERS = [1, 2, 3] as PeerNumber[];
 const { volume } = ADDRESS;
@@ -44,7 +44,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   let onLost: () => void;
   /** The chunk stores, and the second in which this host makes chunks. */
   let stores: { haveSpace: boolean; second: number };
-  let behind: WriteBack;
+  let client: Client;
 
   beforeEach(async () => {
     // Nothing is sent because its time has come.
@@ -57,12 +57,12 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     room = Number.POSITIVE_INFINITY;
     onLost = () => {};
     stores = { haveSpace: true, second: 1_000 };
-    behind = start((descriptor, bytes) => (bytes.length > room ? 0 : writeSync(descriptor, bytes)));
-    await behind.execute(ADDRESS, create('first'), request(2));
-    await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
+    client = start((descriptor, bytes) => (bytes.length > room ? 0 : writeSync(descriptor, bytes)));
+    await client.volume.changes.execute(create('first'), request(2));
+    await client.volume.changes.view({ view: 'attributes', ino: ROOT_INODE });
     await change('second', 4);
     // The shard has it: the logs are only being prepared.
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     await vi.waitUntil(() => operations().includes('keep-intents'));
     shard.commands.length = 0;
   });
@@ -72,28 +72,13 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     rmSync(directory, { recursive: true });
   });
 
-  function start(writeTo?: ConstructorParameters<typeof ChangeLog>[1]): WriteBack {
-    const session = new Session({
-      cluster: {
-        callLeader: async (of, method, header) =>
-          (await shard.callLeader(of, method, header)) as never,
-      },
-      journal: new FileJournal(directory),
-      host: 'h',
-      onNotice: () => {},
-      volumesOf: async () => [volume],
-      onEnded: async () => {},
-      onRolledBack: async () => {},
-      nowNs: () => 1_000_000n,
-    });
-    return new WriteBack({
-      session,
-      log: new ChangeLog(directory, writeTo),
+  function start(writeTo?: ChangeLogOptions['writeTo']): Client {
+    return startClient({
+      shard,
+      directory,
+      writeTo,
       intents: { call, votersOf: () => voters },
       contents: {
-        durable: async (operation) => operation,
-        forget: () => {},
-        isShort: false,
         store: async () => {
           if (!stores.haveSpace) throw new HoldfastError('ENOSPC');
           return makeChunkId(1 as PartitionId, 'a'.repeat(12), 0, stores.second);
@@ -101,13 +86,8 @@ describe('what a program syncs in a volume that its host has to itself', () => {
         fenced: (before) => {
           stores.second = before;
         },
-        grow: async () => undefined,
-        notesOf: () => [],
-        damage: undefined,
-        dirtyBytes: 0,
       },
-      isCached: () => true,
-      onLost: () => onLost(),
+      onChangesLost: () => onLost(),
       nowNs: () => 1_000_000n,
     });
   }
@@ -119,7 +99,8 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   }
 
   const operations = (): Operation['op'][] => shard.commands.map(({ operation }) => operation.op);
-  const change = (name: string, id: number) => behind.execute(ADDRESS, create(name), request(id));
+  const change = (name: string, id: number) =>
+    client.volume.changes.execute(create(name), request(id));
   const namesAt = (peer: number): string[] =>
     (written.get(peer as PeerNumber) ?? []).flatMap(({ steps }) => steps.flatMap(nameOf));
   const batches = (): Command[] =>
@@ -135,11 +116,11 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   it('is written by a majority of the voters, and reaches the shard later, all together', async () => {
     for (const id of [6, 8, 10]) {
       await change(`f${id}`, id);
-      await behind.makeDurable(volume);
+      await client.volume.changes.makeDurable();
     }
     expect([1, 2, 3].map(namesAt)).toEqual([['f6', 'f8', 'f10'], ['f6', 'f8', 'f10'], []]);
     expect(operations()).toEqual([]);
-    await behind.sync(volume);
+    await client.volume.changes.sync();
     expect(operations()).toEqual(['batch']);
     expect(written.get(VOTERS[0] as PeerNumber)?.map(({ sequence }) => sequence)).toEqual(
       Array(3).fill(batches()[0]?.sequence),
@@ -148,33 +129,33 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('is sent under the same number by the next mount daemon, with what was not synced', async () => {
     await change('synced', 6);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     const sequence = written.get(VOTERS[0] as PeerNumber)?.[0]?.sequence;
-    behind.abandon();
-    behind = start();
-    behind.resumed(() => false);
-    await behind.sync(volume);
+    client.volumes.abandon();
+    client = start();
+    client.volumes.writeBack.resumed(() => false);
+    await client.volume.changes.sync();
     expect(batches().map((command) => command.sequence)).toEqual([sequence]);
   });
 
   it('makes no other shard keep answers while the next mount daemon cannot send it', async () => {
     await change('synced', 6);
-    await behind.makeDurable(volume);
-    behind.abandon();
+    await client.volume.changes.makeDurable();
+    client.volumes.abandon();
     const other = new SessionShard();
     shard.callLeader = (of, method, header) =>
       of === ADDRESS.shard ? new Promise(() => {}) : other.callLeader(of, method, header);
-    behind = start();
-    behind.resumed(() => false);
+    client = start();
+    client.volumes.writeBack.resumed(() => false);
     const elsewhere = { shard: 2 as ShardId, volume: ROOT_VOLUME };
-    await behind.execute(elsewhere, { op: 'close-session' }, request(8));
+    await client.volumes.at(elsewhere).changes.execute({ op: 'close-session' }, request(8));
     expect(other.commands.map((one) => one.sequence - one.answeredBelow)).toEqual([0]);
   });
 
   it('goes to the shard while one of these peers does not answer', async () => {
     isDown = (peer) => peer === 2;
     await change('f6', 6);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     expect(operations()).toEqual(['batch']);
     // It was written where it could be: under the number that the shard knows by now.
     expect(namesAt(1)).toEqual(['f6']);
@@ -183,11 +164,11 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   it('goes to the shard when a majority is more than these peers, until others are found', async () => {
     voters = [1, 2, 3, 4, 5] as PeerNumber[];
     await change('f6', 6);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     expect(operations()).toContain('batch');
     await vi.waitFor(() => expect(operations()).toContain('keep-intents'));
     await change('f8', 8);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     expect([1, 2, 3].map(namesAt)).toEqual([['f8'], ['f8'], ['f8']]);
   });
 
@@ -197,15 +178,15 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     room = bytes;
     void change('never answered', 8);
     await new Promise((resolve) => setImmediate(resolve));
-    behind.abandon();
+    client.volumes.abandon();
     shard.before = async () => {};
-    behind = start();
-    await behind.view(ADDRESS, { view: 'space' });
+    client = start();
+    await client.volume.changes.view({ view: 'space' });
   }
 
   it('is left to the intent logs when the next mount daemon cannot be told of it', async () => {
     await change('synced', 6);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     const [before] = shard.sessions;
     await killWithFullLog(100);
     expect(shard.sessions.size).toBe(2);
@@ -227,28 +208,28 @@ describe('what a program syncs in a volume that its host has to itself', () => {
       room = Number.POSITIVE_INFINITY;
     };
     const { attributes } = await change('once', 6);
-    behind.abandon();
-    behind = start();
+    client.volumes.abandon();
+    client = start();
     expect((await change('once', 6)).attributes?.ino).toBe(attributes?.ino);
-    await behind.view(ADDRESS, { view: 'space' });
+    await client.volume.changes.view({ view: 'space' });
     expect(shard.sessions.size).toBe(1);
   });
 
   it('is sent by the third mount daemon when the second one had no space', async () => {
     await change('synced', 6);
-    await behind.makeDurable(volume);
-    behind.abandon();
-    new ChangeLog(directory, () => 0).close();
-    behind = start();
-    behind.resumed(() => false);
-    await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
+    await client.volume.changes.makeDurable();
+    client.volumes.abandon();
+    new ChangeLog(directory, { writeTo: () => 0 }).close();
+    client = start();
+    client.volumes.writeBack.resumed(() => false);
+    await client.volume.changes.view({ view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
 
   it('goes to the shard when there is a chunk among it', async () => {
     const chunk = { chunk: '1'.repeat(32) as ChunkId, chunkOffset: 0, chunkLength: 4 };
-    await behind.execute(ADDRESS, write({ kind: 'chunk', ...chunk }), request(6));
+    await client.volume.changes.execute(write({ kind: 'chunk', ...chunk }), request(6));
     await change('small', 8);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     expect(operations()).toEqual(['batch']);
     expect(namesAt(1)).toEqual([]);
   });
@@ -256,7 +237,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   it('goes to the shard when there is no space to note that it is in intent logs', async () => {
     await change('synced', 6);
     room = 0;
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     expect(operations()).toEqual(['batch']);
   });
 
@@ -268,28 +249,29 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     const source = { kind: 'inline', bytes: new Uint8Array(32_768) } as const;
     for (const id of [6, 8]) {
       const extents = [{ offset: 0, length: 32_768, source }];
-      await behind.execute(
-        ADDRESS,
+      await client.volume.changes.execute(
         { op: 'write-extents', ino, extents, append: true, killPrivileges: false },
         request(id),
       );
-      await behind.makeDurable(volume);
+      await client.volume.changes.makeDurable();
     }
     expect(operations()).toEqual([]);
     fault();
-    await behind.end(volume);
-    expect((await behind.view(ADDRESS, { view: 'attributes', ino })).attributes.size).toBe(65_536);
+    await client.volume.changes.endWhole();
+    expect((await client.volume.changes.view({ view: 'attributes', ino })).attributes.size).toBe(
+      65_536,
+    );
   });
 
   it.each([false, true])(
     'has new logs when other peers vote, without another fsync (next daemon: %s)',
     async (isNext) => {
       if (isNext) {
-        behind.abandon();
-        behind = start();
+        client.volumes.abandon();
+        client = start();
       }
       voters = [1, 2, 3, 4, 5] as PeerNumber[];
-      behind.intentsAreOn(ADDRESS.shard, VOTERS.slice(0, 2));
+      client.volumes.writeBack.intentsAreOn(ADDRESS.shard, VOTERS.slice(0, 2));
       await vi.waitUntil(() => operations().includes('keep-intents'));
       expect(shard.commands.at(-1)?.operation).toMatchObject({ peers: [1, 2, 3] });
     },
@@ -297,14 +279,14 @@ describe('what a program syncs in a volume that its host has to itself', () => {
 
   it('leaves no number open when it is lost after an outage', async () => {
     await change('synced', 6);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     shard.before = () => Promise.reject(new HoldfastError('NO_QUORUM'));
-    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'NO_QUORUM' });
+    await expect(client.volume.changes.sync()).rejects.toMatchObject({ code: 'NO_QUORUM' });
     const chunk = { chunk: '1'.repeat(32) as ChunkId, chunkOffset: 0, chunkLength: 4 };
-    behind.lost(volume);
+    client.volume.changes.lost();
     shard.before = async () => {};
-    behind.answered(2);
-    await behind.execute(ADDRESS, write({ kind: 'chunk', ...chunk }), request(8));
+    client.volumes.writeBack.answered(2);
+    await client.volume.changes.execute(write({ kind: 'chunk', ...chunk }), request(8));
     const last = shard.commands.findLast(({ operation }) => operation.op === 'write-extents');
     expect(last?.answeredBelow).toBe(last?.sequence);
   });
@@ -321,9 +303,9 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     'is sent again unasked when the try that a program waited for has ended with %s',
     async (code) => {
       await change('synced', 6);
-      await behind.makeDurable(volume);
+      await client.volume.changes.makeDurable();
       shard.before = () => Promise.reject(new HoldfastError(code));
-      await expect(behind.sync(volume)).rejects.toMatchObject({ code });
+      await expect(client.volume.changes.sync()).rejects.toMatchObject({ code });
       shard.before = async () => {};
       await vi.advanceTimersByTimeAsync(RETRY_MS);
       expect(await names()).toContain('synced');
@@ -348,9 +330,9 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     const before = vi.fn<() => Promise<void>>(() => outcome.promise);
     await change('left', 6);
     shard.before = before;
-    const syncing = behind.sync(volume);
+    const syncing = client.volume.changes.sync();
     await vi.advanceTimersByTimeAsync(0);
-    behind.abandon();
+    client.volumes.abandon();
     outcome.reject(new HoldfastError('SHUTTING_DOWN'));
     await expect(syncing).rejects.toMatchObject({ code: 'SHUTTING_DOWN' });
     await vi.advanceTimersByTimeAsync(5 * RETRY_MS);
@@ -363,15 +345,15 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     await change('synced', 6);
     const header = { ok: false, code: 'CORRUPT' };
     vi.spyOn(shard, 'callLeader').mockResolvedValueOnce({ header, retried: false });
-    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'CORRUPT' });
+    await expect(client.volume.changes.sync()).rejects.toMatchObject({ code: 'CORRUPT' });
     expect(lost).toHaveBeenCalledOnce();
   });
 
   it('takes effect once when the mount daemon is killed just as it hears of a replay', async () => {
     const [parent, newParent] = [ROOT_INODE, ROOT_INODE];
     const both = { parent, name: 'first', newParent, newName: 'second' };
-    await behind.execute(ADDRESS, { op: 'rename', ...both, flag: 'exchange' }, request(6));
-    await behind.makeDurable(volume);
+    await client.volume.changes.execute({ op: 'rename', ...both, flag: 'exchange' }, request(6));
+    await client.volume.changes.makeDurable();
     const [of] = [...shard.sessions] as [SessionId];
     const { epoch } = intentLogsOf(shard.state, of);
     const [{ sequence, steps, nextInode }] = written.get(VOTERS[0] as PeerNumber) as [Intent];
@@ -382,66 +364,59 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     shard.before = async ({ operation }) => {
       if (operation.op !== 'batch') await new Promise(() => {});
     };
-    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
-    behind.abandon();
+    await expect(client.volume.changes.sync()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    client.volumes.abandon();
     rmSync(directory, { recursive: true });
     [directory, onLost] = [atKill, () => {}];
-    behind = start();
-    behind.resumed(() => false);
-    await expect(behind.sync(volume)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    client = start();
+    client.volumes.writeBack.resumed(() => false);
+    await expect(client.volume.changes.sync()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
   });
 
   it('keeps its number when the mount daemon is killed just before it notes a loss', async () => {
     await change('synced', 6);
-    await behind.makeDurable(volume);
+    await client.volume.changes.makeDurable();
     const [{ sequence }] = written.get(VOTERS[0] as PeerNumber) as [Intent];
     const atKill = mkdtempSync(join(tmpdir(), 'holdfast-intents-'));
     vi.spyOn(ChangeLog.prototype, 'lost').mockImplementationOnce(() => {
       cpSync(directory, atKill, { recursive: true });
       return [];
     });
-    behind.lost(volume);
-    behind.abandon();
+    client.volume.changes.lost();
+    client.volumes.abandon();
     rmSync(directory, { recursive: true });
     directory = atKill;
-    behind = start();
-    behind.resumed(() => false);
-    await behind.sync(volume);
+    client = start();
+    client.volumes.writeBack.resumed(() => false);
+    await client.volume.changes.sync();
     expect(batches().map((batch) => batch.sequence)).toEqual([sequence]);
   });
 
-  it('leaves a recall that comes after a downgrade to be repeated', async () => {
-    const again = vi.fn<() => void>();
-    const sent = Promise.withResolvers<void>();
+  it('returns the volume when a recall comes after its downgrade was sent', async () => {
     shard.before = async ({ operation }) => {
-      if (operation.op !== 'acquire-delegation' || operation.exclusive !== false) return;
-      expect(behind.share(volume, again)).toBe(true);
-      sent.resolve();
+      if (operation.op === 'downgrade-delegation') client.volume.recalled();
     };
-    behind.share(volume, () => {});
-    await sent.promise;
-    await vi.waitUntil(() => !behind.isWhole(volume));
-    expect(again).toHaveBeenCalledOnce();
+    client.volume.recalled();
+    await vi.waitUntil(() => operations().includes('return-delegation'));
+    expect(operations().slice(-2)).toEqual(['downgrade-delegation', 'return-delegation']);
   });
 
   it('reaches the shard when a downgrade was long in flight', async () => {
     const arrival = Promise.withResolvers<void>();
     shard.before = async ({ operation }) => {
-      if (operation.op === 'acquire-delegation' && !operation.exclusive) await arrival.promise;
+      if (operation.op === 'downgrade-delegation') await arrival.promise;
     };
-    behind.share(volume, () => {});
-    await vi.waitUntil(() => operations().includes('acquire-delegation'));
-    // It is time to ask for the volume again, and a heartbeat is answered.
-    vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
-    await vi.advanceTimersByTimeAsync(LIMITS.sessionKeepaliveMs);
+    client.volume.recalled();
+    await vi.waitUntil(() => operations().includes('downgrade-delegation'));
+    shard.offerAgain();
     await change('meanwhile', 6);
-    await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
+    await client.volume.changes.view({ view: 'attributes', ino: ROOT_INODE });
     arrival.resolve();
     await new Promise((resolve) => setImmediate(resolve));
     await change('synced', 8);
-    await behind.makeDurable(volume);
-    await behind.end(volume);
-    await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
+    await client.volume.changes.makeDurable();
+    await client.volume.changes.endWhole();
+    await client.volume.changes.view({ view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
 
   it('is in the shard when that took the volume back during a long silence', async () => {
@@ -452,19 +427,19 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     vi.spyOn(performance, 'now').mockReturnValue(performance.now() + LIMITS.exclusiveReturnMs);
     await vi.advanceTimersByTimeAsync(LIMITS.sessionKeepaliveMs);
     await change('synced', 6);
-    await behind.makeDurable(volume);
-    await behind.end(volume);
-    await behind.view(ADDRESS, { view: 'lookup', parent: ROOT_INODE, name: 'synced' });
+    await client.volume.changes.makeDurable();
+    await client.volume.changes.endWhole();
+    await client.volume.changes.view({ view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
 
   it('waits for what was on its way to the shard before', async () => {
     const arrival = Promise.withResolvers<void>();
     shard.before = () => arrival.promise;
     await change('on its way', 6);
-    const sent = behind.sync(volume);
+    const sent = client.volume.changes.sync();
     await change('synced', 8);
     let isSafe = false;
-    const secured = behind.makeDurable(volume).then(() => {
+    const secured = client.volume.changes.makeDurable().then(() => {
       isSafe = true;
     });
     await new Promise((resolve) => setImmediate(resolve));

@@ -1,6 +1,6 @@
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ReadDelegations } from '../delegation/read-delegations.ts';
+import { Delegation } from '../delegation/delegation.ts';
 import { MemoryJournal } from './request-journal.ts';
 import { Session } from './session.ts';
 import { ADDRESS, create, request, SessionShard, SHARD } from './test-shard.ts';
@@ -16,8 +16,8 @@ it('trusts no delegation after a silence, though it was asked for while a sessio
     onNotice: () => {},
     volumesOf: async () => [volume],
     onEnded: async () => {
-      delegations.lost(volume);
-      delegations.used(volume); // by a program, while the kernel drops its caches
+      delegation.revoked();
+      delegation.used(); // by a program, while the kernel drops its caches
     },
     onRolledBack: async () => {},
     nowNs: () => 1n,
@@ -26,17 +26,7 @@ it('trusts no delegation after a silence, though it was asked for while a sessio
     session.abandon();
     vi.useRealTimers();
   });
-  const delegations: ReadDelegations = new ReadDelegations({
-    acquire: () =>
-      session.execute(ADDRESS, { op: 'acquire-delegation' }, session.internalContext()),
-    returnDelegation: async () => {},
-    leave: async () => false,
-    forget: async () => {},
-    sync: async () => {},
-    trustedUntilMs: () => session.trustedUntilMs(SHARD),
-    leaseLapses: () => session.leaseLapses(SHARD),
-    nowMs: () => performance.now(),
-  });
+  const delegation: Delegation = new Delegation({ address: ADDRESS, session });
   const silence = async (): Promise<void> => {
     const { callLeader } = shard;
     shard.callLeader = () => Promise.reject(new HoldfastError('NO_QUORUM'));
@@ -49,6 +39,6 @@ it('trusts no delegation after a silence, though it was asked for while a sessio
   shard.expire(session.idWith(SHARD));
   await session.execute(ADDRESS, create('b'), request(4));
   await silence();
-  expect(delegations.cacheEpoch(volume)).toBeGreaterThan(0);
-  expect(delegations.validMs(volume)).toBe(0);
+  expect(delegation.cacheEpoch).toBeGreaterThan(0);
+  expect(delegation.validMs()).toBe(0);
 });

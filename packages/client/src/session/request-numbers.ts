@@ -10,23 +10,19 @@ import {
 } from '@holdfast/protocol';
 import { REQUESTS_MAX, type RequestJournal } from './request-journal.ts';
 
-/** Numbers that only {@link isWaitedFor} commands get. */
+/** Numbers that only the commands of WAITED_FOR get. */
 const SPARE_REQUESTS = 16;
 
+/** Commands for which numbered commands, here or on another host, may be waiting. */
 const WAITED_FOR: ReadonlySet<OperationName> = new Set<OperationName>([
   'open-session',
   'close-session',
   'acknowledge-rollback',
   'batch',
+  'downgrade-delegation',
   'return-delegation',
   'leave-volume',
 ]);
-
-/** Whether numbered commands, here or on another host, may be waiting for this one. */
-function isWaitedFor(operation: Operation): boolean {
-  if (operation.op === 'acquire-delegation') return operation.exclusive === false;
-  return WAITED_FOR.has(operation.op);
-}
 
 interface Waiter {
   readonly request: number;
@@ -56,7 +52,7 @@ export class RequestNumbers {
    * promise. That rejects with OVERLOADED on timeout, EINTR if aborted, or SHUTTING_DOWN.
    */
   take(request: number, operation: Operation, signal?: AbortSignal): Promise<void> | undefined {
-    const mayTakeSpare = isWaitedFor(operation);
+    const mayTakeSpare = WAITED_FOR.has(operation.op);
     if (this.#tryFor({ request, mayTakeSpare })) return undefined;
     if (signal?.aborted === true) throw new HoldfastError('EINTR');
     return new Promise((resolve, reject) => {

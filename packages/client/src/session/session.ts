@@ -66,6 +66,8 @@ export interface SessionOptions {
    * stale at once.
    */
   readonly onTaken?: (volume: VolumeNumber) => void;
+  /** Called when a kernel request has succeeded. It keeps its number until {@link Session.answered}. */
+  readonly onExecuted?: (request: number, answer: OperationAnswer) => void;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
 }
@@ -87,10 +89,6 @@ export interface ExecuteOptions {
  * UNKNOWN_OUTCOME. A new session with that shard follows, and those with other shards go on.
  */
 export class Session {
-  /** Called when a kernel request has succeeded. It keeps its number until {@link answered}. */
-  onExecuted: (request: number, answer: OperationAnswer) => void = () => {};
-  /** Called just before {@link SessionOptions.onTaken}. */
-  beforeTaken: (volume: VolumeNumber) => void = () => {};
   readonly #options: SessionOptions;
   readonly #sessions = new Map<ShardId, ShardSession>();
   readonly #leaseLapses = new Map<ShardId, number>();
@@ -114,7 +112,6 @@ export class Session {
       forget: async (volume, isTaken) => {
         this.#staleFiles.markVolumeStale(volume, 'ROLLED_BACK');
         if (!isTaken) return options.onRolledBack(volume);
-        this.beforeTaken(volume);
         options.onTaken?.(volume);
       },
       acknowledge: async (volume) => {
@@ -160,6 +157,11 @@ export class Session {
     return this.#staleFiles.generation;
   }
 
+  /** Whether work that was begun in a generation is stale. */
+  isStale(generation: number, address: VolumeAddress): boolean {
+    return this.#staleFiles.since(generation, address) !== undefined;
+  }
+
   /** Throws ROLLED_BACK or SESSION_EXPIRED if work begun in generation `generation` is stale. */
   refuseStale(generation: number, address: VolumeAddress): void {
     const reason = this.#staleFiles.since(generation, address);
@@ -193,7 +195,8 @@ export class Session {
           generation,
         });
         if ('answer' in outcome) {
-          if (request > 0 && operation.op !== 'batch') this.onExecuted(request, outcome.answer);
+          if (request > 0 && operation.op !== 'batch')
+            this.#options.onExecuted?.(request, outcome.answer);
           return outcome.answer;
         }
         isUnknown ||= outcome.isUnknown;
@@ -536,6 +539,7 @@ export class Session {
 
   /** Stops without notifying the shards. The session lives on for the journal's next process. */
   abandon(): void {
+    if (this.#closed) return;
     this.#closed = true;
     for (const session of this.#sessions.values()) clearTimeout(session.timer);
     this.#numbers.close();

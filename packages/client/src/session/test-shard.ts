@@ -3,8 +3,10 @@ import { apply, MemoryState, type ViewRequest, view } from '@holdfast/metadata';
 import {
   type Command,
   type CommandResult,
+  type DelegationOffer,
   HoldfastError,
   INTERNAL_SESSION,
+  mayBeSentLater,
   type Operation,
   type RequestContext,
   ROOT_INODE,
@@ -28,6 +30,9 @@ export class SessionShard {
   readonly sessions = new Set<SessionId>();
   /** Called before a command is applied. */
   before: (command: Command) => Promise<void> = async () => {};
+  /** What a change is offered, until the sender's process gets a write delegation of that volume. */
+  offer: DelegationOffer = 'volume';
+  readonly #granted = new Set<string>();
   #sequence = 1;
 
   constructor() {
@@ -41,6 +46,11 @@ export class SessionShard {
     this.#sequence += 1;
     const result = apply(this.state, command);
     if (!result.ok) throw new HoldfastError('INTERNAL', `the shard refuses: ${result.code}`);
+  }
+
+  /** Makes offers again, as a leader does after its backoff. */
+  offerAgain(): void {
+    this.#granted.clear();
   }
 
   expire(expired: SessionId): void {
@@ -65,9 +75,19 @@ export class SessionShard {
       this.commands.push(command);
       await this.before(command);
     }
-    const result: CommandResult = apply(this.state, command);
-    return { header: result as T, retried: false };
+    return { header: this.#withOffer(command, apply(this.state, command)) as T, retried: false };
   };
+
+  #withOffer(
+    { operation, session, process, volume }: Command,
+    result: CommandResult,
+  ): CommandResult {
+    if (!result.ok) return result;
+    const key = `${session}/${process}/${volume}`;
+    if (operation.op === 'acquire-delegation' && operation.mode === 'write') this.#granted.add(key);
+    if (!mayBeSentLater(operation) || this.#granted.has(key)) return result;
+    return { ok: true, answer: { ...result.answer, offer: this.offer } };
+  }
 }
 
 /** An operation that creates a file in the root. */

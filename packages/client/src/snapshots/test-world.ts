@@ -19,10 +19,11 @@ import {
 import { Volumes } from '../admin/volumes.ts';
 import type { CallOutcome } from '../cluster/cluster.ts';
 import { ClusterFileSystem } from '../file-system/cluster-file-system.ts';
-import { FileData } from '../file-system/file-data.ts';
 import { MemoryJournal } from '../session/request-journal.ts';
-import { Session } from '../session/session.ts';
-import { WriteBack } from '../write-back/write-back.ts';
+import type { Session } from '../session/session.ts';
+import { OpenVolumes } from '../volume/open-volumes.ts';
+import { NO_CONTENTS } from '../volume/test-client.ts';
+import { ChangeLog } from '../write-back/journal/change-log.ts';
 import { SnapshotNumbers } from './snapshot-numbers.ts';
 import { withSnapshots } from './with-snapshots.ts';
 
@@ -42,6 +43,7 @@ export class SnapshotWorld {
   readonly chunks = new Map<ChunkId, Buffer>();
   /** The queries that the shard has answered. */
   readonly views: View[] = [];
+  readonly volumes: OpenVolumes;
   readonly session: Session;
   readonly fileSystem: FileSystem;
   /** The same without snapshots. */
@@ -51,42 +53,27 @@ export class SnapshotWorld {
   nowMs = 0;
   #sequence = 0;
 
-  constructor({ cachesExtents = false } = {}) {
+  constructor() {
     const policy = { mode: 0o750, uid: 5, gid: 6, quotaBytes: 0, quotaInodes: 0 };
     this.say({ op: 'init-volume', name: 'v', ...policy });
     const volumes = new Volumes({ callLeader: this.#call });
-    const journal = new MemoryJournal();
-    this.session = new Session({
-      cluster: { callLeader: this.#call },
-      journal,
-      host: 'here',
-      onNotice: () => {},
-      volumesOf: async () => [],
-      onEnded: async () => {},
-      onRolledBack: async () => {},
-      nowNs: () => 1n,
-    });
     const chunks = {
       sink: { write: this.#write, fenced: () => {} },
       source: { read: this.#read, ahead: () => {} },
     };
-    const { session } = this;
+    const cluster = { callLeader: this.#call };
+    this.volumes = new OpenVolumes({
+      records: volumes,
+      session: { cluster, journal: new MemoryJournal(), host: 'here', nowNs: () => 1n },
+      writeBack: { log: new ChangeLog(undefined), contents: NO_CONTENTS, isForBulkOnly: true },
+      chunks,
+    });
+    const { session } = this.volumes;
+    this.session = session;
     const live = new ClusterFileSystem({
-      session: new WriteBack({
-        session,
-        isCached: () => false,
-        onLost: () => {},
-        nowNs: () => 1n,
-      }),
-      volumes,
-      data: new FileData({
-        ...chunks,
-        session,
-        isCached: (node) => cachesExtents && this.live.isCached(node),
-        cachedAttributes: ({ volume, ino }) => this.live.caching.known(volume, ino),
-      }),
+      volumes: this.volumes,
       clusterSpace: () => Promise.resolve({ totalBytes: 100, freeBytes: 100 }),
-      close: () => session.close(),
+      close: () => this.volumes.close(),
     });
     this.live = live;
     const numbers = new SnapshotNumbers();
@@ -137,7 +124,7 @@ export class SnapshotWorld {
     if (method === 'meta.execute') {
       return answer(apply(this.state, (header as { command: Command }).command) as CommandResult);
     }
-    if (method !== 'meta.view') return answer({});
+    if (method !== 'meta.view') return answer({ volumes: [] });
     const call = header as Parameters<typeof view>[1];
     this.views.push(call.view);
     const found = await view(this.state, call);

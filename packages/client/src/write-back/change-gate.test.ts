@@ -6,7 +6,7 @@ describe('the gate through which all changes of a volume go', () => {
     const gate = new ChangeGate();
     const seen: string[] = [];
     const alone = (name: string): Promise<void> =>
-      gate.alone(async () => {
+      gate.exclusively(async () => {
         seen.push(`${name} begins`);
         await Promise.resolve();
         seen.push(`${name} ends`);
@@ -31,11 +31,11 @@ describe('the gate through which all changes of a volume go', () => {
     const answered = Promise.withResolvers<void>();
     const running = gate.run('in-shard', () => answered.promise);
     const seen: string[] = [];
-    await gate.alone(async () => void seen.push('alone'));
-    await gate.inQuiet(async () => void seen.push('too early'), 1);
+    await gate.exclusively(async () => void seen.push('alone'));
+    await gate.quiesced(async () => void seen.push('too early'), 1);
     answered.resolve();
     await running;
-    await gate.inQuiet(async () => void seen.push('quiet'), 1_000);
+    await gate.quiesced(async () => void seen.push('quiet'), 1_000);
     expect(seen).toEqual(['alone', 'quiet']);
   });
 });

@@ -41,7 +41,7 @@ export class ChangeGate {
   }
 
   /** Runs `act` while no other local work runs. */
-  alone<T>(act: () => Promise<T>): Promise<T> {
+  exclusively<T>(act: () => Promise<T>): Promise<T> {
     return this.#whileClosed(async () => {
       while (this.#running.here > 0) await this.#less();
       return act();
@@ -49,7 +49,7 @@ export class ChangeGate {
   }
 
   /** Runs `act` while no work runs, locally or in the shard. Skips it after `waitMs` of waiting. */
-  inQuiet(act: () => Promise<void>, waitMs: number): Promise<void> {
+  quiesced(act: () => Promise<void>, waitMs: number): Promise<void> {
     return this.#whileClosed(async () => {
       let isLate = false;
       const timer = setTimeout(() => {

@@ -12,11 +12,11 @@ import {
   ROOT_INODE,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { FileJournal } from '../session/request-journal.ts';
-import { Session } from '../session/session.ts';
+import type { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
-import { ChangeLog } from './journal/change-log.ts';
-import { WriteBack } from './write-back.ts';
+import { startClient } from '../volume/test-client.ts';
+
+type Client = ReturnType<typeof startClient>;
 
 const { volume } = ADDRESS;
 /** A request of the kernel that is under way at the kill. Until it is answered, the shard takes all later numbers. */
@@ -28,7 +28,7 @@ let shard: SessionShard;
 let written: { readonly epoch: number; readonly intent: Intent }[];
 let nowNs: bigint;
 let session: Session;
-let behind: WriteBack;
+let client: Client;
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
@@ -46,38 +46,17 @@ afterEach(() => {
 
 function start(): void {
   nowNs += 1_000_000_000n;
-  session = new Session({
-    cluster: shard,
-    journal: new FileJournal(directory),
-    host: 'h',
-    onNotice: () => {},
-    volumesOf: async () => [volume],
-    onEnded: async () => {},
-    onRolledBack: async () => {},
-    nowNs: () => nowNs,
-  });
   const call = async (_: PeerNumber, method: string, header: object): Promise<void> => {
     const { epoch, intent } = header as IntentLogId & { intent: Uint8Array };
     if (method === 'intents.append') written.push({ epoch, intent: decode(intent) });
   };
-  behind = new WriteBack({
-    session,
-    log: new ChangeLog(directory),
-    intents: { call, votersOf: () => [1, 2, 3] as PeerNumber[] },
-    contents: {
-      durable: async (operation: Operation) => operation,
-      forget: () => {},
-      notesOf: () => [],
-    } as never,
-    isCached: () => true,
-    onLost: () => {},
-    nowNs: () => nowNs,
-  });
+  const intents = { call, votersOf: () => [1, 2, 3] as PeerNumber[] };
+  client = startClient({ shard, directory, intents, nowNs: () => nowNs });
+  ({ session } = client.volumes);
 }
 
 function stop(): void {
-  behind.abandon();
-  session.abandon();
+  client.volumes.abandon();
 }
 
 /** Kills the mount daemon while the command that `send` brings about is on its way, and starts the next one. */
@@ -96,7 +75,8 @@ async function killWhile(send: () => unknown): Promise<Command> {
 const ask = (operation: Operation) =>
   session.execute(ADDRESS, operation, session.internalContext());
 /** As when a peer of the logs has ceased to vote. */
-const beginLogs = (): void => behind.intentsAreOn(ADDRESS.shard, [4, 5] as PeerNumber[]);
+const beginLogs = (): void =>
+  client.volumes.writeBack.intentsAreOn(ADDRESS.shard, [4, 5] as PeerNumber[]);
 
 it('keeps what the next mount daemon syncs when the registration of older intent logs arrives late', async () => {
   const late = await killWhile(beginLogs);
@@ -104,12 +84,12 @@ it('keeps what the next mount daemon syncs when the registration of older intent
   beginLogs();
   await vi.waitUntil(() => intentLogsOf(shard.state, late.session).epoch > 0);
   apply(shard.state, late);
-  behind.answered(UNDER_WAY);
-  await behind.execute(ADDRESS, create('first'), request(2));
-  await behind.view(ADDRESS, { view: 'attributes', ino: ROOT_INODE });
-  await behind.execute(ADDRESS, create('synced'), request(4));
-  await behind.makeDurable(volume);
-  expect(behind.hasUnsent(volume)).toBe(true);
+  client.volumes.writeBack.answered(UNDER_WAY);
+  await client.volume.changes.execute(create('first'), request(2));
+  await client.volume.changes.view({ view: 'attributes', ino: ROOT_INODE });
+  await client.volume.changes.execute(create('synced'), request(4));
+  await client.volume.changes.makeDurable();
+  expect(client.volume.changes.hasUnsent).toBe(true);
 
   // The host dies, and the leader replays the logs that the shard knows.
   const { epoch } = intentLogsOf(shard.state, late.session);
@@ -123,12 +103,12 @@ it('keeps what the next mount daemon syncs when the registration of older intent
 
 it.each<Operation>([
   { op: 'return-delegation' },
-  { op: 'acquire-delegation', exclusive: false },
+  { op: 'downgrade-delegation' },
   { op: 'leave-volume' },
   { op: 'close-session' },
 ])('keeps the hold of the next mount daemon when %j arrives late', async (operation) => {
   const late = await killWhile(() => ask(operation));
-  await ask({ op: 'acquire-delegation', exclusive: true });
+  await ask({ op: 'acquire-delegation', mode: 'write' });
   apply(shard.state, late);
   const steps = [{ timeNs: 1n, operation: create('synced') }];
   await expect(ask({ op: 'batch', steps, nextInode: 3 } as Operation)).resolves.toBeDefined();

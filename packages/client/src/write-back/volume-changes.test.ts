@@ -12,18 +12,20 @@ import {
   type SessionId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { FileJournal } from '../session/request-journal.ts';
-import { Session } from '../session/session.ts';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { Delegation } from '../delegation/delegation.ts';
+import type { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard, SHARD } from '../session/test-shard.ts';
+import { startClient } from '../volume/test-client.ts';
 import { ChangeLog } from './journal/change-log.ts';
-import { VolumeChanges } from './volume-changes.ts';
+import type { VolumeChanges } from './volume-changes.ts';
 
 /** A mount daemon, as far as it changes the volume. */
 interface Daemon {
   readonly session: Session;
   readonly log: ChangeLog;
   readonly changes: VolumeChanges;
+  readonly delegation: Delegation;
   readonly losses: string[];
 }
 
@@ -58,46 +60,30 @@ describe('changes of a volume', () => {
   /** Begins, or goes on with what a killed one left. */
   function start(writeTo?: WriteTo): Daemon {
     const losses: string[] = [];
-    const daemon: { changes?: VolumeChanges } = {};
-    const session = new Session({
-      cluster: {
+    const log = new ChangeLog(directory, { writeTo });
+    const { volumes, volume } = startClient({
+      shard: {
         callLeader: async (of, method, header) => {
           const outcome = await shard.callLeader(of, method, header);
           if (method === 'meta.execute') await applied((header as { command: Command }).command);
           return outcome as never;
         },
       },
-      journal: new FileJournal(directory),
-      host: 'h',
-      onNotice: () => {},
-      volumesOf: async () => [ADDRESS.volume],
-      onEnded: async () => daemon.changes?.lost(),
-      onRolledBack: async () => {},
-      nowNs: () => 1n,
-    });
-    const log = new ChangeLog(directory, writeTo);
-    const changes = new VolumeChanges({
-      address: ADDRESS,
-      session,
+      directory,
       log,
       contents: {
         durable: (operation) => durable(operation),
-        forget: () => {},
         isShort,
-        fenced: () => {},
-        grow: async () => undefined,
-        notesOf: () => [],
         store: async () => {
           if (isShort) throw new HoldfastError('ENOSPC');
           return '1'.repeat(32) as ChunkId;
         },
       },
-      isCached: () => true,
-      onLost: () => losses.push('lost'),
+      onChangesLost: () => losses.push('lost'),
       nowNs: () => nowNs,
     });
-    daemon.changes = changes;
-    return { session, log, changes, losses };
+    const { changes, delegation } = volume;
+    return { session: volumes.session, log, changes, delegation, losses };
   }
 
   /** A client with the volume's write delegation. */
@@ -116,16 +102,23 @@ describe('changes of a volume', () => {
     return (await session.view(ADDRESS, view)).entries.map(({ name }) => name);
   }
 
-  it('ask for a part beside the places where the leader says that others work', async () => {
-    const { session, changes } = start();
-    const othersAt = [9 as InodeNumber];
-    const execute = session.execute.bind(session);
-    vi.spyOn(session, 'execute').mockImplementationOnce(async (...call) => {
-      return { ...(await execute(...call)), othersAt };
-    });
-    await changes.execute(create('first'), request(2));
+  it('take the offers for all running changes in one request', async () => {
+    const { session, changes, delegation } = start();
+    for (const id of [2, 4])
+      await session.execute(
+        ADDRESS,
+        { ...create(`d${id}`), kind: 'directory' } as Operation,
+        request(id),
+      );
+    shard.before = async ({ operation }) => {
+      if (operation.op === 'create') await new Promise(setImmediate);
+      if (operation.op === 'create') shard.offer = [operation.parent];
+    };
+    const inside = (parent: number) => ({ ...create('f'), parent }) as Operation;
+    await Promise.all([2, 3].map((parent) => changes.execute(inside(parent), request(4 * parent))));
     await changes.view({ view: 'attributes', ino: ROOT_INODE });
-    expect(shard.commands[1]?.operation).toMatchObject({ exclusive: true, shared: othersAt });
+    expect(operations().slice(4)).toEqual(['acquire-delegation']);
+    expect([...delegation.directories]).toEqual([2, 3]);
   });
 
   it('are answered at once and sent together, by the time that someone waits for them', async () => {
@@ -157,7 +150,7 @@ describe('changes of a volume', () => {
     const killed = { ...request(6), signal: AbortSignal.abort() };
     const eintr = { code: 'EINTR' };
     await expect(changes.execute(create('third'), killed)).rejects.toMatchObject(eintr);
-    const ended = changes.end();
+    const ended = changes.endWhole();
     await expect(changes.view({ view: 'space' }, killed.signal)).rejects.toMatchObject(eintr);
     silence.resolve();
     await ended;
@@ -183,7 +176,7 @@ describe('changes of a volume', () => {
     await session.execute(ADDRESS, written(2, inline), request(4));
     await changes.execute(create('other'), request(6));
     await changes.execute(written(3, chunk('1')), request(8)); // so that all chunks are known
-    expect(changes.isDelegated).toBe(true);
+    expect(daemon.delegation.isWhole).toBe(true);
     const moved = chunk('2');
     const extents = [{ offset: 0, length: 5, source: moved }];
     const ino = 2 as InodeNumber;
@@ -327,7 +320,7 @@ describe('changes of a volume', () => {
   it('are told to the shard before others get the volume, and one by one from then on', async () => {
     const daemon = await holding();
     await daemon.changes.execute(create('f'), request(4));
-    await daemon.changes.end();
+    await daemon.changes.endWhole();
     expect(await names(daemon)).toEqual(['first', 'f']);
     await daemon.changes.execute(create('g'), request(6));
     expect(operations().slice(2)).toEqual(['batch', 'create']);
@@ -351,22 +344,9 @@ describe('changes of a volume', () => {
   it('are sent to the shard before others read, and the delegation stays', async () => {
     const daemon = await holding();
     await daemon.changes.execute(create('f'), request(4));
-    await Promise.all([daemon.changes.share(), daemon.changes.share()]);
-    expect(operations().slice(2)).toEqual(['batch', 'acquire-delegation']);
-    expect(shard.commands.at(-1)?.operation).toMatchObject({ exclusive: false });
-    expect(daemon.changes.isDelegated).toBe(false);
-  });
-
-  it('are written through for longer when others read at once, however many there were', async () => {
-    const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-    onTestFinished(() => now.mockRestore());
-    const { changes } = await holding();
-    for (let i = 0; i < 16; i++) await changes.execute(create(`f${i}`), request(4 + 2 * i));
-    await changes.share();
-    now.mockReturnValue(performance.now() + 300);
-    await changes.execute(create('last'), request(40));
-    await changes.view({ view: 'attributes', ino: ROOT_INODE });
-    expect(changes.isDelegated).toBe(false);
+    await Promise.all([daemon.changes.downgrade(), daemon.changes.downgrade()]);
+    expect(operations().slice(2)).toEqual(['batch', 'downgrade-delegation']);
+    expect(daemon.delegation.local).toBeUndefined();
   });
 
   it('are lost with the session, and whoever waits for them is told', async () => {
@@ -411,11 +391,15 @@ describe('changes of a volume', () => {
     const { changes } = daemon;
     await changes.execute(create('f'), request(4));
     const clock = vi.spyOn(performance, 'now');
+    const sending = Promise.withResolvers<void>();
     durable = async () => {
+      sending.resolve();
+      await new Promise(setImmediate);
       clock.mockReturnValue(performance.now() + 30_000);
       throw new HoldfastError('NO_QUORUM');
     };
-    const recalled = changes.end();
+    const recalled = changes.endWhole();
+    await sending.promise;
     const calls = [
       changes.view({ view: 'attributes', ino: ROOT_INODE }),
       changes.execute(create('g'), request(6)),
@@ -444,24 +428,20 @@ describe('changes of a volume', () => {
     return other;
   }
 
-  it('that are only locks ask for no directory, which other readers would have to forget', async () => {
-    const daemon = start();
-    await besideOther(daemon, { op: 'acquire-delegation' });
-    const lock = { family: 'flock', type: 'read', start: 0, end: 1, owner: 'a', pid: 1 } as const;
-    await daemon.changes.execute({ op: 'set-lock', ino: 2 as InodeNumber, lock }, request(6));
-    await daemon.changes.view({ view: 'attributes', ino: ROOT_INODE });
-    expect(shard.commands.at(-1)?.operation).toEqual({ op: 'acquire-delegation', exclusive: true });
-  });
-
   it('are not lost when the share of the quota is renewed while one is on its way to the shard', async () => {
     shard.internal({ op: 'set-quota', quotaBytes: 0, quotaInodes: 20 }, ADDRESS.volume);
     const daemon = start();
     const { changes, losses } = daemon;
     const around = 3 as InodeNumber;
-    const other = await besideOther(daemon, { op: 'acquire-delegation', exclusive: true, around });
+    shard.offer = [2 as InodeNumber];
+    const other = await besideOther(daemon, {
+      op: 'acquire-delegation',
+      mode: 'write',
+      directories: [around],
+    });
     const inside = (name: string) => ({ ...create(name), parent: 2 }) as Operation;
     for (const id of [6, 8]) await changes.execute(inside(`f${id}`), request(id));
-    expect([changes.isDelegated, changes.isWhole]).toEqual([true, false]);
+    expect([...daemon.delegation.directories]).toEqual([2]);
     shard.expire(other);
 
     const [sent, arrival] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -4,34 +4,77 @@ import { type DelegatedVolume, isLocalQuery } from '@holdfast/metadata';
 import {
   type AwaitedLock,
   type CommandResult,
+  DELEGATION_TUNING,
+  type DelegationOffer,
   HoldfastError,
   type InodeNumber,
-  mayBeSentLater,
+  LIMITS,
   type Operation,
   type OperationAnswer,
-  placeOf,
   type RequestContext,
-  ROOT_INODE,
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/waiting';
 import { touchesAny } from '../delegation/awaited-locks.ts';
-import { DirectoryReturns } from '../delegation/directory-returns.ts';
-import { LastChanges } from '../delegation/last-changes.ts';
-import { type AttributesView, WriteDelegation } from '../delegation/write-delegation.ts';
-import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
+import type { Delegation } from '../delegation/delegation.ts';
+import type { IntentLog } from '../fsync/intent-log.ts';
+import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
 import { tellAfterRefusal } from './batches/after-refusal.ts';
+import type { NextBatchOptions } from './batches/next-batch.ts';
 import { sendAll } from './batches/send-all.ts';
-import { QUIET_MS_MAX } from './batches/sending-limits.ts';
 import { VolumeSender } from './batches/volume-sender.ts';
 import { ChangeGate } from './change-gate.ts';
+import type { DirtyChunks } from './data/dirty-chunks.ts';
 import { SequentialWrites } from './data/sequential-writes.ts';
-import { answerOf, isConflict, leaveRefusal } from './outcomes.ts';
+import { DirectoryReturns } from './directory-returns.ts';
+import type { ChangeLog } from './journal/change-log.ts';
+import type { MemoryBudget } from './memory-budget.ts';
+import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { endingFor, isStep } from './steps.ts';
-import type { VolumeChangesOptions } from './volume-changes-options.ts';
 
 const WAITING = { mayWait: true };
+
+/** What {@link VolumeChanges} works with. */
+export interface VolumeChangesOptions {
+  readonly address: VolumeAddress;
+  readonly session: Session;
+  readonly delegation: Delegation;
+  readonly log: ChangeLog;
+  /** Makes small changes durable beyond this host before the shard has them. */
+  readonly intents?: IntentLog | undefined;
+  readonly contents: Pick<
+    DirtyChunks,
+    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'notesOf'
+  >;
+  readonly budget?: MemoryBudget;
+  readonly mayPack?: NextBatchOptions['mayPack'];
+  /** See SequentialWritesOptions. */
+  readonly runBytesMin?: number | undefined;
+  /** Called when acknowledged changes are lost. All open files of the volume become stale. */
+  readonly onLost: (reason: unknown) => void;
+  /** Called before a write delegation ends, while changes are still accepted. Never rejects. */
+  readonly beforeOthersRead?: (() => Promise<void>) | undefined;
+  /** Called before a program waits for a lock in the shard. Never rejects. */
+  readonly beforeLockWait?: () => Promise<unknown>;
+  /** See WriteBack.hasRepeats. */
+  readonly hasRepeats?: () => boolean;
+  /**
+   * The log does not outlive this process. Each change is then awaited, except in
+   * {@link VolumeChanges.inBulk}, and a batch that meets an outage is lost instead of retried.
+   */
+  readonly isForBulkOnly?: boolean | undefined;
+  /** Nanoseconds since the epoch. */
+  readonly nowNs: () => bigint;
+}
+
+/** Work that uses write-back although its log does not outlive the process. */
+interface Bulk {
+  /** The generation in which the work began; see Session.generation. */
+  readonly generation: number;
+  /** The reason why a part of the work is lost. */
+  loss?: unknown;
+}
 
 /**
  * Sends the changes of one volume to its shard: each at once, or later and in batches under a write
@@ -39,66 +82,65 @@ const WAITING = { mayWait: true };
  */
 export class VolumeChanges {
   readonly #options: VolumeChangesOptions;
-  readonly #delegation: WriteDelegation;
+  readonly #delegation: Delegation;
   readonly #sender: VolumeSender;
   readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
   /** The locks that programs here wait for. */
   readonly #lockWaits: AwaitedLock[] = [];
-  readonly #lastChanges = new LastChanges();
   readonly #returns: DirectoryReturns;
   /** Set while the write delegation is being downgraded for readers on other hosts. */
-  #sharing: Promise<boolean> | undefined;
+  #downgrade: Promise<boolean> | undefined;
   /** Counts the calls that are about to end the write delegation or a part of it. */
   #endings = 0;
+  /** The offers that will be taken once the running changes have ended. */
+  #offers: DelegationOffer[] | undefined;
+  #bulk: Bulk | undefined;
 
   constructor(options: VolumeChangesOptions) {
     this.#options = options;
-    this.#delegation = new WriteDelegation(options);
+    this.#delegation = options.delegation;
     this.#returns = new DirectoryReturns({
       delegation: this.#delegation,
-      lastChanges: this.#lastChanges,
       afterSending: (act) => this.#afterSending(true, act),
     });
     this.#writes = new SequentialWrites(options);
     this.#sender = new VolumeSender({
       ...options,
-      tell: (batch, context, how) => this.#tell(batch, context, how),
+      tell: (batch, context, how) => this.#commit(batch, context, how),
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => this.refused(reason),
     });
     // Send an earlier process's changes before anything else.
-    if (this.#sender.hasUnsent) void this.#gate.alone(() => this.#sendAll());
+    if (this.#sender.hasUnsent) void this.#gate.exclusively(() => this.#sendAll());
   }
 
   get address(): VolumeAddress {
     return this.#options.address;
   }
 
-  /** Whether this session has a write delegation of the volume or of a subtree. */
-  get isDelegated(): boolean {
-    return this.#delegation.known !== undefined;
+  /** How many acknowledged changes the shard may lack. */
+  get unsentCount(): number {
+    return this.#options.log.unsent(this.address.volume).count;
+  }
+
+  get hasUnsent(): boolean {
+    return this.unsentCount > 0;
   }
 
   /** Whether the write delegation covers the whole volume, or is just being downgraded. */
-  get isWhole(): boolean {
-    return this.#delegation.isWhole || this.#sharing !== undefined;
+  get mayDowngrade(): boolean {
+    return this.#delegation.isWhole || this.#downgrade !== undefined;
   }
 
-  /** Whether a change made now will most likely use write-back. */
-  get isWriteBack(): boolean {
-    return this.#delegation.known !== undefined && this.#isTrusted;
-  }
-
-  /**
-   * Whether `beforeOthersRead` will be called before an inode leaves the write delegation, unless
-   * it gains or loses a name first.
-   */
-  announcesEndOf(ino: InodeNumber): boolean {
-    return (
-      this.#endings === 0 &&
-      (this.#delegation.isWhole || this.#delegation.known?.hasOneName(ino) === true)
-    );
+  /** See FileSystem.delegationEpochOf. */
+  delegationEpochOf(ino: InodeNumber, mustLast = false): number | undefined {
+    const delegation = this.#delegation;
+    if (!delegation.isWritable || !delegation.covers(ino)) return undefined;
+    if (!mustLast) return delegation.writeEpoch;
+    // `beforeOthersRead` is not called for a file that leaves a subtree by gaining or losing a name.
+    const mayLeave = !delegation.isWhole && delegation.local?.hasOneName(ino) !== true;
+    return this.#endings > 0 || mayLeave ? undefined : delegation.writeEpoch;
   }
 
   /** Whether the shard knows of programs here that wait for a lock. */
@@ -106,52 +148,78 @@ export class VolumeChanges {
     return this.#lockWaits.length > 0;
   }
 
-  /**
-   * See DelegatedVolume.bytes and WriteDelegation.directoryCount. Both are 0 without a delegation.
-   */
-  get delegationSize(): { readonly knownBytes: number; readonly directories: number } {
-    return {
-      knownBytes: this.#delegation.known?.bytes ?? 0,
-      directories: this.#delegation.directoryCount,
-    };
-  }
-
-  /** See WriteDelegation.epoch. */
-  get epoch(): number {
-    return this.#delegation.epoch;
-  }
-
-  /** Whether an inode is known to be under the write delegation. */
-  holds(ino: InodeNumber): boolean {
-    return this.#delegation.isWhole || this.#delegation.known?.isInDirectories(ino) === true;
-  }
-
-  /** The volume's local state, if all of it is delegated and queries may be answered locally. */
-  get whole(): DelegatedVolume | undefined {
-    return this.#delegation.isWhole && this.#isTrusted ? this.#delegation.known : undefined;
-  }
-
   /** As Session.execute. */
-  async execute(
+  execute(
     operation: Operation,
     context: RequestContext,
     options: ExecuteOptions = {},
+  ): Promise<OperationAnswer> {
+    const bulk = this.#bulk;
+    // Its inode numbers may belong to other files now.
+    if (bulk?.loss !== undefined) return Promise.reject(new HoldfastError('SESSION_EXPIRED'));
+    const how = bulk && {
+      ...options,
+      generation: Math.min(bulk.generation, options.generation ?? Infinity),
+    };
+    this.#countMemory(operation);
+    const done = this.#execute(operation, context, how ?? options);
+    return this.#isWaitedFor ? done.then((answer) => this.sync().then(() => answer)) : done;
+  }
+
+  #countMemory(operation?: Operation): void {
+    const { budget, address } = this.#options;
+    const { local } = this.#delegation;
+    budget?.used(address.volume, local?.bytes ?? 0);
+    if (local !== undefined && operation !== undefined) budget?.count(address.volume, operation);
+  }
+
+  /** See ClusterClient.inBulk. */
+  async inBulk<T>(work: () => Promise<T>): Promise<T> {
+    const bulk: Bulk = { generation: this.#options.session.generation };
+    this.#bulk = bulk;
+    try {
+      const result = await work();
+      await this.sync();
+      if (bulk.loss === undefined) return result;
+    } catch (error) {
+      if (bulk.loss === undefined) throw error;
+    } finally {
+      this.#bulk = undefined;
+    }
+    throw bulk.loss;
+  }
+
+  get #isWaitedFor(): boolean {
+    return this.#options.isForBulkOnly === true && this.#bulk === undefined;
+  }
+
+  #loseBulk(reason?: unknown): void {
+    if (this.#bulk !== undefined)
+      this.#bulk.loss ??= isOutage(reason) ? reason : new HoldfastError('SESSION_EXPIRED');
+  }
+
+  async #execute(
+    operation: Operation,
+    context: RequestContext,
+    options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     const known = this.#options.log.answerOf(context.requestId);
     if (known !== undefined) return known;
     const { lostFiles } = this.#sender;
     if (lostFiles.mayRefuse(operation))
       await lostFiles.refuseNewName(operation, (view) => this.#view(view, context.signal));
-    if (this.#delegation.known !== undefined) await this.#room(operation, context);
-    if (this.#writes.needsChunk(operation) && this.isWriteBack)
+    if (this.#delegation.local !== undefined) await this.#throttle(operation, context);
+    if (this.#writes.needsChunk(operation) && this.#delegation.isWritable)
       await this.#writes.begin(operation.ino, context.signal);
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     const result =
-      this.isWriteBack && isStep(operation)
-        ? await this.#gate.run('here', () => this.#here(operation, context, options))
+      this.#delegation.isWritable && isStep(operation)
+        ? await this.#gate.run('here', () => this.#applyLocally(operation, context, options))
         : undefined;
-    if (result === 'outside') return this.#outside(operation, context, options);
-    return result === undefined ? this.#elsewhere(operation, context, options) : answerOf(result);
+    if (result === 'outside') return this.#commitOutside(operation, context, options);
+    return result === undefined
+      ? this.#writeThrough(operation, context, options)
+      : answerOf(result);
   }
 
   /**
@@ -174,21 +242,21 @@ export class VolumeChanges {
    * Applies a change locally. Returns undefined if the shard has to decide, and 'outside' if the
    * change touches nothing that is delegated.
    */
-  async #here(
+  async #applyLocally(
     operation: Operation,
     { requestId }: RequestContext,
     { generation, delegationEpoch }: ExecuteOptions,
   ): Promise<CommandResult | 'outside' | undefined> {
     const { session, address, contents, nowNs } = this.#options;
-    const held = this.#delegation.known as DelegatedVolume;
+    const local = this.#delegation.local as DelegatedVolume;
     const timeNs = nowNs();
     let isSafe = true;
     let logged = operation;
     const how = {
       prepare: () => {
         if (generation !== undefined) session.refuseStale(generation, address);
-        if (held !== this.#delegation.known) throw new HoldfastError('SESSION_EXPIRED');
-        if ((delegationEpoch ?? this.epoch) !== this.epoch)
+        if (local !== this.#delegation.local) throw new HoldfastError('SESSION_EXPIRED');
+        if (delegationEpoch !== undefined && delegationEpoch !== this.#delegation.writeEpoch)
           throw new HoldfastError('EAGAIN', 'the write delegation is of another epoch');
         logged = this.#writes.inChunk(operation);
         return logged;
@@ -197,20 +265,19 @@ export class VolumeChanges {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
         isSafe = this.#sender.add({ timeNs, operation: logged, answer, request, nextInode });
-        this.#delegation.served(logged);
         if (touchesAny(logged, this.#lockWaits)) this.#sender.sendUnasked();
         this.#writes.done(operation, logged, answer);
       },
     };
     let isRefused = true;
     try {
-      const result = await held.execute({ timeNs, operation }, how);
+      const result = await local.execute({ timeNs, operation }, how);
       isRefused = result !== undefined && result !== 'outside' && !result.ok;
       if (!isSafe) await this.sync();
       return result;
     } catch (error) {
       // A new session tried to fetch more records under the old session's delegation.
-      if (held === this.#delegation.known || !isConflict(error)) throw error;
+      if (local === this.#delegation.local || !isConflict(error)) throw error;
       throw new HoldfastError('SESSION_EXPIRED', undefined, { cause: error });
     } finally {
       if (isRefused) contents.forget(operation);
@@ -218,53 +285,71 @@ export class VolumeChanges {
   }
 
   /** Sends a change to the shard, and waits for its reply. */
-  async #elsewhere(
+  async #writeThrough(
     operation: Operation,
     context: RequestContext,
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     this.#writes.end();
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
-    if (this.#delegation.known === undefined) return this.#inShard(operation, context, options);
+    if (this.#delegation.local === undefined) return this.#inShard(operation, context, options);
     if (!this.#delegation.isWhole) {
       // Other hosts may have delegations that the change needs, and be waiting for ours.
       await this.#before(operation, context, this.sync());
       await this.#before(operation, context, this.#makeWayFor(operation));
-      if (this.isDelegated) return this.execute(operation, context, options);
-      return this.#elsewhere(operation, context, options);
+      if (this.#delegation.local !== undefined) return this.#execute(operation, context, options);
+      return this.#writeThrough(operation, context, options);
     }
-    return this.#gate.alone(async () => {
+    return this.#gate.exclusively(async () => {
       await this.#before(operation, context, this.sync());
-      return this.#delegation.forgetAfter(this.#tell(operation, context, options));
+      return this.#forgetAfter(this.#commit(operation, context, options));
     });
   }
 
   /** Sends a change outside the delegated subtrees to the shard, after all earlier changes. */
-  async #outside(
+  async #commitOutside(
     operation: Operation,
     context: RequestContext,
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
-    const { epoch } = this.#delegation;
+    const epoch = this.#delegation.writeEpoch;
     await this.#before(operation, context, this.sync());
     while (this.#gate.isClosed) await this.#before(operation, context, this.#gate.opened());
     // A delegation acquired meanwhile may cover it.
-    if (epoch !== this.#delegation.epoch) return this.execute(operation, context, options);
+    if (epoch !== this.#delegation.writeEpoch) return this.#execute(operation, context, options);
     return this.#inShard(operation, context, options);
   }
 
-  async #inShard(
+  #inShard(
     operation: Operation,
     context: RequestContext,
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
-    const answer = await this.#gate.run('in-shard', () => this.#tell(operation, context, options));
-    if (mayBeSentLater(operation)) this.#wish(operation, answer);
-    return answer;
+    return this.#gate.run('in-shard', () => this.#commit(operation, context, options));
+  }
+
+  /**
+   * Waits for a change that the shard decides, and then drops the local records. It does so after a
+   * refusal too, because a refused flock releases the old lock. EDQUOT is exempt: it changes
+   * nothing, and programs may hit it at each write. An unknown outcome ends the delegation, because
+   * the change may take effect after records were fetched again. The next grant follows it in the
+   * log.
+   */
+  async #forgetAfter(change: Promise<OperationAnswer>): Promise<OperationAnswer> {
+    try {
+      const answer = await change;
+      this.#delegation.forgetRecords();
+      return answer;
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.kind !== 'refusal')
+        this.#delegation.endWrite();
+      else if (error.code !== 'EDQUOT') this.#delegation.forgetRecords();
+      throw error;
+    }
   }
 
   /** Commits an operation in the shard once all bytes that it refers to are durable. */
-  async #tell(
+  async #commit(
     operation: Operation,
     context: RequestContext,
     options: ExecuteOptions,
@@ -273,9 +358,10 @@ export class VolumeChanges {
     try {
       const told = await contents.durable(operation);
       const answer = await session.execute(address, told, context, options);
-      const isCachedAgain = answer.noCache && this.#delegation.known?.hasEndedPart(answer.noCache);
+      const isCachedAgain = answer.noCache && this.#delegation.local?.hasEndedPart(answer.noCache);
       // The local records refer to other chunks than were sent, or still forbid caching.
       if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);
+      if (answer.offer !== undefined) this.#offered(answer.offer);
       return answer;
     } finally {
       if (operation.op !== 'batch') contents.forget(operation);
@@ -283,8 +369,17 @@ export class VolumeChanges {
   }
 
   /** As Session.view. */
-  async view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
+  view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
+    this.#countMemory();
     if (view.view !== 'wait-for-lock') return this.#view(view, signal);
+    return this.#waitForLock(view, signal) as Promise<ViewAnswers[V['view']]>;
+  }
+
+  async #waitForLock(
+    view: Extract<View, { view: 'wait-for-lock' }>,
+    signal: AbortSignal | undefined,
+  ): Promise<ViewAnswers['wait-for-lock']> {
+    await interruptible(this.#options.beforeLockWait?.() ?? Promise.resolve(), signal);
     const awaited = { ...view.lock, ino: view.ino };
     // The shard reports when the lock is free, so from now on unlocks must reach it at once.
     this.#lockWaits.push(awaited);
@@ -299,23 +394,21 @@ export class VolumeChanges {
     const { session, address } = this.#options;
     if (view.at === undefined) {
       while (this.#gate.isClosed) await interruptible(this.#gate.opened(), signal);
-      const held = this.#delegation.known;
-      if (held !== undefined && this.#isTrusted && isLocalQuery(view)) {
-        const { epoch } = this.#delegation;
+      const local = this.#delegation.local;
+      if (local !== undefined && this.#delegation.isWritable && isLocalQuery(view)) {
+        const epoch = this.#delegation.writeEpoch;
         try {
-          const answer = await held.view(view);
-          if (epoch !== this.#delegation.epoch) return await this.#view(view, signal);
+          const answer = await local.view(view);
+          if (epoch !== this.#delegation.writeEpoch) return await this.#view(view, signal);
           if (answer === 'outside') {
-            const queryHere = (own: AttributesView) => this.#view(own, signal);
-            const found = await this.#delegation.lookOutside(view, signal, queryHere);
-            return epoch === this.#delegation.epoch ? found : await this.#view(view, signal);
+            const found = await this.#viewOutside(view, signal);
+            return epoch === this.#delegation.writeEpoch ? found : await this.#view(view, signal);
           }
-          this.#delegation.seen(view);
           if (answer === undefined) await interruptible(this.refresh(), signal);
           else if (answer !== 'across') return answer;
         } catch (error) {
           // The delegation was returned while more of its records were being fetched.
-          if (epoch === this.#delegation.epoch || !isConflict(error)) throw error;
+          if (epoch === this.#delegation.writeEpoch || !isConflict(error)) throw error;
         }
       }
       await interruptible(this.sync(), signal);
@@ -324,12 +417,27 @@ export class VolumeChanges {
   }
 
   /**
+   * Sends a query outside the delegated subtrees to the shard. If it finds a delegated directory,
+   * the attributes come from the local copy, since the shard's may be older.
+   */
+  async #viewOutside<V extends View>(
+    view: V,
+    signal: AbortSignal | undefined,
+  ): Promise<ViewAnswers[V['view']]> {
+    const { session, address } = this.#options;
+    const answer = await session.view(address, view, signal);
+    const ino = 'attributes' in answer ? answer.attributes.ino : undefined;
+    if (ino === undefined || !this.#delegation.directories.has(ino)) return answer;
+    return { ...answer, ...(await this.#view({ view: 'attributes', ino }, signal)) };
+  }
+
+  /**
    * fsync: resolves when all earlier changes would survive the loss of this host. The shard has
    * applied them, or will apply them from the intent logs. Throws as {@link sync} does.
    */
   makeDurable(): Promise<void> {
     this.#writes.end();
-    return this.isWriteBack ? this.#sender.makeDurable() : this.sync();
+    return this.#delegation.isWritable ? this.#sender.makeDurable() : this.sync();
   }
 
   /** See VolumeSender.sync. */
@@ -338,43 +446,26 @@ export class VolumeChanges {
   }
 
   /**
-   * Resolves when other hosts' earlier changes to an inode are applied too. The query makes the
-   * host with its write delegation flush.
+   * Flushes and ends the write delegation of the whole volume. From then on everything goes to the
+   * shard. Subtree delegations are returned separately.
    */
-  async syncOthers(ino: InodeNumber): Promise<void> {
-    if (!this.#delegation.isWhole) await this.#view({ view: 'attributes', ino });
-  }
-
-  /**
-   * Flushes and ends the write delegation of the whole volume, because others want it or it is
-   * idle. From then on everything goes to the shard. Subtree delegations are recalled separately.
-   */
-  async end({ mayWait } = WAITING): Promise<void> {
+  async endWhole({ mayWait } = WAITING): Promise<void> {
     if (!this.#delegation.isWhole && !this.#gate.isClosed) return;
     await this.#ending(mayWait, async () => {
       if (!this.#delegation.isWhole) return;
       await this.#sendAll();
-      this.#delegation.end();
+      this.#delegation.endWrite();
     });
   }
 
-  /** Handles a recall of the volume's delegation. Resolves as {@link end} does. */
-  async recalled(): Promise<void> {
-    this.#delegation.wanted(ROOT_INODE);
-    await this.end();
+  /** Flushes, and returns one subtree delegation. Throws outages. */
+  returnDirectory(directory: InodeNumber): Promise<void> {
+    return this.#returns.add(directory);
   }
 
-  /** Returns one subtree delegation, or all of them without `directory`. Throws outages. */
-  async returnDelegation(directory?: InodeNumber, { mayWait } = WAITING): Promise<void> {
-    if (directory === undefined)
-      return this.#afterSending(mayWait, () => this.#delegation.returnDelegation());
-    this.#delegation.wanted(directory);
-    await this.#returns.add(directory);
-  }
-
-  /** As {@link returnDelegation}, unless programs here use the directory. */
-  async returnIfIdle(directory: InodeNumber): Promise<void> {
-    if (!this.#delegation.isInUse(directory)) await this.#returns.add(directory);
+  /** Flushes, and returns all subtree delegations. Throws outages. */
+  returnDirectories({ mayWait } = WAITING): Promise<void> {
+    return this.#afterSending(mayWait, () => this.#delegation.returnDirectories());
   }
 
   #afterSending(mayWait: boolean, returnDelegation: () => Promise<void>): Promise<void> {
@@ -384,11 +475,18 @@ export class VolumeChanges {
     });
   }
 
+  /** Returns the subtrees that an operation for the shard touches, or all if none can be identified. */
   #makeWayFor(operation: Operation): Promise<void> {
     const isOfNames = 'parent' in operation;
-    if (!this.isWriteBack || !isOfNames)
-      return this.returnDelegation(undefined, endingFor(operation));
-    return this.#afterSending(true, () => this.#delegation.makeWayFor(operation));
+    if (!this.#delegation.isWritable || !isOfNames)
+      return this.returnDirectories(endingFor(operation));
+    return this.#afterSending(true, async () => {
+      const { directories, local } = this.#delegation;
+      const touched =
+        directories.size > 1 ? await local?.directoriesAt(operation).catch(leaveRefusal) : [];
+      const own = touched?.filter((one) => this.#delegation.directories.has(one)) ?? [];
+      await this.#delegation.returnDirectories(own.length > 0 ? own : undefined);
+    });
   }
 
   /**
@@ -399,34 +497,33 @@ export class VolumeChanges {
     try {
       const lastChanges = this.#options.beforeOthersRead?.();
       if (mayWait && lastChanges !== undefined) await lastChanges;
-      await this.#gate.alone(end);
+      await this.#gate.exclusively(end);
     } finally {
       this.#endings -= 1;
     }
   }
 
   /**
-   * Downgrades the write delegation. Once this resolves, other hosts may read, and the local cache
-   * stays valid. See WriteDelegation.share.
+   * Flushes, and downgrades the write delegation of the volume. Once this resolves, other hosts may
+   * read, and the cache stays valid. Returns as Delegation.downgrade does.
    */
-  share(): Promise<boolean> {
-    this.#delegation.lookedAt();
-    this.#sharing ??= this.end()
-      .then(() => this.#delegation.share())
+  downgrade(): Promise<boolean> {
+    this.#downgrade ??= this.endWhole()
+      .then(() => this.#delegation.downgrade())
       .finally(() => {
-        this.#sharing = undefined;
+        this.#downgrade = undefined;
       });
-    return this.#sharing;
+    return this.#downgrade;
   }
 
   /**
    * Flushes and drops the local records, which may be old: the shard moves bytes without notice.
    */
   async refresh(): Promise<void> {
-    if (this.#delegation.known === undefined) return;
-    await this.#gate.alone(async () => {
+    if (this.#delegation.local === undefined) return;
+    await this.#gate.exclusively(async () => {
       await this.sync();
-      this.#delegation.forget();
+      this.#delegation.forgetRecords();
     });
   }
 
@@ -434,6 +531,7 @@ export class VolumeChanges {
   refused(reason: unknown): void {
     const steps = this.#options.log.stepsOf(this.address.volume);
     this.#options.session.changesLost(this.address.volume);
+    this.#loseBulk(reason);
     this.#options.onLost(reason);
     this.lost();
     if (this.#options.isForBulkOnly !== true) tellAfterRefusal(steps, this.#gate, this.#options);
@@ -441,7 +539,8 @@ export class VolumeChanges {
 
   /** Discards the unsent changes, because the session has ended or the volume was rolled back. */
   lost(): void {
-    this.#delegation.lose();
+    if (this.hasUnsent) this.#loseBulk();
+    this.#delegation.endWrite();
     this.#writes.end();
     this.#sender.lost();
   }
@@ -454,15 +553,8 @@ export class VolumeChanges {
   /** Stops without sending. The next process to open the log sends the rest. */
   abandon(): void {
     this.#sender.abandon();
-    this.#delegation.lose();
+    this.#delegation.endWrite();
     this.#writes.end();
-  }
-
-  get #isTrusted(): boolean {
-    const { session, address } = this.#options;
-    return (
-      session.trustedUntilMs(address.shard) > performance.now() && !this.#delegation.mayBeRevoked
-    );
   }
 
   /**
@@ -470,47 +562,50 @@ export class VolumeChanges {
    * delegation if it may have been revoked, if the shard's disk is nearly full, or if it would keep
    * a lock from another host.
    */
-  async #room(operation: Operation, context: RequestContext): Promise<void> {
+  async #throttle(operation: Operation, context: RequestContext): Promise<void> {
     const { session, log, address } = this.#options;
     const wait = (work: Promise<unknown>) => this.#before(operation, context, work);
     const isAwaited = this.#delegation.awaitedLocks.areTouchedBy(operation);
-    if (isAwaited || !session.hasAmpleSpace(address.shard) || this.#delegation.mayBeRevoked) {
+    if (isAwaited || !session.hasAmpleSpace(address.shard) || this.#delegation.mayWriteBeRevoked) {
       await wait(this.sync()); // this gives up in an outage
       const how = endingFor(operation);
-      if (!this.#delegation.isWhole) return wait(this.returnDelegation(undefined, how));
-      return wait(isAwaited ? this.share() : this.end(how));
+      if (!this.#delegation.isWhole) return wait(this.returnDirectories(how));
+      return wait(isAwaited ? this.downgrade() : this.endWhole(how));
     }
-    const { known } = this.#delegation;
-    if (known?.isFull === true) await wait(this.refresh());
-    else if (known?.isSpent === true)
+    const { local } = this.#delegation;
+    if (local?.isFull === true) await wait(this.refresh());
+    else if (local?.isSpent === true)
       await wait(this.#ending(false, () => this.sync().then(() => this.#delegation.renew())));
-    else if (known?.isCostly === true) await wait(this.sync().then(() => known.caughtUp()));
+    else if (local?.isCostly === true) await wait(this.sync().then(() => local.caughtUp()));
     else if (log.isFull(address.volume) || this.#sender.isStuck) await wait(this.sync());
     else this.#sender.sendWhenMuch();
     // Do not wait until all is sent, or the shard would be idle while the next changes are made.
-    while (this.isDelegated && this.#sender.isLate) await wait(this.#sender.sendOne());
+    while (this.#delegation.local !== undefined && this.#sender.isLate)
+      await wait(this.#sender.sendOne());
   }
 
-  /** Records a change that went to the shard, and requests a write delegation if one is due. */
-  #wish(operation: Operation, answer: OperationAnswer): void {
-    const place = placeOf(operation);
-    // While other subtrees are delegated, each lock in the shard costs a batch too.
-    const withLocks = this.isDelegated && place !== undefined && !this.#delegation.wasShared(place);
-    this.#lastChanges.add(operation, answer, { withLocks });
-    this.#delegation.othersAt(answer.othersAt ?? []);
-    if (place !== undefined && !this.#delegation.hasMadeWayFor(operation)) this.#askIfDue();
-  }
-
-  #askIfDue(): void {
+  /** Takes the leader's offer of a write delegation, together with those for other running changes. */
+  #offered(offer: DelegationOffer): void {
     const { session, address, hasRepeats } = this.#options;
-    if (this.#gate.isClosed || !this.#delegation.isDue || hasRepeats?.() === true) return;
+    const { isWhole, directories } = this.#delegation;
+    if (isWhole || (offer !== 'volume' && offer.some((top) => directories.has(top)))) return;
+    if (this.#offers !== undefined) return void this.#offers.push(offer);
+    if (this.#gate.isClosed || this.#endings > 0 || this.#isWaitedFor) return;
     // A downgrade in flight could reach the leader after a new request, and cancel the new grant.
-    if (this.#sharing !== undefined || !session.hasAmpleSpace(address.shard)) return;
-    const surplus = this.#delegation.surplus(this.#lastChanges);
-    const acquire = () => this.sync().then(() => this.#delegation.acquireFor(this.#lastChanges));
-    if (surplus.length === 0) this.#gate.inQuiet(acquire, QUIET_MS_MAX).catch(leaveRefusal);
-    else if (this.#endings === 0)
-      this.#returns.add(...surplus).then(() => this.#askIfDue(), leaveRefusal);
+    if (this.#downgrade !== undefined || hasRepeats?.() === true) return;
+    if (!session.hasAmpleSpace(address.shard)) return;
+    const offers = [offer];
+    this.#offers = offers;
+    const acquire = async (): Promise<void> => {
+      await this.sync();
+      await this.#delegation.acquireWrite(unionOf(offers));
+    };
+    this.#gate
+      .quiesced(acquire, DELEGATION_TUNING.quiesceMs)
+      .catch(leaveRefusal)
+      .finally(() => {
+        this.#offers = undefined;
+      });
   }
 
   #sendAll(): Promise<void> {
@@ -520,4 +615,11 @@ export class VolumeChanges {
       onLongOutage: (error) => this.#gate.turnAway(error),
     });
   }
+}
+
+/** The scope that covers all offers. The last one tells best whether the whole volume is free. */
+function unionOf(offers: readonly DelegationOffer[]): DelegationOffer {
+  if (offers.at(-1) === 'volume') return 'volume';
+  const tops = new Set(offers.flatMap((offer) => (offer === 'volume' ? [] : offer)));
+  return [...tops].slice(0, LIMITS.delegatedDirectoriesMax);
 }

@@ -32,7 +32,7 @@ describe('a delegated directory', () => {
   });
 
   const acquire = (around: InodeNumber): Operation => {
-    return { op: 'acquire-delegation', exclusive: true, around };
+    return { op: 'acquire-delegation', mode: 'write', directories: [around] };
   };
   const hold = (around: InodeNumber): unknown => shard.do(acquire(around)).delegation;
 
@@ -110,7 +110,7 @@ describe('a delegated directory', () => {
 
   it('stays delegated when its holder changes a name above it, unless the name leads to it', async () => {
     const around = shard.create('deep', { parent: theirs, kind: 'directory' }).ino;
-    shard.do({ op: 'acquire-delegation', exclusive: true, around, shared: [theirs] });
+    hold(around);
     const move = (name: string, newName: string) => {
       const parents = { parent: ROOT_INODE, newParent: ROOT_INODE };
       return execute({ op: 'rename', ...parents, name, newName, flag: 'exchange' });
@@ -160,7 +160,7 @@ describe('a delegated directory', () => {
     const change = { op: 'set-attributes', ino, mode: 0o600 } as const;
     expect(inTheWay({ view: 'attributes', ino })).toEqual([]);
     expect(shard.code(change, { session: other })).toBe('ok');
-    shard.do({ op: 'acquire-delegation' }, { session: other });
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: other });
     expect(shard.code(change)).toBe('DELEGATED');
   });
 
@@ -193,7 +193,7 @@ describe('a delegated directory', () => {
   it('is never a removed file', () => {
     const { ino } = shard.create('temporary');
     shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'temporary' });
-    const wish = { op: 'acquire-delegation', exclusive: true, around: ino, orFile: true } as const;
+    const wish = { op: 'acquire-delegation', mode: 'write', directories: [ino] } as const;
     expect(shard.do(wish).delegation).toEqual({ granted: false });
   });
 
@@ -273,7 +273,7 @@ describe('a delegated directory', () => {
     expect(shard.code({ op: 'create-snapshot', name: 's' }, by)).toBe('DELEGATED');
     expect(shard.code(create(theirs, 'a'), by)).toBe('ok');
     expect(shard.code(create(mine, 'a'))).toBe('ok');
-    shard.do({ op: 'return-delegation', directory: mine });
+    shard.do({ op: 'return-delegation', directories: [mine] });
     expect(shard.code(create(mine, 'b'), by)).toBe('ok');
   });
 
@@ -301,10 +301,10 @@ describe('a delegated directory', () => {
     beforeEach(() => {
       [first, second] = [shard.mkdir('1', theirs), shard.mkdir('2', theirs)];
       deep = shard.mkdir('deep', first);
-      shard.do({ ...acquire(deep), shared: [theirs] } as Operation);
+      hold(first);
     });
 
-    it('is the highest that no other session uses', async () => {
+    it('leaves its neighbours to other sessions', async () => {
       expect(await execute(create(first, 'a'))).toMatchObject({ ok: true });
       expect(await execute(create(second, 'a'))).toBe('outside');
       expect(send()).toBe('ok');
@@ -320,7 +320,7 @@ describe('a delegated directory', () => {
     });
 
     it('gives way to a higher one of the same session', () => {
-      expect(hold(second)).toEqual({ granted: true, directories: [mine, theirs] });
+      expect(hold(theirs)).toEqual({ granted: true, directories: [mine, theirs] });
     });
 
     it('is in the way of a listing that names it, and of no other', () => {
@@ -339,7 +339,7 @@ describe('a delegated directory', () => {
       ).toBeUndefined();
       shard.do({ ...move, newParent: mine });
       expect(hold(mine)).toEqual({ granted: true, directories: [mine] });
-      shard.do({ op: 'return-delegation', directory: mine });
+      shard.do({ op: 'return-delegation', directories: [mine] });
       expect(inTheWay({ view: 'attributes', ino: deep })).toEqual([]);
     });
   });
@@ -349,8 +349,7 @@ describe('a delegated directory', () => {
     const place = () => ({ parent: theirs, name: 'log' });
     const chmod = (): Operation => ({ op: 'set-attributes', ino: log, mode: 0o600 });
     const holdFile = (around: InodeNumber, session = shard.session): unknown =>
-      shard.do({ ...acquire(around), shared: [theirs], orFile: true } as Operation, { session })
-        .delegation;
+      shard.do(acquire(around), { session }).delegation;
     const changesOfItsName = (): Operation[] => [
       { op: 'rename', ...place(), newParent: mine, newName: 'moved', flag: 'replace' },
       {
@@ -380,12 +379,6 @@ describe('a delegated directory', () => {
       expect(send()).toBe('ok');
     });
 
-    it('is delegated only on request, and when its directory is not free', () => {
-      const { ino } = shard.create('free', { parent: shard.mkdir('free') });
-      expect(holdFile(ino)).not.toMatchObject({ directories: expect.arrayContaining([ino]) });
-      expect(shard.do(acquire(next), { session: other }).delegation).toEqual({ granted: false });
-    });
-
     it('blocks whoever reads it, or changes it or its name', () => {
       const holds = [{ session: shard.session, directory: log }];
       expect(inTheWay({ view: 'lookup', ...place() })).toEqual(holds);
@@ -405,7 +398,7 @@ describe('a delegated directory', () => {
   });
 
   it('is given to nobody while others may have cached what is in it', () => {
-    shard.do({ op: 'acquire-delegation' }, { session: other });
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: other });
     expect(shard.code(acquire(theirs))).toBe('DELEGATED');
     // Nobody has seen what is in this one.
     expect(shard.code(acquire(mine))).toBe('ok');
@@ -439,7 +432,7 @@ describe('a delegated directory', () => {
       expect(shard.code(fill(ino, 3_000), by)).toBe('ok');
       expect(shard.code(fill(ino, 1), by)).toBe('DELEGATED');
       expect(shard.code(fill(ino, 1))).toBe('DELEGATED');
-      shard.do({ op: 'return-delegation', directory: mine });
+      shard.do({ op: 'return-delegation', directories: [mine] });
       expect(shard.code(fill(ino, 1_000), by)).toBe('ok');
       expect(shard.code(fill(ino, 1), by)).toBe('EDQUOT');
       expect(hold(mine)).toEqual({ granted: false });

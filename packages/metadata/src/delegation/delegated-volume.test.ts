@@ -34,7 +34,7 @@ describe('a volume under a write delegation', () => {
   });
 
   const hold = (): void => {
-    shard.do({ op: 'acquire-delegation', exclusive: true });
+    shard.do({ op: 'acquire-delegation', mode: 'write' });
   };
 
   async function execute(operation: Operation): Promise<CommandResult | 'outside' | undefined> {

@@ -32,7 +32,7 @@ function writeOfChunk(ino: InodeNumber, extents = [chunkExtent(0, 15, 2)]): Batc
 }
 
 function hold(): DelegatedVolume {
-  shard.do({ op: 'acquire-delegation', exclusive: true });
+  shard.do({ op: 'acquire-delegation', mode: 'write' });
   return new DelegatedVolume({ session: shard.session, volume: shard.volume, ask });
 }
 
@@ -52,7 +52,7 @@ describe('what a holder asks for', () => {
   it('is few pages, too, for the inline bytes and the locks of such files', async () => {
     const inos = Array.from({ length: 300 }, (_, file) => shard.create(String(file)).ino);
     for (const ino of inos) shard.write(ino, inlineExtent(0, 'x'.repeat(2_000)));
-    shard.do({ op: 'acquire-delegation', exclusive: true });
+    shard.do({ op: 'acquire-delegation', mode: 'write' });
     const counted = vi.fn<typeof ask>(ask);
     const held = new DelegatedVolume({
       session: shard.session,

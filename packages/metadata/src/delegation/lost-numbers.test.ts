@@ -8,7 +8,7 @@ let sent: number;
 beforeEach(() => {
   shard = new TestShard();
   sent = shard.create('sent').ino;
-  shard.do({ op: 'acquire-delegation', exclusive: true });
+  shard.do({ op: 'acquire-delegation', mode: 'write' });
 });
 
 it('gives no number again that a host may have used before its session ended', () => {

@@ -64,7 +64,7 @@ describe.each([
         file('later');
       });
       shard.do(unlink('b'), { volume });
-      const { delegation } = shard.do({ op: 'acquire-delegation', exclusive: true }, { volume });
+      const { delegation } = shard.do({ op: 'acquire-delegation', mode: 'write' }, { volume });
       expect(delegation).toEqual({ granted: true });
       const held = new DelegatedVolume({
         session,

@@ -9,6 +9,7 @@ import { type Context, changeVolume, type InVolume, volumeOf } from '../context.
 const IN_TRASH: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'trash-volume',
   'untrash-volume',
+  'downgrade-delegation',
   'return-delegation',
   'leave-volume',
   'detach-volume',

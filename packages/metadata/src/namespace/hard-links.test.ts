@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { check } from '../check/check.ts';
 import { ownDirectoriesAt, whereIs } from '../delegation/delegated-directories.ts';
-import { positionOf } from '../no-cache/positions.ts';
+import { positionOf } from '../delegation/positions.ts';
 import { openSessionOf } from '../operations/sessions.ts';
 import { Transaction } from '../state/transaction.ts';
 import { TestShard } from '../test-shard.ts';
@@ -62,8 +62,8 @@ class Scene {
     if (act === 'exchange') this.#change(by, { ...rename, flag: 'exchange' });
     if (act === 'move') this.#change(by, { ...rename, name: 'sub', newName: 'sub' });
     if (act === 'hold')
-      shard.run({ op: 'acquire-delegation', exclusive: true, around: parent }, as);
-    if (act === 'return') shard.run({ op: 'return-delegation', directory: parent }, as);
+      shard.run({ op: 'acquire-delegation', mode: 'write', directories: [parent] }, as);
+    if (act === 'return') shard.run({ op: 'return-delegation', directories: [parent] }, as);
     const part = { op: 'stop-caching', ino: parent, isTree: which === 1 } as const;
     if (act === 'uncache') shard.run(part, { session: INTERNAL_SESSION });
   }
@@ -77,7 +77,7 @@ class Scene {
     const visitor = { transaction, volume: shard.volume, ordinal };
     if (whereIs(visitor, operation) === 'across')
       for (const directory of ownDirectoriesAt(visitor, operation))
-        shard.do({ op: 'return-delegation', directory }, { session });
+        shard.do({ op: 'return-delegation', directories: [directory] }, { session });
     shard.run(operation, { session });
   }
 }

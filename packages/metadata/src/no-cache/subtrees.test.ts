@@ -8,9 +8,9 @@ import {
   type SessionId,
 } from '@holdfast/protocol';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { noCacheSubtreesOf, positionOf } from '../delegation/positions.ts';
 import { Transaction } from '../state/transaction.ts';
 import { inlineExtent, TestShard } from '../test-shard.ts';
-import { noCacheSubtreesOf, positionOf } from './positions.ts';
 
 let shard: TestShard;
 let other: SessionId;
@@ -34,9 +34,9 @@ beforeEach(() => {
 const stop = (ino: InodeNumber, isTree = false): string =>
   shard.code({ op: 'stop-caching', ino, isTree }, { session: INTERNAL_SESSION });
 const otherCaches = (): unknown =>
-  shard.do({ op: 'acquire-delegation' }, { session: other }).delegation;
+  shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: other }).delegation;
 const hold = (around: InodeNumber): unknown =>
-  shard.do({ op: 'acquire-delegation', exclusive: true, around, orFile: true }).delegation;
+  shard.do({ op: 'acquire-delegation', mode: 'write', directories: [around] }).delegation;
 const touch = (ino: InodeNumber): string => shard.code({ op: 'set-attributes', ino, mtime: 'now' });
 const parts = (): unknown => noCacheSubtreesOf(shard.state, shard.volume).map(({ ino }) => ino);
 
@@ -67,7 +67,7 @@ describe('a no-cache subtree', () => {
       'DELEGATED',
       'ok',
     ]);
-    shard.do({ op: 'return-delegation', directory: top });
+    shard.do({ op: 'return-delegation', directories: [top] });
     otherCaches();
     expect(stop(top)).toBe('DELEGATED');
   });
@@ -189,7 +189,7 @@ describe('a no-cache subtree', () => {
 
   it('is not delegated as a whole, but a file in it is, without a recall', () => {
     stop(top);
-    expect(shard.do({ op: 'acquire-delegation', exclusive: true }).delegation?.granted).toBe(false);
+    expect(shard.do({ op: 'acquire-delegation', mode: 'write' }).delegation?.granted).toBe(false);
     otherCaches();
     expect(hold(top)).toEqual({ granted: false });
     expect(hold(file)).toEqual({ granted: true, directories: [file] });
@@ -203,14 +203,13 @@ describe('a no-cache subtree', () => {
     const resume = (): string =>
       shard.code({ op: 'resume-caching', ino: file }, { session: INTERNAL_SESSION });
     expect(resume()).toBe('DELEGATED');
-    shard.do({ op: 'return-delegation', directory: file });
+    shard.do({ op: 'return-delegation', directories: [file] });
     expect(resume()).toBe('ok');
   });
 
   it('uses up few inode numbers when a polled file is delegated again and again', () => {
     stop(file);
-    const wish = { exclusive: true, around: file, orFile: true, shared: [file] };
-    shard.do({ op: 'acquire-delegation', ...wish });
+    hold(file);
     expect(shard.create('next').ino - beside).toBe(1_025);
   });
 

@@ -117,7 +117,7 @@ describe("a volume with access 'single'", () => {
     const { shard, one, two } = single();
     const { ino } = shard.create('file');
     shard.do(TOUCH, one);
-    const acquire: Operation = { op: 'acquire-delegation' };
+    const acquire: Operation = { op: 'acquire-delegation', mode: 'read' };
     expect(shard.do(acquire, two)).toEqual({ delegation: { granted: false } });
     expect(shard.do(acquire, one)).toEqual({ delegation: { granted: true } });
     const readNs = shard.nowNs + 1n;
@@ -179,8 +179,8 @@ describe("a volume with access 'single'", () => {
   it('stays with the host that has it mounted, when no other keeps anything of it in memory', () => {
     const shard = new TestShard();
     const [user, other] = [{ session: shard.open(2) }, { session: shard.session }];
-    shard.do({ op: 'acquire-delegation' }, other);
-    shard.do({ op: 'acquire-delegation' }, user);
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, other);
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, user);
     const change: Operation = { op: 'set-access', access: 'single', attached: ['host-2'] };
     expect(() => shard.internal(change)).toThrow('DELEGATED');
     shard.do({ op: 'return-delegation' }, other);
@@ -202,7 +202,7 @@ describe("a volume with access 'single'", () => {
   it('stays with the host that has its write delegation, without a recall', () => {
     const shard = new TestShard();
     const [user, other] = [{ session: shard.open(2) }, { session: shard.session }];
-    shard.do({ op: 'acquire-delegation', exclusive: true }, user);
+    shard.do({ op: 'acquire-delegation', mode: 'write' }, user);
     shard.internal({ op: 'set-access', access: 'single', attached: [] });
     expect(shard.run(TOUCH, other)).toMatchObject({ detail: { usedBy: 'host-2' } });
     const steps = [{ timeNs: shard.nowNs, operation: TOUCH }];
@@ -228,7 +228,7 @@ describe("sessions that were there before a volume got access 'single'", () => {
     set('many');
     const taken = { code: 'ROLLED_BACK', detail: { isTaken: true } };
     expect(shard.run(TOUCH, idle)).toMatchObject(taken);
-    expect(shard.run({ op: 'acquire-delegation' }, idle)).toMatchObject(taken);
+    expect(shard.run({ op: 'acquire-delegation', mode: 'read' }, idle)).toMatchObject(taken);
     await expect(shard.view({ view: 'attributes', ino })).rejects.toMatchObject(taken);
     await shard.view({ view: 'attributes', ino, at: snapshot!.generation });
     shard.do(KNOWN, idle);
@@ -261,7 +261,7 @@ describe("sessions that were there before a volume got access 'single'", () => {
     const { shard, idle, other, set } = earlier();
     const command = { session: sessionId(3) };
     shard.do({ op: 'open-session', host: 'host-1' }, command);
-    shard.do({ op: 'acquire-delegation' }, command);
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, command);
     set('single', 'host-1');
     shard.do({ op: 'close-session' }, command);
     shard.do(KNOWN, other);

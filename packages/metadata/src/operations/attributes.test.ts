@@ -129,7 +129,7 @@ describe('note-accesses', () => {
   it('interrupts those who have the volume cached only when a time moves', () => {
     const shard = new TestShard();
     const { ino, ctimeNs } = shard.create('a');
-    shard.do({ op: 'acquire-delegation' }, { session: shard.open(2) });
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: shard.open(2) });
     const read = (readNs: bigint) =>
       shard.code({ op: 'note-accesses', accesses: [{ ino, readNs }] });
     expect(read(ctimeNs - 1n)).toBe('ok');

@@ -31,7 +31,7 @@ describe('intent logs of a session', () => {
   beforeEach(() => {
     shard = new TestShard();
     session = shard.open(2);
-    shard.do({ op: 'acquire-delegation', exclusive: true }, { session });
+    shard.do({ op: 'acquire-delegation', mode: 'write' }, { session });
     keep(EPOCH);
   });
 
@@ -117,9 +117,9 @@ describe('intent logs of a session', () => {
 
   it.each([true, false])(
     'wait for nobody who has got the volume since a shorter log was replayed (exclusive: %s)',
-    (exclusive) => {
+    (isWriter) => {
       shard.internal({ ...replay(0), batches: [] });
-      shard.do({ op: 'acquire-delegation', exclusive });
+      shard.do({ op: 'acquire-delegation', mode: isWriter ? 'write' : 'read' });
       expect(shard.internal({ ...replay(1), keepsDelegation: true }).refused).toContain(
         'no write delegation',
       );

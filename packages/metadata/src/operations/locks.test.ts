@@ -110,7 +110,7 @@ describe('posix locks', () => {
     expect(lock(posix('read', 1_000_000, END))).toBe('ENOLCK');
     expect(lock(posix('unlock', 0, 1))).toBe('ok');
     expect(lock(posix('read', 1_000_000, END))).toBe('ok');
-    shard.do({ op: 'acquire-delegation', exclusive: true });
+    shard.do({ op: 'acquire-delegation', mode: 'write' });
     const steps = [posix('unlock', 2_000_000, 2_000_001), posix('unlock', 2, 3)].map((one) => ({
       timeNs: shard.nowNs,
       operation: { op: 'set-lock', ino, lock: one } as const,

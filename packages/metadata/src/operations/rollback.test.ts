@@ -93,7 +93,7 @@ describe('a rollback', () => {
 
   it('waits for delegations, of which its new tree has none', () => {
     const shard = new RolledBack();
-    shard.do({ op: 'acquire-delegation' });
+    shard.do({ op: 'acquire-delegation', mode: 'read' });
     expect(shard.code(back(), BY_CLUSTER)).toBe('DELEGATED');
     shard.do({ op: 'return-delegation' });
     shard.back();

@@ -172,7 +172,7 @@ describe('exactly once', () => {
   it('does not keep an outage: the same request may succeed later', () => {
     const shard = new TestShard();
     const two = shard.open(2);
-    shard.do({ op: 'acquire-delegation' }, { session: two });
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: two });
     const command = shard.command(mkdir('a'), { answeredBelow: 0 });
     expect(apply(shard.state, command)).toMatchObject({ code: 'DELEGATED' });
     shard.do({ op: 'return-delegation' }, { session: two });

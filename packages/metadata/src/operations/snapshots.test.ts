@@ -86,7 +86,7 @@ describe('snapshots', () => {
     const shard = new TestShard();
     shard.do(snapshot('s'));
     const other = shard.open(2);
-    shard.do({ op: 'acquire-delegation' }, { session: other });
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: other });
     expect(await shard.viewCode({ view: 'space', at: 1 })).toBe('ok');
     expect(shard.code(snapshot('t'))).toBe('DELEGATED');
     expect(shard.code(snapshot('t'), { session: other })).toBe('ok');

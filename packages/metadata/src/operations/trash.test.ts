@@ -44,7 +44,7 @@ describe('a volume in the trash', () => {
     ] as const)
       expect(await shard.viewCode(view)).toBe('ENOENT');
     expect(shard.code({ op: 'unlink', parent: ROOT_INODE, name: 'a' })).toBe('ENOENT');
-    expect(shard.code({ op: 'acquire-delegation' })).toBe('ENOENT');
+    expect(shard.code({ op: 'acquire-delegation', mode: 'read' })).toBe('ENOENT');
     // What the cluster began before must not change it either.
     const snapshot: Operation = { op: 'create-snapshot', name: 'late' };
     expect(shard.code(snapshot, BY_CLUSTER)).toBe('ENOENT');
@@ -81,9 +81,9 @@ describe('a volume in the trash', () => {
   it.each([
     ['holds it, and may have changes to send', true],
     ['keeps in memory what it shows', false],
-  ])('waits for who %s', (_who, exclusive) => {
+  ])('waits for who %s', (_who, isWriter) => {
     const shard = new TestShard();
-    shard.do({ op: 'acquire-delegation', ...(exclusive && { exclusive }) });
+    shard.do({ op: 'acquire-delegation', mode: isWriter ? 'write' : 'read' });
     expect(shard.code(trash, BY_CLUSTER)).toBe('DELEGATED');
     shard.do({ op: 'return-delegation' });
     expect(shard.internal(trash)).toEqual({ snapshots: 0 });

@@ -115,7 +115,7 @@ describe('volumes', () => {
 });
 
 describe('delegation', () => {
-  const acquire: Operation = { op: 'acquire-delegation' };
+  const acquire: Operation = { op: 'acquire-delegation', mode: 'read' };
 
   it('is granted to as many sessions as may hold one, once to each', () => {
     const shard = new TestShard();
@@ -157,7 +157,7 @@ describe('delegation', () => {
   it('lets its holder change the volume, and orphans be released', () => {
     const shard = new TestShard();
     const two = shard.open(2);
-    shard.do({ op: 'acquire-delegation' }, { session: two });
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: two });
     const chmod: Operation = { op: 'set-attributes', ino: ROOT_INODE, mode: 0o700 };
     expect(shard.code(chmod, { session: two })).toBe('ok');
     expect(shard.code({ op: 'release-orphans', inos: [] })).toBe('ok');
@@ -180,7 +180,7 @@ describe('delegation', () => {
   it('ends with its session', () => {
     const shard = new TestShard();
     const two = shard.open(2);
-    shard.do({ op: 'acquire-delegation' }, { session: two });
+    shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: two });
     const chmod: Operation = { op: 'set-attributes', ino: ROOT_INODE, mode: 0o700 };
     expect(shard.code(chmod)).toBe('DELEGATED');
     shard.internal({ op: 'expire-session', expired: two });

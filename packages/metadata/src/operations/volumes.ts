@@ -13,10 +13,9 @@ import {
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
 import {
   checkDelegatedDirectories,
-  isDelegatedToOthers,
   returnDirectories,
 } from '../delegation/delegated-directories.ts';
-import { delegateDirectories } from '../delegation/grants.ts';
+import { delegateDirectories, isVolumeFree } from '../delegation/grants.ts';
 import { skipLostNumbers } from '../delegation/lost-numbers.ts';
 import {
   deadVolumeKey,
@@ -165,54 +164,57 @@ function sessionOf({ transaction }: InVolume, ordinal: number): SessionId {
   return open.session;
 }
 
-/** Grants the session a read, write or subtree delegation, or downgrades its write delegation. */
+/** See 'acquire-delegation'. */
 export function acquireDelegation(
   context: Context,
-  { exclusive, around, shared = [], orFile = false, steady = [] }: Of<'acquire-delegation'>,
+  { mode, directories }: Of<'acquire-delegation'>,
 ): OperationAnswer {
   const { ordinal } = context;
   if (ordinal === 0) throw new HoldfastError('FORBIDDEN', 'only a session holds a delegation');
-  if (!mayCache(context)) return { delegation: { granted: false } };
-  const { holders: held, isExclusive, noCache } = volumeOf(context);
-  const others = held.filter((other) => other !== ordinal && isOpen(context, other));
-  if (exclusive === true) {
-    // A batch must not wait for another shard.
-    if (context.transaction.restsOnPart(context.volume)) return { delegation: { granted: false } };
-    if (around === undefined) {
-      const granted = others.length === 0 && !isDelegatedToOthers(context) && noCache.length === 0;
-      if (granted)
-        changeVolume(context, { holders: [ordinal], isExclusive: true, delegatedDirectories: [] });
-      return { delegation: { granted } };
-    }
-    const wish = { around, shared, orFile, steady };
-    const directories = delegateDirectories(context, wish, () => checkDelegation(context));
-    return { delegation: directories ? { granted: true, directories } : { granted: false } };
+  if (!mayCache(context)) return NOT_GRANTED;
+  if (mode === 'write' && directories === undefined) {
+    if (!isVolumeFree(context)) return NOT_GRANTED;
+    changeVolume(context, { holders: [ordinal], isExclusive: true, delegatedDirectories: [] });
+    return { delegation: { granted: true } };
   }
-  const delegation = { granted: true, ...(noCache.length > 0 && { hasNoCache: true }) };
-  if (held.includes(ordinal)) {
-    if (isExclusive && exclusive === false) changeVolume(context, { isExclusive: false });
-    return { delegation };
+  if (mode === 'write') {
+    const all = delegateDirectories(context, directories ?? [], () => checkDelegation(context));
+    return all === undefined ? NOT_GRANTED : { delegation: { granted: true, directories: all } };
   }
-  if (others.length >= LIMITS.delegationHoldersMax) return { delegation: { granted: false } };
-  changeVolume(context, { holders: [...others, ordinal], isExclusive: false });
-  return { delegation };
+  const { holders, noCache } = volumeOf(context);
+  if (!holders.includes(ordinal)) {
+    const others = holders.filter((other) => isOpen(context, other));
+    if (others.length >= LIMITS.delegationHoldersMax) return NOT_GRANTED;
+    changeVolume(context, { holders: [...others, ordinal], isExclusive: false });
+  }
+  return { delegation: { granted: true, ...(noCache.length > 0 && { hasNoCache: true }) } };
+}
+
+const NOT_GRANTED: OperationAnswer = { delegation: { granted: false } };
+
+/** See 'downgrade-delegation'. */
+export function downgradeDelegation(context: Context): OperationAnswer {
+  const { holders, isExclusive } = volumeOf(context);
+  if (isExclusive && holders.includes(context.ordinal))
+    changeVolume(context, { isExclusive: false });
+  return {};
 }
 
 /** Ends a session's delegation, by default the sender's. Has no effect if it has none. */
 export function returnDelegation(
   context: Context,
-  { of, directory, also = [], intents = 0, isLost = false }: Omit<Of<'return-delegation'>, 'op'>,
+  { of, directories, intents = 0, isLost = false }: Omit<Of<'return-delegation'>, 'op'>,
 ): OperationAnswer {
   if (of !== undefined && context.session !== INTERNAL_SESSION)
     throw new HoldfastError('FORBIDDEN', 'only the leader of the shard does this');
   const { transaction } = context;
   // A read delegation can always be revoked. For a writer, the intent logs must be replayed first.
-  const isOfWriter = directory !== undefined || volumeOf(context).isExclusive || intents > 0;
+  const isOfWriter = directories !== undefined || volumeOf(context).isExclusive || intents > 0;
   if (of !== undefined && isOfWriter) checkReplayed(transaction, of, intents);
   const holder =
     of === undefined ? context.ordinal : transaction.read(SESSION, sessionKey(of))?.ordinal;
-  if (holder !== undefined && directory !== undefined) {
-    returnDirectories(context, holder, [directory, ...also]);
+  if (holder !== undefined && directories !== undefined) {
+    returnDirectories(context, holder, directories);
     return {};
   }
   if (holder !== undefined && intents > 0) returnDirectories(context, holder);

@@ -25,6 +25,7 @@ import type { Transaction } from '../state/transaction.ts';
  */
 const BESIDE_USE: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'acquire-delegation',
+  'downgrade-delegation',
   'return-delegation',
   'leave-volume',
   'acknowledge-rollback',

@@ -163,7 +163,7 @@ describe('inline mover', () => {
   it('moves under a delegation without its holder noticing', async () => {
     world = new InlineWorld();
     const ino = world.file('a');
-    world.do({ op: 'acquire-delegation' });
+    world.do({ op: 'acquire-delegation', mode: 'read' });
     world.write(ino, 0, 'bytes');
     world.pass(1000);
     world.mover.start();

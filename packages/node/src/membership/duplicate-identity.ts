@@ -1,6 +1,6 @@
 /**
  * Refuses a start beside a twin: another process with this peer's identity, as on a clone of its host. Raft counts
- * the two as one voter, so each would lack what the other has promised. See docs/decisions/0027-twins.md.
+ * the two as one voter, so each would lack what the other has promised. See docs/decisions/0027-duplicate-identities.md.
  */
 import { join } from 'node:path';
 import { readIfPresent, writeDurably } from '@holdfast/durable';

@@ -14,7 +14,7 @@ afterEach(stop);
 it('asks a quorum for the records of a holder unless it has applied what the holder has seen', async () => {
   const on = await start(1);
   const session = await new VolumeSession(on, 'a').open();
-  await session.execute({ op: 'acquire-delegation', exclusive: true });
+  await session.execute({ op: 'acquire-delegation', mode: 'write' });
   const barrier = vi.spyOn((await on.cluster.leader(SHARD)).driver, 'readBarrier');
   // The peer's own work asks too, but without a caller's signal.
   const ofLooks = () => barrier.mock.calls.filter(([, options]) => options?.signal !== undefined);
@@ -33,7 +33,7 @@ it('sends a question for records that waits for a recall to the next leader', as
   const on = await start(3, { recallWaitMs: 10_000 });
   const earlier = await new VolumeSession(on, 'a').open();
   const holder = await new VolumeSession(on, 'b').open();
-  await holder.execute({ op: 'acquire-delegation', exclusive: true });
+  await holder.execute({ op: 'acquire-delegation', mode: 'write' });
   const { number, driver } = await on.cluster.leader(SHARD);
   const service = on.shards.get(number)!.service(SHARD);
   const view = { view: 'records', from: new Uint8Array(5), count: 1, since: 1 } as const;
@@ -46,7 +46,7 @@ it('does not wait for a session that has ended right after it was in the way', a
   const on = await start(1, { recallWaitMs: 10_000 });
   const silent = await new VolumeSession(on, 'a').open();
   const writer = await new VolumeSession(on, 'b').open();
-  await silent.execute({ op: 'acquire-delegation' });
+  await silent.execute({ op: 'acquire-delegation', mode: 'read' });
   const { number, driver } = await on.cluster.leader(SHARD);
   const service = on.shards.get(number)!.service(SHARD);
   const propose = driver.propose.bind(driver);
@@ -65,7 +65,7 @@ it('repeats a recall as soon as the next process of the holder is heard', async 
   const on = await start(1, { recallWaitMs: 10_000 });
   const holder = await new VolumeSession(on, 'a').open();
   const other = await new VolumeSession(on, 'b').open();
-  await holder.execute({ op: 'acquire-delegation', exclusive: true });
+  await holder.execute({ op: 'acquire-delegation', mode: 'write' });
   await holder.endProcess();
   // That process may not live until the recall is due again.
   vi.useFakeTimers({ toFake: ['setInterval'] });
@@ -89,7 +89,7 @@ it('has the holder of a volume confirm its lock, and recalls nothing for that', 
   const ino = ROOT_INODE;
   const lock = { family: 'posix', type: 'write', start: 0, end: 1, owner: '1', pid: 0 } as const;
   await worker.execute({ op: 'set-lock', ino, lock });
-  await worker.execute({ op: 'acquire-delegation', exclusive: true });
+  await worker.execute({ op: 'acquire-delegation', mode: 'write' });
 
   for (const isKept of [true, false]) {
     worker.notices.length = 0;

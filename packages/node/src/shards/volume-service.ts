@@ -1,28 +1,30 @@
 /** Takes the calls of clients on the leader of a volume shard. */
-import type { LeaderChange, ShardCallOptions } from '@holdfast/consensus';
+import type { LeaderChange, ShardCallOptions, ShardHost } from '@holdfast/consensus';
 import {
   BaseMemory,
-  changesNoCache,
   conflictingDelegations,
+  type FreedPlace,
   intentLogsOf,
   lockHolders,
   type PartialClonesParts,
   planAdoption,
+  type QueryBase,
   repeatedBatch,
   type ViewRequest,
   viewWithBase,
   writerToAsk,
 } from '@holdfast/metadata';
 import {
+  type ChunkId,
   type Command,
   type CommandResult,
+  DELEGATION_TUNING,
   encode,
   HoldfastError,
   INTERNAL_SESSION,
   LIMITS,
   type Operation,
   type OperationAnswer,
-  ROOT_INODE,
   ROOT_VOLUME,
   type SessionId,
   type ShardId,
@@ -34,17 +36,19 @@ import { InlineMover } from '../inline/inline-mover.ts';
 import type { InlineDestination } from '../inline/options.ts';
 import { BaseCopier } from './clones/base-copier.ts';
 import { toldAsOutage } from './clones/base-outage.ts';
-import { withHints, withSteady } from './delegations/hints.ts';
-import { IdleRecalls } from './delegations/idle-recalls.ts';
+import { Delegator } from './delegations/delegator.ts';
 import { DelegationRecalls, type Recallable } from './delegations/recalls.ts';
-import { RecentWriters } from './delegations/recent-writers.ts';
 import { Revocations } from './delegations/revocations.ts';
 import { StoreAllowance } from './free-space/enospc-reserve.ts';
 import { Housekeeping } from './gc/housekeeping.ts';
-import { expireSilent, type ReplayOptions } from './intent-log/replay.ts';
-import { NoCacheSubtrees } from './no-cache/no-cache-subtrees.ts';
+import {
+  expireSilent,
+  type ReplayOptions,
+  type SyncedLoss,
+  type TakeIntents,
+} from './intent-log/replay.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
-import { BlockedVolumes } from './sessions/blocked-volumes.ts';
+import { type BlockedVolume, BlockedVolumes } from './sessions/blocked-volumes.ts';
 import { SessionCallbacks } from './sessions/callbacks.ts';
 import {
   type SessionChannel,
@@ -55,7 +59,39 @@ import {
 import { LockWaits } from './sessions/lock-waits.ts';
 import { waitUntilLeft } from './sessions/single-host.ts';
 import type { VolumeShard } from './shard.ts';
-import type { VolumeServiceOptions } from './volume-service-options.ts';
+
+/** What {@link VolumeService} works with. */
+export interface VolumeServiceOptions {
+  readonly host: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
+  readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
+  /** See Housekeeping; when absent, this replica is asked alone. */
+  readonly confirmFreed?: (
+    shard: ShardId,
+    freed: readonly FreedPlace[],
+  ) => Promise<ReadonlySet<number>>;
+  /** See HousekeepingOptions.onRefusal. */
+  readonly onReclaimRefused?: (shard: ShardId, error: HoldfastError) => void;
+  /** Queries snapshots in other shards that have clones in this one. If absent: NO_QUORUM. */
+  readonly queryBase?: QueryBase;
+  /** Reads intent logs, wherever they are. NO_QUORUM when absent. */
+  readonly takeIntents?: TakeIntents;
+  /** Called when intent logs are gone, or cannot be replayed. */
+  readonly onSyncedLost?: (loss: SyncedLoss) => void;
+  /** Called when a volume has waited for one session for `recallWaitMs`. */
+  readonly onBlocked?: (blocked: BlockedVolume) => void;
+  /** Where inline writes are eventually moved. If absent, they stay in the metadata. */
+  readonly inline?: InlineDestination;
+  /** Milliseconds of a monotonic clock. */
+  readonly now?: () => number;
+  /** Nanoseconds since the epoch. */
+  readonly nowNs?: () => bigint;
+  /** See SessionLeasesOptions. */
+  readonly isPeerDown?: (host: string) => boolean;
+  readonly leaseMs?: number;
+  readonly collectGraceMs?: number;
+  /** Milliseconds that a request waits for a recall. Default: LIMITS.operationWaitMs. */
+  readonly recallWaitMs?: number;
+}
 
 /** What the leader of one volume shard does for its clients, and for the shard itself. */
 export class VolumeService {
@@ -64,10 +100,8 @@ export class VolumeService {
   readonly leases: SessionLeases;
   readonly blocked: BlockedVolumes;
   readonly #recalls: DelegationRecalls;
-  readonly #writers = new RecentWriters(() => this.#now());
   readonly #stores = new StoreAllowance();
-  readonly #noCache: NoCacheSubtrees;
-  readonly #idle: IdleRecalls;
+  readonly #delegator: Delegator;
   readonly #callbacks: SessionCallbacks;
   readonly #revocations: Revocations;
   readonly #lockWaits: LockWaits;
@@ -110,8 +144,7 @@ export class VolumeService {
     this.blocked = this.#watchForBlocked();
     this.#revocations = new Revocations(replay, this.leases);
     this.#recalls = new DelegationRecalls((session, what) => this.#recall(session, what));
-    this.#noCache = new NoCacheSubtrees({ state, run: this.run.bind(this), nowMs: this.#now });
-    this.#idle = new IdleRecalls(state, this.leases, this.#writers);
+    this.#delegator = this.#makeDelegator();
     this.#callbacks = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
     this.#housekeeping = new Housekeeping({
@@ -136,6 +169,16 @@ export class VolumeService {
       this.blocked.applied(command);
       this.#callbacks.applied(command);
       this.#lockWaits.applied(command);
+    });
+  }
+
+  #makeDelegator(): Delegator {
+    return new Delegator({
+      state: this.#shard.state,
+      run: (volume, operation) => this.run(volume, operation),
+      notify: (session, notice) => this.leases.notify(session, notice),
+      isRecalling: (volume) => this.#recalls.isWanted(volume),
+      nowMs: this.#now,
     });
   }
 
@@ -214,7 +257,7 @@ export class VolumeService {
     this.leases.resign();
     this.#recalls.release();
     this.blocked.forget();
-    this.#noCache.forget();
+    this.#delegator.forget();
     this.#callbacks.release();
     this.#lockWaits.release();
     void this.#housekeeping.stop();
@@ -275,30 +318,20 @@ export class VolumeService {
     if (data.byteLength > LIMITS.entryBytesMax) {
       throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);
     }
-    // Grant nothing during a recall, or new readers could starve the writer.
     const { operation } = command;
-    const isWanted = this.#recalls.isWanted(command.volume);
-    const sources = {
-      state: this.#shard.state,
-      writers: this.#writers,
-      lockWaits: this.#lockWaits,
-      leases: this.leases,
-    };
-    if (operation.op === 'acquire-delegation' && operation.exclusive === true) {
-      const acquired = await this.#acquireWriteDelegation(command, { isWanted, signal });
-      this.#idle.answered(command, acquired);
-      return withHints(sources, command, acquired);
-    }
-    const isToCache = operation.op === 'acquire-delegation' && operation.exclusive !== false;
-    if (isToCache && (isWanted || this.#writers.isBesideAnother(command))) return NOT_GRANTED;
+    const mode = operation.op === 'acquire-delegation' ? operation.mode : undefined;
+    if (isLeader && mode === 'read' && !this.#delegator.mayCache(command)) return NOT_GRANTED;
+    const withHints = isLeader ? this.#delegator.arrived(command) : undefined;
     const waitMs = operation.op === 'attach-volume' ? ATTACH_WAIT_MS : undefined;
-    const steady = isLeader ? this.#noCache.changed(command) : [];
-    if (isLeader) this.#idle.note(command, this.#now());
-    const result = () => this.#execute(command, data, { signal, waitMs }).then(withSteady(steady));
-    // A change in a no-cache subtree disturbs nobody, so its session does not count as a writer.
-    if (isLeader && changesNoCache(this.#shard.state, command)) return result();
-    this.#writers.note(command);
-    return withHints(sources, command, await result().finally(() => this.#writers.note(command)));
+    const result = await (mode === 'write'
+      ? this.#acquireWriteDelegation(command, signal)
+      : this.#execute(command, data, { signal, waitMs }));
+    if (!result.ok) return result;
+    const answer = withHints?.(result.answer) ?? result.answer;
+    const { delegation } = answer;
+    const awaited = delegation?.granted === true ? this.#lockWaits.awaitedOf(command) : [];
+    if (delegation === undefined || awaited.length === 0) return { ok: true, answer };
+    return { ok: true, answer: { ...answer, delegation: { ...delegation, awaited } } };
   }
 
   /**
@@ -308,13 +341,13 @@ export class VolumeService {
    */
   async #acquireWriteDelegation(
     command: Command,
-    { isWanted, signal }: { readonly isWanted: boolean; readonly signal: AbortSignal | undefined },
+    signal: AbortSignal | undefined,
   ): Promise<CommandResult> {
-    const nothing = { op: 'acquire-delegation', exclusive: true, around: ROOT_INODE } as const;
+    const nothing = { op: 'acquire-delegation', mode: 'write', directories: [] } as const;
     const refused = { ...command, operation: nothing };
-    for (const one of isWanted ? [refused] : [command, refused]) {
+    for (const one of this.#recalls.isWanted(command.volume) ? [refused] : [command, refused]) {
       try {
-        const waitMs = one === command ? ACQUIRE_WAIT_MS : 0;
+        const waitMs = one === command ? DELEGATION_TUNING.acquireWaitMs : 0;
         return await this.#execute(one, encode(one), { signal, waitMs });
       } catch (error) {
         if (!isDelegated(error)) throw error;
@@ -400,7 +433,7 @@ export class VolumeService {
     const answer = await this.#retryAfterRecall({ volume, signal, waitMs }, async () => {
       if (!this.#isNewEnoughFor(view))
         await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
-      this.#noCache.looked(volume, session, view);
+      this.#delegator.queried(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
       const holds = conflictingDelegations(this.#shard.state, call);
       writers = writer === undefined ? holds.map((hold) => hold.session) : [writer];
@@ -545,9 +578,6 @@ const ATTACH_WAIT_MS = 3_000;
 const BLOCKED_WAIT_MS = 500;
 
 const NOT_GRANTED: CommandResult = { ok: true, answer: { delegation: { granted: false } } };
-
-/** Milliseconds that a request for a write delegation waits. The session's changes wait with it. */
-const ACQUIRE_WAIT_MS = 1_000;
 
 /** The most proposals of one command. Normally the first fetch gets all that it lacks. */
 const ADOPTIONS_MAX = 8;

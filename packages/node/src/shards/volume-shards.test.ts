@@ -154,7 +154,9 @@ describe('volume shards', () => {
     const look = { session: first.id, volume: 0, view: { view: 'attributes', ino: ROOT_INODE } };
     await expect(first.call('meta.view', look)).rejects.toMatchObject({ code: 'ENOENT' });
     const second = await new VolumeSession(on, 'b').open();
-    expect(await second.execute({ op: 'acquire-delegation' })).toMatchObject({ ok: true });
+    expect(await second.execute({ op: 'acquire-delegation', mode: 'read' })).toMatchObject({
+      ok: true,
+    });
   });
 
   it('tells nobody but its sender of a command that was refused or answered before', async () => {
@@ -183,7 +185,7 @@ describe('volume shards', () => {
       await new VolumeSession(on, 'a').open(),
       await new VolumeSession(on, 'b').open(),
     ];
-    const delegation = await silent.execute({ op: 'acquire-delegation' });
+    const delegation = await silent.execute({ op: 'acquire-delegation', mode: 'read' });
     expect(delegation).toMatchObject({ answer: { delegation: { granted: true } } });
     const beating = setInterval(() => void alive.keepalive().catch(() => {}), 100);
     // Silent from the moment on when it is asked to give its delegation back.
@@ -206,7 +208,7 @@ describe('volume shards', () => {
     const beating = setInterval(() => {
       for (const session of [mount, other]) void session.keepalive(true).catch(() => {});
     }, 100);
-    await mount.execute({ op: 'acquire-delegation' });
+    await mount.execute({ op: 'acquire-delegation', mode: 'read' });
     clearInterval(beating);
     for (const session of [mount, other]) await session.endProcess();
     expect(await other.create('after')).toMatchObject({ ok: true });
@@ -246,7 +248,7 @@ describe('volume shards', () => {
       await new VolumeSession(on, 'b').open(),
     ];
     const second = await new VolumeSession(on, 'c').open();
-    const acquire = { op: 'acquire-delegation' } as const;
+    const acquire = { op: 'acquire-delegation', mode: 'read' } as const;
     await holder.execute(acquire);
     await second.execute(acquire);
     expect(await other.names()).toEqual([]);
@@ -292,7 +294,7 @@ describe('volume shards', () => {
       await new VolumeSession(on, 'a').open(),
       await new VolumeSession(on, 'b').open(),
     ];
-    expect(await holder.execute({ op: 'acquire-delegation', exclusive: true })).toMatchObject({
+    expect(await holder.execute({ op: 'acquire-delegation', mode: 'write' })).toMatchObject({
       answer: { delegation: { granted: true } },
     });
     const order: string[] = [];
@@ -319,7 +321,7 @@ describe('volume shards', () => {
   it('answers a batch that has taken effect, and comes again, without another entry in the log', async () => {
     const on = await start(1);
     const holder = await new VolumeSession(on, 'a').open();
-    await holder.execute({ op: 'acquire-delegation', exclusive: true });
+    await holder.execute({ op: 'acquire-delegation', mode: 'write' });
     const operation = { op: 'create', ...ROOT, name: 'once', ...FILE } as const;
     const batch = { op: 'batch', steps: [{ timeNs: 1n, operation }], nextInode: 3 } as const;
     expect(await holder.execute(batch, VOLUME, 9)).toMatchObject({ ok: true });
@@ -336,7 +338,7 @@ describe('volume shards', () => {
       await new VolumeSession(on, 'a').open(),
       await new VolumeSession(on, 'b').open(),
     ];
-    await holder.execute({ op: 'acquire-delegation', exclusive: true });
+    await holder.execute({ op: 'acquire-delegation', mode: 'write' });
     const order: string[] = [];
     holder.onRecall = () => {
       holder.onRecall = () => {
@@ -345,7 +347,7 @@ describe('volume shards', () => {
         void holder.execute({ op: 'return-delegation' });
       };
       order.push('asked');
-      void holder.execute({ op: 'acquire-delegation', exclusive: false });
+      void holder.execute({ op: 'downgrade-delegation' });
     };
     expect(await other.names()).toEqual([]);
     order.push('looked');
@@ -368,7 +370,7 @@ describe('volume shards', () => {
     } as const;
     await holder.execute(make);
     const around = (ROOT_INODE + 1) as InodeNumber;
-    const ask = { op: 'acquire-delegation', exclusive: true, around } as const;
+    const ask = { op: 'acquire-delegation', mode: 'write', directories: [around] } as const;
     const granted = { answer: { delegation: { granted: true, directories: [around] } } };
     expect(await holder.execute(ask, VOLUME, 500)).toMatchObject(granted);
     // Listing ahead does not count as wanting it.
@@ -384,7 +386,7 @@ describe('volume shards', () => {
     holder.onRecall = () => {
       void (async () => {
         answers.push(await holder.execute(ask, VOLUME, 500), await holder.execute(ask));
-        await holder.execute({ op: 'return-delegation', directory: around });
+        await holder.execute({ op: 'return-delegation', directories: [around] });
       })();
     };
     await other.execute({ ...make, parent: around });
@@ -398,7 +400,7 @@ describe('volume shards', () => {
       await new VolumeSession(on, 'a').open(),
       await new VolumeSession(on, 'b').open(),
     ];
-    await holder.execute({ op: 'acquire-delegation' });
+    await holder.execute({ op: 'acquire-delegation', mode: 'read' });
     await holder.create('then');
     const taken = await holder.execute({ op: 'create-snapshot', name: 's' });
     const at = taken.ok ? taken.answer.snapshot!.generation : 0;
@@ -424,7 +426,7 @@ describe('volume shards', () => {
       await new VolumeSession(on, 'a').open(),
       await new VolumeSession(on, 'b').open(),
     ];
-    await holder.execute({ op: 'acquire-delegation' });
+    await holder.execute({ op: 'acquire-delegation', mode: 'read' });
     await expect(other.create('x')).rejects.toMatchObject({
       code: 'DELEGATED',
       detail: { sessions: [holder.id] },

@@ -42,8 +42,8 @@ import type { Inspection } from './integrity/state-guard.ts';
 import { ownerName, serveIntents } from './intent-log/service.ts';
 import type { BlockedVolume } from './sessions/blocked-volumes.ts';
 import { VolumeShard } from './shard.ts';
+import type { VolumeServiceOptions } from './volume-service.ts';
 import { VolumeService } from './volume-service.ts';
-import type { VolumeServiceOptions } from './volume-service-options.ts';
 
 /** Options of {@link VolumeShards}. */
 export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'host'>, LevelStoreOptions {

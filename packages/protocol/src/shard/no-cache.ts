@@ -1,6 +1,6 @@
 /**
  * No-cache subtrees: parts of a volume that no host caches, because several hosts keep changing
- * them (docs/decisions/0016-uncached-parts.md).
+ * them (docs/decisions/0016-no-cache-subtrees.md).
  */
 import type { InodeNumber } from '../ids.ts';
 

@@ -270,41 +270,28 @@ export type Operation =
   | { readonly op: 'expire-session'; readonly expired: SessionId; readonly intents?: number }
   | IntentOperation
   /**
-   * Acquires a read delegation: the right to cache the volume. Several sessions may hold one. While
-   * another session does, any operation that changes cacheable state is refused with DELEGATED,
-   * whose detail lists the conflicting `sessions`. Not granted if there are already
-   * delegationHoldersMax holders.
+   * Acquires a delegation, or answers that it is not granted.
+   *
+   * A read delegation is the right to cache the volume, and up to delegationHoldersMax sessions have
+   * one. While another session does, any operation that changes cacheable state is refused with
+   * DELEGATED, whose detail lists the conflicting `sessions`.
+   *
+   * A write delegation is the right to apply changes locally and write them back later (see
+   * 'batch'). That of the whole volume is granted only to a session that is alone in it. None is
+   * granted while a clone is being copied from another shard.
    */
   | {
       readonly op: 'acquire-delegation';
+      readonly mode: 'read' | 'write';
       /**
-       * True requests a write delegation: the right to change the volume locally and write back
-       * later (see 'batch'). It is granted only to a session that is alone in the volume, and not
-       * while a clone is being copied from another shard. Other sessions' requests wait until it is
-       * returned. False downgrades it to a read delegation.
+       * Limits a write delegation to the subtrees of these directories or files, at most
+       * delegatedDirectoriesMax. They are tried in order, and those that overlap another session's
+       * are left out. Naming one that the session has renews its inode numbers and quota grant.
        */
-      readonly exclusive?: boolean;
-      /**
-       * With `exclusive`: requests only a subtree delegation, for the highest directory above this
-       * inode that contains nothing delegated to others. Others may use the rest of the volume.
-       * `delegation.directories` in the reply lists all of the session's subtrees.
-       */
-      readonly around?: InodeNumber;
-      /**
-       * With `around`: at most delegatedDirectoriesMax directories and files that others are known to
-       * use. A subtree beside or below them is preferred.
-       */
-      readonly shared?: readonly InodeNumber[];
-      /**
-       * With `around`: delegate only that file if its directory is unavailable or used by others.
-       */
-      readonly orFile?: boolean;
-      /**
-       * With `around`: the hot set, at most delegatedDirectoriesMax further directories and files to
-       * delegate. They may exceed delegatedOnTrialMax. Those in `shared` are skipped.
-       */
-      readonly steady?: readonly InodeNumber[];
+      readonly directories?: readonly InodeNumber[];
     }
+  /** Turns the session's write delegation of the whole volume, if any, into a read delegation. */
+  | { readonly op: 'downgrade-delegation' }
   /**
    * Writes back the changes made under a write delegation, in order, all or none. The session has
    * already validated each step, so a refusal means that its state has diverged from the shard's.
@@ -318,7 +305,7 @@ export type Operation =
       readonly nextInode: number;
     }
   /**
-   * Returns the session's delegation, or with `directory` only that subtree delegation. `of` is
+   * Returns the session's delegation, or with `directories` only those subtrees. `of` is
    * internal: the leader revokes the delegation of a session that has been silent for a whole
    * lease. `intents` is as in 'expire-session'.
    */
@@ -326,9 +313,8 @@ export type Operation =
       readonly op: 'return-delegation';
       readonly of?: SessionId;
       readonly intents?: number;
-      readonly directory?: InodeNumber;
-      /** With `directory`: further ones, delegatedDirectoriesMax at most. */
-      readonly also?: readonly InodeNumber[];
+      /** At most delegatedDirectoriesMax. */
+      readonly directories?: readonly InodeNumber[];
       /**
        * Ends only the volume's write delegation, whose unsent changes are lost. Their inode numbers
        * are skipped.
@@ -361,6 +347,7 @@ export const BESIDE_DELEGATION: ReadonlySet<OperationName> = new Set<OperationNa
   'leave-volume',
   'use-alone',
   'acquire-delegation',
+  'downgrade-delegation',
   'return-delegation',
   'acknowledge-rollback',
   'release-orphans',
@@ -423,6 +410,9 @@ export interface Command {
   readonly operation: Operation;
 }
 
+/** The scope for a write delegation: the whole volume, or `directories` as in 'acquire-delegation'. */
+export type DelegationOffer = 'volume' | readonly InodeNumber[];
+
 /** The reply to an operation that succeeded. Unused fields are absent. */
 export interface OperationAnswer extends LockAnswer {
   /** Of the inode made, changed, moved or unlinked, after the change. */
@@ -440,6 +430,7 @@ export interface OperationAnswer extends LockAnswer {
   readonly directories?: readonly Attributes[];
   readonly delegation?: {
     readonly granted: boolean;
+    /** All of the session's subtrees. Absent for a delegation of the whole volume. */
     readonly directories?: readonly InodeNumber[];
     /** Added by the leader: other sessions have one too. */
     readonly isShared?: boolean;
@@ -450,13 +441,8 @@ export interface OperationAnswer extends LockAnswer {
     /** The volume has no-cache subtrees, so replies may say `isNoCache` despite the delegation. */
     readonly hasNoCache?: boolean;
   };
-  /** Added by the leader to a change of files: the `placeOf` of other sessions' recent changes. */
-  readonly othersAt?: readonly InodeNumber[];
-  /**
-   * Added by the leader: the hot set. These are places of this change, or directories above them,
-   * that the session keeps changing while no other session uses them.
-   */
-  readonly steady?: readonly InodeNumber[];
+  /** Added by the leader to a change or a batch: the write delegation that is worth acquiring. */
+  readonly offer?: DelegationOffer;
   /** Added by the leader to a batch: the roots of the volume's no-cache subtrees. */
   readonly noCache?: readonly InodeNumber[];
   /** leave-volume: see there. */

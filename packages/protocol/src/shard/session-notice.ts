@@ -20,19 +20,10 @@ export type SessionNotice =
       readonly directory?: InodeNumber | undefined;
     }
   /**
-   * Another session could get a delegation above this directory. Return this one unless it is in
-   * use. Nobody waits for it.
-   */
-  | {
-      readonly notice: 'recall-if-idle';
-      readonly volume: VolumeNumber;
-      readonly directory: InodeNumber;
-    }
-  /**
    * Another session could get the volume's write delegation. Treat this as a 'recall' unless the
    * delegation is in use. Nobody waits for it.
    */
-  | { readonly notice: 'recall-cache-if-idle'; readonly volume: VolumeNumber }
+  | { readonly notice: 'recall-if-idle'; readonly volume: VolumeNumber }
   /**
    * Someone wants a lock that the session holds. Release the locks of all files closed so far,
    * write back the volume's changes, then reply with meta.answer and `question`. The leader repeats

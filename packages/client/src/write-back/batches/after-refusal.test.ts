@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ADDRESS, request } from '../../session/test-shard.ts';
 import { ChangeGate } from '../change-gate.ts';
 import type { LoggedStep } from '../journal/log-records.ts';
-import type { VolumeChangesOptions } from '../volume-changes-options.ts';
+import type { VolumeChangesOptions } from '../volume-changes.ts';
 import { tellAfterRefusal } from './after-refusal.ts';
 import { RETRY_MS } from './send-all.ts';
 

@@ -5,7 +5,7 @@ import type { ChangeGate } from '../change-gate.ts';
 import { releasesFor } from '../coalesce/locks.ts';
 import type { LoggedStep } from '../journal/log-records.ts';
 import { isOutage, leaveRefusal } from '../outcomes.ts';
-import type { VolumeChangesOptions } from '../volume-changes-options.ts';
+import type { VolumeChangesOptions } from '../volume-changes.ts';
 import { sendAll } from './send-all.ts';
 
 /** Limit on concurrent releases. */
@@ -48,7 +48,7 @@ export function tellAfterRefusal(
   };
   // Run exclusively, or it could end a lock that the owner takes anew, or the next write
   // delegation.
-  void gate.alone(() =>
+  void gate.exclusively(() =>
     sendAll({ isLeft: () => untold.size > 0, send, onLongOutage: (error) => gate.turnAway(error) }),
   );
 }

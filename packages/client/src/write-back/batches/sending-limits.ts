@@ -8,8 +8,3 @@ export const SEND_BYTES_MIN = 2 * 2 ** 20;
  * The same threshold when some of the bytes are in intent logs, which limit the size of a batch.
  */
 export const SYNCED_BYTES_MIN = 704 * 1024;
-/**
- * Milliseconds to wait for running changes before requesting a write delegation. If they take
- * longer, the request is put off.
- */
-export const QUIET_MS_MAX = 300;

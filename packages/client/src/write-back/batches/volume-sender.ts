@@ -6,7 +6,7 @@ import { WriteThrottle } from '../data/throttle.ts';
 import type { ChangeLog } from '../journal/change-log.ts';
 import { LostFiles } from '../lost-files.ts';
 import { hasNoVerdict, isConflict, leaveRefusal } from '../outcomes.ts';
-import type { VolumeChangesOptions } from '../volume-changes-options.ts';
+import type { VolumeChangesOptions } from '../volume-changes.ts';
 import { NextBatch } from './next-batch.ts';
 import { RETRY_MS } from './send-all.ts';
 import { SEND_BYTES_MIN, SYNCED_BYTES_MIN, WRITE_BACK_DELAY_MS } from './sending-limits.ts';

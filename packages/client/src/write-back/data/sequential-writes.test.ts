@@ -11,6 +11,7 @@ import {
   ROOT_INODE,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Delegation } from '../../delegation/delegation.ts';
 import { bytesBetween, type ChunkSource } from '../../file-system/extent-bytes.ts';
 import { FileJournal } from '../../session/request-journal.ts';
 import { Session } from '../../session/session.ts';
@@ -98,12 +99,14 @@ function start(): Daemon {
     },
   });
   const damage = recoverChanges(session, log, contents);
+  const delegation = new Delegation({ address: ADDRESS, session });
+  vi.spyOn(delegation, 'validMs').mockReturnValue(1);
   const changes: VolumeChanges = new VolumeChanges({
     address: ADDRESS,
     session,
     log,
     contents,
-    isCached: () => true,
+    delegation,
     onLost: (reason) => expect.fail(String(reason)),
     nowNs: () => 1n,
   });

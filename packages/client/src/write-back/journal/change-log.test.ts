@@ -23,8 +23,7 @@ function begin() {
     writeSync(descriptor, bytes),
   );
   const open = (): ChangeLog => {
-    const log = new ChangeLog(directory, write);
-    log.sessionOf = () => SESSION;
+    const log = new ChangeLog(directory, { writeTo: write, sessionOf: () => SESSION });
     onTestFinished(() => log.close());
     return log;
   };

@@ -87,6 +87,14 @@ const MEND_PAUSE_MS = 1_000;
 /** Above this many bytes, the file is compacted once most of it is obsolete. */
 const REWRITE_BYTES_MIN = 4 * 2 ** 20;
 
+/** What {@link ChangeLog} works with. */
+export interface ChangeLogOptions {
+  /** The current session with a shard, which is marked as abandoned when a change cannot be logged. */
+  readonly sessionOf?: (shard: ShardId) => SessionId;
+  /** Default: write(2). */
+  readonly writeTo?: WriteTo | undefined;
+}
+
 /**
  * This host's changes under write delegations, in a file (best on tmpfs). If the mount daemon is
  * killed, its successor sends the unsent ones, and gives the same replies to repeated requests.
@@ -106,8 +114,7 @@ export class ChangeLog {
   #isBroken = false;
   #mendAtMs = 0;
   readonly #abandoned: AbandonedSessions;
-  /** The current session with a shard. */
-  sessionOf: (shard: ShardId) => SessionId | undefined = () => undefined;
+  readonly #sessionOf: ChangeLogOptions['sessionOf'];
   /** A reply may arrive after closing. It is not recorded, and the next process asks again. */
   #isClosed = false;
   readonly #writeTo: WriteTo;
@@ -118,7 +125,11 @@ export class ChangeLog {
   /**
    * Opens or creates `<directory>/changes`. Without a directory nothing is kept for a successor.
    */
-  constructor(directory: string | undefined, writeTo: WriteTo = writeSync) {
+  constructor(
+    directory: string | undefined,
+    { sessionOf, writeTo = writeSync }: ChangeLogOptions = {},
+  ) {
+    this.#sessionOf = sessionOf;
     this.#writeTo = writeTo;
     this.#abandoned = new AbandonedSessions(directory);
     this.#path = directory === undefined ? devNull : join(directory, 'changes');
@@ -375,7 +386,7 @@ export class ChangeLog {
   }
 
   #abandon(shard: ShardId): void {
-    this.#abandoned.add(shard, this.sessionOf(shard));
+    this.#abandoned.add(shard, this.#sessionOf?.(shard));
   }
 
   #isWritten(bytes: Uint8Array, descriptor = this.#descriptor): boolean {

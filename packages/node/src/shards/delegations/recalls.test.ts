@@ -28,15 +28,18 @@ async function recalledBy(act: Act, names: readonly string[], { givesCacheBack =
   for (const [index, name] of names.entries()) {
     const session = await new VolumeSession(on, name).open();
     const around = (ROOT_INODE + 1 + index) as InodeNumber;
-    await session.execute({ op: 'acquire-delegation', exclusive: true, around });
+    await session.execute({ op: 'acquire-delegation', mode: 'write', directories: [around] });
     hosts.push({ session, asked: new Set<string>() });
   }
   for (const { session, asked } of hosts) {
-    await session.execute({ op: 'acquire-delegation' });
+    await session.execute({ op: 'acquire-delegation', mode: 'read' });
     session.onRecall = () => {
       const { directory } = session.notices.at(-1)!.notice as { directory?: InodeNumber };
       asked.add(directory === undefined ? 'cache' : 'directory');
-      const back: Operation = { op: 'return-delegation', ...(directory && { directory }) };
+      const back: Operation = {
+        op: 'return-delegation',
+        ...(directory && { directories: [directory] }),
+      };
       if (directory !== undefined || givesCacheBack) void session.execute(back);
     };
   }

@@ -137,12 +137,12 @@ export class DelegationRecalls {
       this.release();
     if (this.#recalls.size === 0) return;
     if (op === 'return-delegation') {
-      const { of = session, directory, also = [] } = operation;
-      for (const one of [directory, ...also])
+      const { of = session, directories = [undefined] } = operation;
+      for (const one of directories)
         this.#returned(this.#recalls.get(keyOf({ volume, directory: one })), of);
     }
     // After a downgrade, readers can proceed. Writers will recall the delegation again.
-    if (op === 'leave-volume' || (op === 'acquire-delegation' && operation.exclusive === false))
+    if (op === 'leave-volume' || op === 'downgrade-delegation')
       this.#returned(this.#recalls.get(keyOf({ volume })), session);
     const isGone = op === 'destroy-volume' || op === 'trash-volume';
     for (const recall of this.#recalls.values())

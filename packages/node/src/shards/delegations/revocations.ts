@@ -27,7 +27,10 @@ export class Revocations {
     if (isWriter && !this.#leases.isVacant(session, LIMITS.exclusiveReturnMs)) return;
     if (isWriter && (await this.#replay(session, volume)) > 0) return;
     const operation = { op: 'return-delegation', of: session } as const;
-    await propose(directory === undefined ? operation : { ...operation, directory }, volume);
+    await propose(
+      directory === undefined ? operation : { ...operation, directories: [directory] },
+      volume,
+    );
   }
 
   /**

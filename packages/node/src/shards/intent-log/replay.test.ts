@@ -42,7 +42,7 @@ it.each([
   const on = await start(3, { now: () => now(), leaseMs: 100 });
   const dead = await new VolumeSession(on, 'a').open();
   await dead.create('file');
-  await dead.execute({ op: 'acquire-delegation', exclusive: true });
+  await dead.execute({ op: 'acquire-delegation', mode: 'write' });
   const peers = [1, 2] as PeerNumber[];
   const logs = peers.map((peer) => on.intents.get(peer)!);
   const id = { shard: SHARD, session: dead.id, epoch: 1 };
@@ -86,7 +86,7 @@ it.each([
   const on = await start(1, { now: () => now(), leaseMs: 100, onSyncedLost });
   const dead = await new VolumeSession(on, 'a').open();
   await dead.create('file');
-  await dead.execute({ op: 'acquire-delegation', exclusive: true });
+  await dead.execute({ op: 'acquire-delegation', mode: 'write' });
   const peer = 1 as PeerNumber;
   const logs = on.intents.get(peer)!;
   // A log of another epoch is of no use, but shows when the session has ended.
@@ -126,7 +126,7 @@ it('takes nothing from a successor that comes while the loss of its logs is bein
   const on = await start(1, { now: () => nowMs, leaseMs: 100, recallWaitMs: 10_000 });
   const mount = await new VolumeSession(on, 'a').open();
   await mount.create('file');
-  await mount.execute({ op: 'acquire-delegation', exclusive: true });
+  await mount.execute({ op: 'acquire-delegation', mode: 'write' });
   await mount.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   await mount.endProcess();
   const service = on.shards.get(PEER)!.service(SHARD);
@@ -143,7 +143,7 @@ it('takes nothing from a successor that comes while the loss of its logs is bein
     const result = await propose(shard, data, options);
     if (operation.op !== 'replay-intents' || operation.keepsDelegation !== true) return result;
     await mount.keepalive(true);
-    await mount.execute({ op: 'acquire-delegation', exclusive: true });
+    await mount.execute({ op: 'acquire-delegation', mode: 'write' });
     hasCome.resolve();
     return result;
   });
@@ -173,7 +173,7 @@ async function syncedOnDamage() {
   };
   const before = await keys();
   await dead.create('file');
-  await dead.execute({ op: 'acquire-delegation', exclusive: true });
+  await dead.execute({ op: 'acquire-delegation', mode: 'write' });
   for (const key of (await keys()).difference(before)) state.put(keyFromText(key), encode(0));
   const logs = on.intents.get(PEER)!;
   const id = { shard: SHARD, session: dead.id, epoch: 1 };

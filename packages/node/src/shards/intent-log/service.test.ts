@@ -39,7 +39,7 @@ async function holding() {
   const on = await start(1, { now: () => clock.nowMs, leaseMs: 100, onSyncedLost });
   const holder = await new VolumeSession(on, 'a').open();
   await holder.create('file');
-  await holder.execute({ op: 'acquire-delegation', exclusive: true });
+  await holder.execute({ op: 'acquire-delegation', mode: 'write' });
   const id = { shard: SHARD, session: holder.id, epoch: 1 };
   expect(await holder.callPeer(PEER, 'intents.begin', id)).toBe('ok');
   await holder.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);

@@ -19,7 +19,7 @@ it('tells of no loss when a deposed leader asks for logs that its successor has 
   const on = await start(3, { now: () => now(), leaseMs: 100, onSyncedLost });
   const dead = await new VolumeSession(on, 'a').open();
   await dead.create('file');
-  await dead.execute({ op: 'acquire-delegation', exclusive: true });
+  await dead.execute({ op: 'acquire-delegation', mode: 'write' });
   const old = (await on.cluster.leader(SHARD)).number;
   const peers = [1, 2, 3].filter((peer) => peer !== old) as PeerNumber[];
   const logs = peers.map((peer) => on.intents.get(peer)!);

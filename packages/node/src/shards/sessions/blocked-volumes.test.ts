@@ -14,7 +14,7 @@ async function held(leaseMs = 600_000) {
   const onBlocked = vi.fn<(one: unknown) => void>();
   const on = await start(1, { now: () => nowMs, leaseMs, onBlocked });
   const holder = await new VolumeSession(on, 'a').open();
-  await holder.execute({ op: 'acquire-delegation', exclusive: true });
+  await holder.execute({ op: 'acquire-delegation', mode: 'write' });
   const shards = on.shards.get(PEER)!;
   const service = shards.service(SHARD);
   const pass = (ms: number): void => {
@@ -60,7 +60,7 @@ it('does not report a holder that has answered, and has acquired the volume agai
   const { holder, pass, askOnce, onBlocked } = await held();
   await askOnce();
   await holder.execute({ op: 'return-delegation' });
-  await holder.execute({ op: 'acquire-delegation', exclusive: true });
+  await holder.execute({ op: 'acquire-delegation', mode: 'write' });
   pass(60_000);
   expect(onBlocked).not.toHaveBeenCalled();
 });

@@ -103,11 +103,10 @@ export class BlockedVolumes {
     if (this.#recalls.size === 0) return;
     const { op } = operation;
     if (op === 'return-delegation') {
-      const { of = session, directory, also = [] } = operation;
-      for (const one of [directory, ...also])
-        this.#recalls.delete(keyOf(of, { volume, directory: one }));
+      const { of = session, directories = [undefined] } = operation;
+      for (const one of directories) this.#recalls.delete(keyOf(of, { volume, directory: one }));
     }
-    if (op === 'leave-volume' || (op === 'acquire-delegation' && operation.exclusive === false))
+    if (op === 'leave-volume' || op === 'downgrade-delegation')
       this.#recalls.delete(keyOf(session, { volume }));
   }
 

@@ -39,7 +39,7 @@ const OPERATIONS: readonly object[] = [
   { op: 'release-orphans', inos: [2] },
   { op: 'create-snapshot', name: 'snapshot' },
   { op: 'remove-snapshot', name: 'snapshot' },
-  { op: 'acquire-delegation' },
+  { op: 'acquire-delegation', mode: 'read' },
   { op: 'return-delegation' },
   { op: 'set-access', access: 'single', attached: ['h1'] },
   { op: 'attach-volume', host: 'h1' },

@@ -1,52 +1,34 @@
-import { HoldfastError, LIMITS, type Operation, ROOT_INODE } from '@holdfast/protocol';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { MemoryJournal } from '../session/request-journal.ts';
-import { Session } from '../session/session.ts';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  HoldfastError,
+  type InodeNumber,
+  LIMITS,
+  type Operation,
+  ROOT_INODE,
+} from '@holdfast/protocol';
+import { beforeEach, expect, it, vi } from 'vitest';
+import type { Session } from '../session/session.ts';
 import { ADDRESS, create, request, SessionShard, SHARD } from '../session/test-shard.ts';
-import { ChangeLog } from '../write-back/journal/change-log.ts';
-import { VolumeChanges } from '../write-back/volume-changes.ts';
+import { startClient } from '../volume/test-client.ts';
+import type { VolumeChanges } from './volume-changes.ts';
 
 const LISTING = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 100 } as const;
 
 let shard: SessionShard;
 let session: Session;
 let changes: VolumeChanges;
-let isCached: boolean;
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-outages-'));
   shard = new SessionShard();
-  isCached = true;
-  session = new Session({
-    cluster: shard,
-    journal: new MemoryJournal(),
-    host: 'h',
-    onNotice: () => {},
-    volumesOf: async () => [ADDRESS.volume],
-    onEnded: async () => changes.lost(),
-    onRolledBack: async () => {},
-    nowNs: () => 1n,
-  });
-  changes = new VolumeChanges({
-    address: ADDRESS,
-    session,
-    log: new ChangeLog(undefined),
-    contents: {
-      durable: async (operation: Operation) => operation,
-      forget: () => {},
-      isShort: false,
-      fenced: () => {},
-      grow: async () => undefined,
-      notesOf: () => [],
-      store: () => Promise.reject(new Error('nothing is written')),
-    },
-    isCached: () => isCached,
-    onLost: () => {},
-    nowNs: () => 1n,
-  });
-});
-afterEach(() => {
-  session.abandon();
-  vi.useRealTimers();
+  const { volumes, volume } = startClient({ shard, directory });
+  [session, changes] = [volumes.session, volume.changes];
+  return () => {
+    vi.useRealTimers();
+    rmSync(directory, { recursive: true });
+  };
 });
 
 const names = async (): Promise<string[]> =>
@@ -55,7 +37,7 @@ const names = async (): Promise<string[]> =>
 it('loses nothing that follows on a change which timed out and takes effect later', async () => {
   await changes.execute(create('first'), request(2));
   await names();
-  expect(changes.isWhole).toBe(true);
+  expect(changes.mayDowngrade).toBe(true);
   const { callLeader } = shard;
   let late: unknown;
   shard.callLeader = async (_shard, method, header) => {
@@ -78,10 +60,9 @@ it('loses nothing that follows on a change which timed out and takes effect late
 });
 
 it('counts on no directory that was granted to a session which has ended since', async () => {
-  isCached = false;
+  shard.offer = [2 as InodeNumber];
   const inside = (name: string) => ({ ...create(name), parent: 2 }) as Operation;
-  await changes.execute({ ...create('d'), kind: 'directory' } as Operation, request(2));
-  await vi.advanceTimersByTimeAsync(2_000);
+  await session.execute(ADDRESS, { ...create('d'), kind: 'directory' } as Operation, request(2));
   const { callLeader } = shard;
   const [granted, arrival] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   shard.callLeader = async (...call) => {

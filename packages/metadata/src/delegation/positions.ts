@@ -1,4 +1,4 @@
-/** Lets the leader find where in a volume sessions are working, and which subtrees are no-cache. */
+/** Lets the leader's policy find where in a volume sessions work, and what they have been granted. */
 import type {
   Command,
   InodeNumber,
@@ -7,25 +7,24 @@ import type {
   VolumeNumber,
 } from '@holdfast/protocol';
 import type { InVolume } from '../context.ts';
-import {
-  delegationsBelow,
-  isAllNoCache,
-  type SubtreeDelegation,
-} from '../delegation/delegated-directories.ts';
-import { volumeKey } from '../format/keys.ts';
+import { sessionKey, volumeKey } from '../format/keys.ts';
 import { VOLUME } from '../format/records.ts';
+import { SESSION } from '../format/shard-records.ts';
 import { findEntry, type Place } from '../namespace/dentries.ts';
+import { directoriesAbove, isDirectory, partWith } from '../no-cache/subtrees.ts';
 import { delegationHolders } from '../operations/volumes.ts';
 import { presentTree } from '../snapshots/trees.ts';
 import type { StateReader } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
-import { directoriesAbove, isDirectory, partWith } from './subtrees.ts';
+import { delegationsBelow, isAllNoCache, type SubtreeDelegation } from './delegated-directories.ts';
+import { isVolumeFree } from './grants.ts';
+import { ownDelegation } from './own-delegation.ts';
 
 /**
  * The most ancestors that are reported. This runs for every change, and trees can be thousands
  * deep.
  */
-const ABOVE_MAX = 8;
+const ABOVE_MAX = 16;
 
 /** Where an inode is. */
 export interface Position {
@@ -79,21 +78,39 @@ export function inodeNamed(
   return context && findEntry(context, place)?.ino;
 }
 
-/**
- * The subtree delegations that prevent delegating a directory, or a file's directory. Empty in a
- * no-cache subtree, which nobody could be granted anyway.
- */
-export function blockingDelegations(
+/** The subtree delegations at or below an inode. */
+export function subtreesBelow(
   state: StateReader,
   home: VolumeNumber,
-  ino: InodeNumber,
+  top: InodeNumber,
 ): readonly SubtreeDelegation[] {
   const context = inVolume(state, home);
-  if (context === undefined) return [];
-  const [top] = isDirectory(context, ino) ? [ino] : directoriesAbove(context, ino);
-  return top === undefined || partWith(context, top) !== undefined
-    ? []
-    : delegationsBelow(context, top);
+  return context === undefined ? [] : delegationsBelow(context, top);
+}
+
+/** What a session has in a volume, and could get. */
+export interface Standing {
+  /** It has the read delegation, and nothing keeps it from getting the volume's write delegation. */
+  readonly isVolumeFree: boolean;
+  /** How many subtrees are delegated to it. */
+  readonly subtrees: number;
+}
+
+/** Undefined if the session or the volume is gone. */
+export function standingOf(
+  state: StateReader,
+  { session, volume: home }: Pick<Command, 'session' | 'volume'>,
+): Standing | undefined {
+  const transaction = new Transaction(state);
+  const volume = presentTree(transaction, home);
+  const ordinal = transaction.read(SESSION, sessionKey(session))?.ordinal;
+  const record = transaction.read(VOLUME, volumeKey(volume));
+  if (ordinal === undefined || record === undefined) return undefined;
+  const context = { transaction, volume, ordinal };
+  return {
+    isVolumeFree: record.holders.includes(ordinal) && isVolumeFree(context),
+    subtrees: ownDelegation(context)?.directories.length ?? 0,
+  };
 }
 
 /** The sessions whose delegations prevent others from getting a write delegation of a volume. */

@@ -4,12 +4,11 @@ import {
   HoldfastError,
   type InodeNumber,
   LIMITS,
-  type NodeReference,
 } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ACCESSES_KEPT_MS, AccessTimes } from './access-times.ts';
 
-const NODE = { volume: 1, ino: 2 } as NodeReference;
+const FILE = 2 as InodeNumber;
 const attributes = { ino: 2, atimeNs: 1n, mtimeNs: 2n, ctimeNs: 3n } as Attributes;
 
 describe('access times', () => {
@@ -23,7 +22,7 @@ describe('access times', () => {
     nowNs = 10n;
     tell = async () => {};
     times = new AccessTimes({
-      tell: async (_volume, accesses) => {
+      tell: async (accesses) => {
         told.push(accesses);
         await tell();
       },
@@ -35,33 +34,33 @@ describe('access times', () => {
   });
 
   it('are seen here at once, and told to the cluster later, together', async () => {
-    times.accessed(NODE);
-    expect(times.shown(NODE.volume, attributes).atimeNs).toBe(10n);
-    expect(times.shown(NODE.volume, { ...attributes, atimeNs: 4n }).atimeNs).toBe(4n);
+    times.accessed(FILE);
+    expect(times.shown(attributes).atimeNs).toBe(10n);
+    expect(times.shown({ ...attributes, atimeNs: 4n }).atimeNs).toBe(4n);
     nowNs = 11n;
-    times.accessed(NODE);
+    times.accessed(FILE);
     expect(told).toEqual([]);
     await vi.advanceTimersByTimeAsync(ACCESSES_KEPT_MS);
     expect(told).toEqual([[{ ino: 2, readNs: 11n }]]);
-    expect(times.shown(NODE.volume, attributes)).toBe(attributes);
+    expect(times.shown(attributes)).toBe(attributes);
   });
 
   it('keep what is read while the cluster is told', async () => {
-    times.accessed(NODE);
+    times.accessed(FILE);
     tell = async () => {
       nowNs = 20n;
-      times.accessed(NODE);
+      times.accessed(FILE);
       throw new HoldfastError('NO_QUORUM');
     };
     await times.flush();
-    expect(times.shown(NODE.volume, attributes).atimeNs).toBe(20n);
-    times.forget(NODE.volume);
-    expect(times.shown(NODE.volume, attributes)).toBe(attributes);
+    expect(times.shown(attributes).atimeNs).toBe(20n);
+    times.forget();
+    expect(times.shown(attributes)).toBe(attributes);
   });
 
   it('are told when there are many, those of what is read meanwhile later', async () => {
     const read = (from: number, to: number) => {
-      for (let ino = from; ino < to; ino++) times.accessed({ ...NODE, ino: ino as InodeNumber });
+      for (let ino = from; ino < to; ino++) times.accessed(ino as InodeNumber);
     };
     tell = async () => {
       await Promise.resolve();

@@ -1,46 +1,36 @@
 import { HoldfastError, type InodeNumber, LIMITS } from '@holdfast/protocol';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { ChangeGate } from '../write-back/change-gate.ts';
+import { ChangeGate } from './change-gate.ts';
 import { DirectoryReturns } from './directory-returns.ts';
-import { LastChanges } from './last-changes.ts';
 
 const [A, B, C] = [2, 3, 4] as [InodeNumber, InodeNumber, InodeNumber];
 const OUTAGE = new HoldfastError('NOT_LEADER');
 const send = vi.fn<() => Promise<void>>();
 const commit = vi.fn<() => Promise<void>>();
 let returns: DirectoryReturns;
-let lastChanges: LastChanges;
-let inUse: Set<InodeNumber>;
 let returned: (readonly InodeNumber[])[];
 
 beforeEach(() => {
-  vi.useFakeTimers({ toFake: ['performance'] });
   vi.resetAllMocks();
   const gate = new ChangeGate();
-  lastChanges = new LastChanges();
-  inUse = new Set([A, B]);
   returned = [];
   returns = new DirectoryReturns({
-    lastChanges,
     delegation: {
-      isInUse: (directory) => inUse.has(directory),
-      returnDelegation: async (directories: readonly InodeNumber[]) => {
+      returnDirectories: async (directories = []) => {
         await commit();
         returned.push(directories);
-        for (const directory of directories) inUse.delete(directory);
       },
     },
     afterSending: (act) =>
-      gate.alone(async () => {
+      gate.exclusively(async () => {
         await send();
         await act();
       }),
   });
-  return () => void vi.useRealTimers();
 });
 
 it('returns in one command what is recalled while changes are sent', async () => {
-  await Promise.all([returns.add(A), returns.add(B, A), returns.add(C)]);
+  await Promise.all([returns.add(A), returns.add(B), returns.add(A), returns.add(C)]);
   expect(returned).toEqual([[A, B, C]]);
 });
 
@@ -77,17 +67,6 @@ it.each([
   step.mockRejectedValueOnce(OUTAGE);
   const failed = { status: 'rejected', reason: OUTAGE };
   expect(await Promise.allSettled([returns.add(A), returns.add(B)])).toEqual([failed, failed]);
-  expect(lastChanges.takeWish()).toBeUndefined();
   await returns.add(A);
   expect(returned).toEqual([[A]]);
-});
-
-it('has those asked for again that were in use', async () => {
-  await returns.add(A, B, C);
-  expect(lastChanges.takeWish()?.steady).toEqual([A, B]);
-});
-
-it('has none asked for again when only one was in use', async () => {
-  await returns.add(A, C);
-  expect(lastChanges.takeWish()).toBeUndefined();
 });

@@ -93,7 +93,7 @@ describe('a no-cache subtree of a volume', () => {
         const file = await b.node('/var/file');
         for (let line = 0; line < 20; line++)
           await Promise.all([a.write('/var/file', 'a'), pause(50)]);
-        expect([a.mount.writeBack.holdings.delegatedVolumes, b.recalls]).toEqual([1, 0]);
+        expect([a.mount.volumes.holdings.delegatedVolumes, b.recalls]).toEqual([1, 0]);
         await a.call((context) => a.files.setAttributes(file, { [field]: 7 }, context));
         expect(b.recalls).toBe(1);
       });

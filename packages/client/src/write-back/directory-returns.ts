@@ -3,12 +3,10 @@
  * snapshot.
  */
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
-import type { LastChanges } from './last-changes.ts';
-import type { WriteDelegation } from './write-delegation.ts';
+import type { Delegation } from '../delegation/delegation.ts';
 
 interface DirectoryReturnsOptions {
-  readonly delegation: Pick<WriteDelegation, 'isInUse' | 'returnDelegation'>;
-  readonly lastChanges: Pick<LastChanges, 'addSteady'>;
+  readonly delegation: Pick<Delegation, 'returnDirectories'>;
   /** Runs `act` once all changes are sent, and blocks new changes meanwhile. */
   readonly afterSending: (act: () => Promise<void>) => Promise<void>;
 }
@@ -28,31 +26,20 @@ export class DirectoryReturns {
     this.#options = options;
   }
 
-  /** Resolves when the delegations have been returned. Throws outages. */
-  add(...directories: readonly InodeNumber[]): Promise<void> {
+  /** Resolves when the delegation has been returned. Throws outages. */
+  add(directory: InodeNumber): Promise<void> {
     // Late recalls name directories that were already returned, so a group could outgrow a command.
-    if (
-      this.#open === undefined ||
-      this.#open.directories.size + directories.length > LIMITS.delegatedDirectoriesMax
-    )
+    if (this.#open === undefined || this.#open.directories.size >= LIMITS.delegatedDirectoriesMax)
       this.#open = { directories: new Set() };
     const group = this.#open;
-    for (const directory of directories) group.directories.add(directory);
+    group.directories.add(directory);
     group.done ??= this.#options
-      .afterSending(() => this.#returnDelegation(group))
+      .afterSending(() => {
+        this.#close(group);
+        return this.#options.delegation.returnDirectories([...group.directories]);
+      })
       .finally(() => this.#close(group));
     return group.done;
-  }
-
-  async #returnDelegation(group: Group): Promise<void> {
-    const { delegation, lastChanges } = this.#options;
-    this.#close(group);
-    const directories = [...group.directories];
-    const inUse = directories.filter((directory) => delegation.isInUse(directory));
-    await delegation.returnDelegation(directories);
-    // Their tasks go on, so request them all again at once. Skip a single one, because another host
-    // may have taken over its work.
-    if (inUse.length > 1) lastChanges.addSteady(inUse);
   }
 
   #close(group: Group): void {

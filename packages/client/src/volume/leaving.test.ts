@@ -1,7 +1,7 @@
 import type { InodeNumber, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { FilesInUse } from '../file-system/files-in-use.ts';
-import { VolumeLeaving } from './volume-leaving.ts';
+import { Leaving } from './leaving.ts';
 
 const V = 7 as VolumeNumber;
 const F: NodeReference = { volume: V, ino: 5 as InodeNumber };
@@ -12,51 +12,52 @@ function bench() {
   /** Files whose close(2) has returned, and that still count as open. */
   const closing = new Set<NodeReference>();
   const gate = { opened: Promise.resolve() };
-  const metadata = {
-    leave: async (volume: VolumeNumber, isUsed: () => boolean): Promise<boolean> => {
+  const leaving = new Leaving({
+    openFiles: () => files.openIn(V),
+    settled: async (ino) => {
+      for (const node of closing) if (node.ino === ino) await files.closed(node);
+    },
+    leave: async (isUsed) => {
       await gate.opened;
       if (isUsed()) return true;
-      left.push(volume);
+      left.push(V);
       return false;
     },
-  };
-  const settled = async ({ ino }: NodeReference): Promise<void> => {
-    for (const node of closing) if (node.ino === ino) await files.closed(node);
-  };
-  return { files, left, closing, gate, leaving: new VolumeLeaving(files, metadata, settled) };
+  });
+  return { files, left, closing, gate, leaving };
 }
 
 describe('a volume that another host wants to use alone', () => {
   it('is left when no program has a file open', async () => {
     const { files, left, leaving } = bench();
     files.opened({ volume: 8 as VolumeNumber, ino: F.ino });
-    expect(await leaving.leave(V)).toBe(false);
+    expect(await leaving.leave()).toBe(false);
     expect(left).toEqual([V]);
   });
 
   it('is kept for a program that has one open', async () => {
     const { files, left, leaving } = bench();
     files.opened(F);
-    expect(await leaving.leave(V)).toBe(true);
+    expect(await leaving.leave()).toBe(true);
     expect(left).toEqual([]);
     await files.closed(F);
-    expect(await leaving.leave(V)).toBe(false);
+    expect(await leaving.leave()).toBe(false);
   });
 
   it('is left when the last close has returned, though the kernel has yet to tell', async () => {
     const { files, closing, leaving } = bench();
     files.opened(F);
     closing.add(F);
-    expect(await leaving.leave(V)).toBe(false);
+    expect(await leaving.leave()).toBe(false);
   });
 
   it('is kept when a close waits for another file to be opened', async () => {
     const { files, closing, leaving } = bench();
     files.opened(F);
     closing.add(F);
-    const answer = leaving.leave(V);
+    const answer = leaving.leave();
     files.opened({ ...F, ino: 6 as InodeNumber });
-    await leaving.over(V);
+    await leaving.over();
     expect(await answer).toBe(true);
   });
 
@@ -64,10 +65,10 @@ describe('a volume that another host wants to use alone', () => {
     const { files, left, gate, leaving } = bench();
     const late = Promise.withResolvers<void>();
     gate.opened = late.promise;
-    const answer = leaving.leave(V);
+    const answer = leaving.leave();
     files.opened(F);
     late.resolve();
-    await leaving.over(V);
+    await leaving.over();
     expect(await answer).toBe(true);
     expect(left).toEqual([]);
   });
