@@ -16,7 +16,7 @@ beforeEach(() => {
   returned = [];
   returns = new DirectoryReturns({
     delegation: {
-      returnDirectories: async (directories = []) => {
+      returnDirectories: async (directories: readonly InodeNumber[]) => {
         await commit();
         returned.push(directories);
       },
