@@ -479,7 +479,7 @@ async function listenAdmin(
   const access = { tls, clusterId, isRevoked: (serial: string) => map.isRevoked(serial) };
   const admin = await listenTls(operations, access, { host: bindOf(core), port: ports.admin });
   teardown.add('admin', () => admin.close());
-  const socket = await listenSocket(operations, config.adminSocket);
+  const socket = await listenSocket(operations, config.adminSocket, access.isRevoked);
   teardown.add('admin socket', () => socket.close());
   const probes = await listenProbes(operations, { host: config.probeBind, port: ports.probe });
   teardown.add('probes', () => probes.close());

@@ -4,7 +4,7 @@ import { chmod, rm, stat } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import fastifySwagger from '@fastify/swagger';
-import { HoldfastError, type TokenRole } from '@holdfast/protocol';
+import { HoldfastError } from '@holdfast/protocol';
 import { listenFailure } from '@holdfast/rpc';
 import { verifyCertificate } from '@holdfast/rpc/certificates';
 import { Strangers, type TlsMaterial, WIRE_LIMITS } from '@holdfast/wire';
@@ -18,15 +18,9 @@ import {
 } from 'fastify-type-provider-zod';
 import { checkSocketPath } from '../../membership/data-directory.ts';
 import type { Api, Listening } from './api.ts';
+import { type ApiCaller, addCaller, checkRole, localCaller } from './callers.ts';
 import { answerErrors, LIMITED } from './failures.ts';
 import { type AdminOperations, addRoutes } from './routes.ts';
-
-declare module 'fastify' {
-  interface FastifyContextConfig {
-    /** Roles that may call the route besides the local administrator; all of them when absent. */
-    readonly roles?: readonly TokenRole[];
-  }
-}
 
 /** Who may call over TLS. */
 export interface TlsAccess {
@@ -59,7 +53,7 @@ export async function listenTls(
   server.server.on('connection', (socket: Socket) => strangers.add(socket));
   server.server.on('secureConnection', (socket) => strangers.met(socket));
   const api = server.withTypeProvider<ZodTypeProvider>() as unknown as Api;
-  await complete(api, operations, (request) => roleByCertificate(request, access));
+  await complete(api, operations, (request) => callerByCertificate(request, access));
   try {
     await api.listen(at);
   } catch (cause) {
@@ -71,10 +65,16 @@ export async function listenTls(
 }
 
 /** The API for the local administrator: whoever may open the socket, which is root. Throws PORT_IN_USE, BAD_CONFIG. */
-export async function listenSocket(operations: AdminOperations, path: string): Promise<Listening> {
+export async function listenSocket(
+  operations: AdminOperations,
+  path: string,
+  isRevoked: TlsAccess['isRevoked'],
+): Promise<Listening> {
   await claimSocket(path);
   const api = fastify(LIMITED).withTypeProvider<ZodTypeProvider>();
-  await complete(api as unknown as Api, operations, () => 'admin');
+  await complete(api as unknown as Api, operations, ({ headers }) =>
+    localCaller(headers, isRevoked),
+  );
   try {
     await api.listen({ path });
     await chmod(path, 0o600);
@@ -111,21 +111,17 @@ async function claimSocket(path: string): Promise<void> {
 async function complete(
   api: Api,
   operations: AdminOperations,
-  roleOf: (request: FastifyRequest) => TokenRole,
+  callerOf: (request: FastifyRequest) => ApiCaller,
 ): Promise<void> {
   api.setValidatorCompiler(validatorCompiler);
   api.setSerializerCompiler(serializerCompiler);
   answerErrors(api, 'see /v1/openapi.json');
   takeEmptyBodies(api);
+  api.decorateRequest('caller');
   api.addHook('onRequest', async (request) => {
-    const { roles } = request.routeOptions.config;
-    const role = roleOf(request);
-    if (roles !== undefined && !roles.includes(role)) {
-      throw new HoldfastError(
-        'FORBIDDEN',
-        `role ${role} may not do this; it takes ${roles.join(' or ')}`,
-      );
-    }
+    const { url, config } = request.routeOptions;
+    request.caller = callerOf(request);
+    checkRole(request.caller.role, { method: request.method, url, roles: config.roles });
   });
   await api.register(fastifySwagger, {
     openapi: {
@@ -139,6 +135,7 @@ async function complete(
     transform: jsonSchemaTransform,
     transformObject: jsonSchemaTransformObject,
   });
+  addCaller(api);
   await addRoutes(api, operations);
   await api.ready();
 }
@@ -152,10 +149,10 @@ function takeEmptyBodies(api: Api): void {
   });
 }
 
-function roleByCertificate(request: FastifyRequest, access: TlsAccess): TokenRole {
+function callerByCertificate(request: FastifyRequest, access: TlsAccess): ApiCaller {
   const { raw } = (request.raw.socket as TLSSocket).getPeerCertificate();
   const peer = verifyCertificate(access.tls.ca, raw, Date.now());
   if (access.isRevoked(peer.serial))
     throw new HoldfastError('FORBIDDEN', `the certificate of '${peer.name}' was revoked`);
-  return peer.role;
+  return { name: peer.name, role: peer.role };
 }
