@@ -34,7 +34,7 @@ import { FileJournal, MemoryJournal } from './session/request-journal.ts';
 import { SessionEnds } from './session/session-ends.ts';
 import { SnapshotNumbers } from './snapshots/snapshot-numbers.ts';
 import { withSnapshots } from './snapshots/with-snapshots.ts';
-import { type Holdings, type NoticeHeader, OpenVolumes } from './volume/open-volumes.ts';
+import { type DelegationStatus, type NoticeHeader, OpenVolumes } from './volume/open-volumes.ts';
 import { wallClockNs } from './wall-clock.ts';
 import { DirtyChunks } from './write-back/data/dirty-chunks.ts';
 import { ChangeLog } from './write-back/journal/change-log.ts';
@@ -378,7 +378,7 @@ export class ClusterClient {
   }
 
   /** This client's delegations and unsent changes, for monitoring. */
-  get holdings(): Holdings {
+  get holdings(): DelegationStatus {
     return this.#opened.volumes.holdings;
   }
 

@@ -56,7 +56,7 @@ export interface NoticeHeader {
 }
 
 /** A client's write delegations, unsent changes and counters, for monitoring. */
-export interface Holdings {
+export interface DelegationStatus {
   /** Volumes with a write delegation of the whole or of a subtree. */
   readonly delegatedVolumes: number;
   /** Subtree delegations, of directories and of files. */
@@ -304,7 +304,7 @@ export class OpenVolumes {
       this.invalidations.forgetWithin(volume, LIMITS.sessionTrustMs));
   }
 
-  get holdings(): Holdings {
+  get holdings(): DelegationStatus {
     const all = [...this.#open.values()];
     const sum = (count: (open: OpenVolume) => number): number =>
       all.reduce((total, open) => total + count(open), 0);

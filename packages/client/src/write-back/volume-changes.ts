@@ -18,17 +18,13 @@ import {
 import { interruptible } from '@holdfast/waiting';
 import { touchesAny } from '../delegation/awaited-locks.ts';
 import type { Delegation } from '../delegation/delegation.ts';
-import type { IntentLog } from '../fsync/intent-log.ts';
-import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
+import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { tellAfterRefusal } from './batches/after-refusal.ts';
-import type { NextBatchOptions } from './batches/next-batch.ts';
 import { sendAll } from './batches/send-all.ts';
-import { VolumeSender } from './batches/volume-sender.ts';
+import { type SendingOptions, VolumeSender } from './batches/volume-sender.ts';
 import { ChangeGate } from './change-gate.ts';
-import type { DirtyChunks } from './data/dirty-chunks.ts';
 import { SequentialWrites } from './data/sequential-writes.ts';
 import { DirectoryReturns } from './directory-returns.ts';
-import type { ChangeLog } from './journal/change-log.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { endingFor, isStep } from './steps.ts';
@@ -36,36 +32,17 @@ import { endingFor, isStep } from './steps.ts';
 const WAITING = { mayWait: true };
 
 /** What {@link VolumeChanges} works with. */
-export interface VolumeChangesOptions {
-  readonly address: VolumeAddress;
-  readonly session: Session;
+export interface VolumeChangesOptions extends SendingOptions {
   readonly delegation: Delegation;
-  readonly log: ChangeLog;
-  /** Makes small changes durable beyond this host before the shard has them. */
-  readonly intents?: IntentLog | undefined;
-  readonly contents: Pick<
-    DirtyChunks,
-    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'notesOf'
-  >;
   readonly budget?: MemoryBudget;
-  readonly mayPack?: NextBatchOptions['mayPack'];
   /** See SequentialWritesOptions. */
   readonly runBytesMin?: number | undefined;
-  /** Called when acknowledged changes are lost. All open files of the volume become stale. */
-  readonly onLost: (reason: unknown) => void;
   /** Called before a write delegation ends, while changes are still accepted. Never rejects. */
   readonly beforeOthersRead?: (() => Promise<void>) | undefined;
   /** Called before a program waits for a lock in the shard. Never rejects. */
   readonly beforeLockWait?: () => Promise<unknown>;
   /** See WriteBack.hasRepeats. */
   readonly hasRepeats?: () => boolean;
-  /**
-   * The log does not outlive this process. Each change is then awaited, except in
-   * {@link VolumeChanges.inBulk}, and a batch that meets an outage is lost instead of retried.
-   */
-  readonly isForBulkOnly?: boolean | undefined;
-  /** Nanoseconds since the epoch. */
-  readonly nowNs: () => bigint;
 }
 
 /** Work that uses write-back although its log does not outlive the process. */

@@ -5,8 +5,8 @@ import type { ChangeGate } from '../change-gate.ts';
 import { releasesFor } from '../coalesce/locks.ts';
 import type { LoggedStep } from '../journal/log-records.ts';
 import { isOutage, leaveRefusal } from '../outcomes.ts';
-import type { VolumeChangesOptions } from '../volume-changes.ts';
 import { sendAll } from './send-all.ts';
+import type { VolumeSenderOptions } from './volume-sender.ts';
 
 /** Limit on concurrent releases. */
 const RELEASING_MAX = 16;
@@ -25,7 +25,7 @@ const GIVE_UP_NUMBERS = { op: 'return-delegation', isLost: true } as const;
 export function tellAfterRefusal(
   steps: readonly LoggedStep[],
   gate: ChangeGate,
-  { session, address }: Pick<VolumeChangesOptions, 'session' | 'address'>,
+  { session, address }: Pick<VolumeSenderOptions, 'session' | 'address'>,
 ): void {
   const untold = new Set<Operation>([GIVE_UP_NUMBERS, ...releasesFor(steps)]);
   const tell = async (operation: Operation): Promise<void> => {

@@ -1,18 +1,42 @@
 /** Sends the logged changes of one volume to its shard, one batch at a time. */
 import { HoldfastError, type Operation, type RequestContext } from '@holdfast/protocol';
+import type { IntentLog } from '../../fsync/intent-log.ts';
 import { VolumeIntents } from '../../fsync/volume-intents.ts';
-import type { ExecuteOptions } from '../../session/session.ts';
+import type { ExecuteOptions, Session, VolumeAddress } from '../../session/session.ts';
+import type { DirtyChunks } from '../data/dirty-chunks.ts';
 import { WriteThrottle } from '../data/throttle.ts';
 import type { ChangeLog } from '../journal/change-log.ts';
 import { LostFiles } from '../lost-files.ts';
 import { hasNoVerdict, isConflict, leaveRefusal } from '../outcomes.ts';
-import type { VolumeChangesOptions } from '../volume-changes.ts';
-import { NextBatch } from './next-batch.ts';
+import { NextBatch, type NextBatchOptions } from './next-batch.ts';
 import { RETRY_MS } from './send-all.ts';
 import { SEND_BYTES_MIN, SYNCED_BYTES_MIN, WRITE_BACK_DELAY_MS } from './sending-limits.ts';
 
+/** Where a volume's changes come from, and where they go. */
+export interface SendingOptions {
+  readonly address: VolumeAddress;
+  readonly session: Session;
+  readonly log: ChangeLog;
+  /** Makes small changes durable beyond this host before the shard has them. */
+  readonly intents?: IntentLog | undefined;
+  readonly contents: Pick<
+    DirtyChunks,
+    'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'notesOf'
+  >;
+  readonly mayPack?: NextBatchOptions['mayPack'];
+  /** Called when acknowledged changes are lost. All open files of the volume become stale. */
+  readonly onLost: (reason: unknown) => void;
+  /**
+   * The log does not outlive this process. Each change is then awaited, except in
+   * VolumeChanges.inBulk, and a batch that meets an outage is lost instead of retried.
+   */
+  readonly isForBulkOnly?: boolean | undefined;
+  /** Nanoseconds since the epoch. */
+  readonly nowNs: () => bigint;
+}
+
 /** What {@link VolumeSender} works with. `onLost` has to call {@link VolumeSender.lost}. */
-export interface VolumeSenderOptions extends VolumeChangesOptions {
+export interface VolumeSenderOptions extends SendingOptions {
   /** Sends a batch to the shard. */
   readonly tell: (
     batch: Operation,

@@ -13,7 +13,7 @@ import {
   DELEGATION_TUNING as TUNING,
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
-import { Conflicts, Place } from './place.ts';
+import { Conflicts, PlaceUse } from './place-use.ts';
 
 /** The most places that are tracked; the least recently used is evicted. Each new file is one. */
 const PLACES_MAX = 4_096;
@@ -29,12 +29,12 @@ export interface Change {
 
 /** The policy of one volume. */
 export class DelegationPolicy {
-  readonly #places = new LRUCache<InodeNumber, Place>({
+  readonly #places = new LRUCache<InodeNumber, PlaceUse>({
     maxSize: PLACES_MAX,
     sizeCalculation: () => 1,
   });
   /** Stands for all that read delegations cache: it is used by the changes that recall them. */
-  readonly #cached = new Place();
+  readonly #cached = new PlaceUse();
   /** When each no-cache subtree was first seen. */
   #noCacheSinceMs = new Map<InodeNumber, number>();
   #changedAtMs = Number.NEGATIVE_INFINITY;
@@ -213,10 +213,10 @@ export class DelegationPolicy {
     return subtrees.filter((top) => this.#places.peek(top)?.isIdle(nowMs) !== false);
   }
 
-  #at(ino: InodeNumber): Place {
+  #at(ino: InodeNumber): PlaceUse {
     let place = this.#places.get(ino);
     if (place === undefined) {
-      place = new Place();
+      place = new PlaceUse();
       this.#places.set(ino, place);
     }
     return place;

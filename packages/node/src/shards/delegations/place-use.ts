@@ -31,7 +31,7 @@ export class Conflicts {
 }
 
 /** A file, or a directory with all below it: who uses it, and its backoff. */
-export class Place {
+export class PlaceUse {
   readonly conflicts = new Conflicts();
   /** For a directory: the conflicts in its subdirectories. */
   below: Conflicts | undefined;
