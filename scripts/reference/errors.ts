@@ -55,7 +55,8 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   DIRECTORY_IN_USE: 'stop the other process, or name another directory with `--data`',
   PORT_IN_USE: 'stop what listens there, or choose other ports with `--port`',
   NOT_LEADER: 'nothing: callers go on to the leader; if it stays, see NO_QUORUM',
-  NO_QUORUM: 'start the members that are down: more than half must run',
+  NO_QUORUM:
+    'start the members that are down: more than half must run; if they are gone for good, run `holdfast cluster recover`',
   NO_REPLICA: 'start the peers that are down',
   UNREACHABLE: "start it with 'holdfast run'; check address, ports and firewall",
   OTHER_VERSION: 'install the same release of Holdfast on both hosts',

@@ -2,14 +2,15 @@
 import type { Lab } from '../lab/lab.ts';
 import { follow, type Tell } from './follow.ts';
 import { databaseImage, nextRelease } from './prepare.ts';
+import { followRecover } from './recover.ts';
 import { onFreshHosts, pathOf, WAYS, type Way } from './ways.ts';
 
 /** The pages that are followed on the same hosts after the guide of a way. */
 const SEQUELS: Readonly<Record<Way, readonly string[]>> = {
-  container: ['upgrade', 'replace-host', 'leaving'],
-  stack: ['upgrade'],
-  plugin: [],
-  systemd: ['upgrade', 'compose', 'database'],
+  container: ['upgrade', 'recover', 'replace-host', 'leaving'],
+  stack: ['upgrade', 'recover'],
+  plugin: ['recover'],
+  systemd: ['upgrade', 'compose', 'database', 'recover'],
 };
 
 /** The section of the guide to upgrading for each way. */
@@ -34,7 +35,9 @@ async function followPage(lab: Lab, way: Way, page: string): Promise<void> {
   const began = performance.now();
   const seconds = (): string => `${((performance.now() - began) / 1000).toFixed(0)} s`;
   const tell: Tell = ({ at, text }) => console.log(`${seconds().padStart(7)}  ${at}  ${text}`);
-  await follow(lab, pathOf(page), tell, others);
+  await (page === 'recover'
+    ? followRecover(lab, way, tell)
+    : follow(lab, pathOf(page), tell, others));
   console.log(`${page}: followed in ${seconds()}\n`);
 }
 

@@ -85,6 +85,7 @@ const ROOMS = [
   'jobs',
   'space',
   'status',
+  'recovery',
   'api',
 ];
 

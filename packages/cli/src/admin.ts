@@ -1,4 +1,5 @@
 /** Calls the admin API, over the local peer's socket or HTTPS. */
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { RequestOptions } from 'node:http';
 import { dirname, join } from 'node:path';
@@ -86,7 +87,12 @@ export async function callStartingAdmin<T>(
 /** A host that has lost its disk must not be told to begin a new cluster, nor a refused clone to wait for its peer. */
 async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Promise<never> {
   if (!(error instanceof NoPeer) || host !== undefined) throw error;
-  if (isMember(dataDirectory)) throw (await refusalBesideTwin(dataDirectory)) ?? error;
+  if (isMember(dataDirectory))
+    throw (
+      (await refusalBesideTwin(dataDirectory)) ??
+      (await refusalAfterRecovery(dataDirectory)) ??
+      error
+    );
   return refuseStranger(dataDirectory).catch(({ message }: Error) => {
     throw new NoPeer('UNREACHABLE', message, { cause: error });
   });
@@ -101,6 +107,14 @@ async function refusalBesideTwin(dataDirectory: string): Promise<HoldfastError |
     'UNREACHABLE',
     `another process ran as this host's peer at ${address.trim()} when it started, as on a cloned host; it does not start while ${note} exists; if this is the copy, stop Holdfast here; read docs/how-to/copied-host.md`,
   );
+}
+
+/** Why the peer does not start, if the cluster was recovered without it. */
+async function refusalAfterRecovery(dataDirectory: string): Promise<HoldfastError | undefined> {
+  // The peer's modules take long to load.
+  if (!existsSync(join(dataDirectory, 'recovery.json'))) return undefined;
+  const { whyLeftBehind } = await import('@holdfast/node');
+  return whyLeftBehind(dataDirectory).catch(() => undefined); // the peer logs what is damaged
 }
 
 async function send(

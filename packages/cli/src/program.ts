@@ -47,6 +47,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   upgrade: async () => (await import('./commands/upgrade.ts')).addUpgrade,
   run: async () => (await import('./commands/run.ts')).addRun,
   node: async () => (await import('./commands/node.ts')).addNode,
+  cluster: async () => (await import('./commands/cluster.ts')).addCluster,
   mount: async () => (await import('./commands/mount.ts')).addMount,
   umount: async () => (await import('./commands/mount.ts')).addMount,
   'volume-driver': async () => (await import('./commands/volume-driver.ts')).addVolumeDriver,

@@ -1,4 +1,5 @@
 export { ConsensusDriver } from './driver.ts';
+export { forceVoters } from './force-voters.ts';
 export { IntentLogs, shardLogs } from './intent-logs.ts';
 export { ConsensusMetrics } from './metrics.ts';
 export { openLog } from './second-log.ts';

@@ -58,7 +58,7 @@ export interface RaftTransportOptions {
   readonly tls: () => TlsMaterial;
   /** host:port of a peer's gRPC, as known now. */
   readonly addressOf: (peer: PeerNumber) => string | undefined;
-  readonly isRevoked: (serial: string) => boolean;
+  readonly isRevoked: (serial: string, peer: PeerNumber) => boolean;
   /** The verified caller of a call to our server; throws FORBIDDEN unless it is a peer. */
   readonly peerOf: (call: MemberCall) => PeerIdentity;
 }
@@ -160,7 +160,7 @@ export class GrpcRaftTransport implements RaftTransport {
         return this.#wrongPeer(peer, address, shown);
       },
     });
-    const isRevoked = () => shown !== undefined && this.#options.isRevoked(shown.serial);
+    const isRevoked = () => shown !== undefined && this.#options.isRevoked(shown.serial, peer);
     return { address, channel: new PeerChannel(address, tls, CHANNEL_OPTIONS), isRevoked };
   }
 
@@ -168,7 +168,7 @@ export class GrpcRaftTransport implements RaftTransport {
     const { clusterId, isRevoked } = this.#options;
     const isPeer =
       identity.role === 'node' && identity.clusterId === clusterId && identity.number === peer;
-    if (isPeer && !isRevoked(identity.serial)) return undefined;
+    if (isPeer && !isRevoked(identity.serial, peer)) return undefined;
     return new HoldfastError('UNREACHABLE', `${address} is not peer ${peer} of this cluster`);
   }
 
@@ -185,7 +185,7 @@ export class GrpcRaftTransport implements RaftTransport {
     const peer = identity.number!;
     const stream = linkStream(call, cancel);
     call.sendMetadata(new Metadata());
-    this.#receive(peer, call, stream, cancel, () => this.#options.isRevoked(identity.serial));
+    this.#receive(peer, call, stream, cancel, () => this.#options.isRevoked(identity.serial, peer));
     this.#linkTo(peer).accepted(stream);
   }
 

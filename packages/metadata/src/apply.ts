@@ -344,6 +344,7 @@ export const OF_SHARD: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'reclaim',
   'chunks-collected',
   'raise-gc-watermark',
+  'enter-incarnation',
   'adopt-base-records',
 ]);
 
@@ -355,6 +356,7 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'reclaim',
   'chunks-collected',
   'raise-gc-watermark',
+  'enter-incarnation',
   'hold-snapshot',
   'release-snapshot',
   'clone-remote',

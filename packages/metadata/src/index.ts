@@ -64,10 +64,12 @@ export {
 } from './gc/background.ts';
 export { ReclaimPlaces } from './gc/reclaim-places.ts';
 export { reclaimSteps } from './gc/reclaim-steps.ts';
+export { incarnationOf, volumesIn } from './operations/incarnation.ts';
 export type { LockHolder } from './operations/locks.ts';
 export {
   hasEnded,
   hostOfSession,
+  includesCommand,
   intentLogsOf,
   ownerOfSession,
   repeatedBatch,

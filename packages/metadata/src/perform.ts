@@ -13,6 +13,7 @@ import { noteAccesses, setAttributes } from './operations/attributes.ts';
 import { cloneVolume } from './operations/clones.ts';
 import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
 import { raiseGcWatermark } from './operations/gc-watermark.ts';
+import { enterIncarnation } from './operations/incarnation.ts';
 import { releaseLocks, setLock } from './operations/locks.ts';
 import { create, link, removeDirectory, unlink } from './operations/names.ts';
 import { resumeCaching, stopCaching } from './operations/no-cache.ts';
@@ -106,6 +107,7 @@ const OPERATIONS: {
   reclaim,
   'chunks-collected': chunksCollected,
   'raise-gc-watermark': raiseGcWatermark,
+  'enter-incarnation': enterIncarnation,
 };
 
 /** Stages the changes of a validated operation. Throws if the operation is refused. */

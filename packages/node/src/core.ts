@@ -35,6 +35,7 @@ import { ShardGroups, type ShardParts } from './leaders/shard-groups.ts';
 import { AddressBook } from './membership/address-book.ts';
 import { DATA_NAMES } from './membership/data-directory.ts';
 import type { PeerIdentityFiles, PeerSettings } from './membership/identity.ts';
+import { Incarnation } from './membership/incarnation.ts';
 import { MapCache } from './membership/map-cache.ts';
 import { Registry } from './membership/registry.ts';
 import type { Log } from './process/log.ts';
@@ -70,6 +71,7 @@ export interface Core extends CoreInput {
   readonly self: PeerNumber;
   readonly ports: Ports;
   readonly map: MapCache;
+  readonly incarnation: Incarnation;
   readonly book: AddressBook;
   readonly peers: Peers;
   readonly rpc: RpcServer;
@@ -107,38 +109,20 @@ export function bindOf({ config, settings }: Pick<CoreInput, 'config' | 'setting
 
 /** Makes the core; nothing listens yet and no shard is open. */
 export async function buildCore(input: CoreInput): Promise<Core> {
-  const { config, identity, settings, log, teardown, stopping } = input;
+  const { config, identity, log, teardown, stopping } = input;
   const { dataDirectory } = config;
   const self = identity.number;
-  const ports = portsFrom(settings.port);
-  const map = await MapCache.open(dataDirectory, (error) =>
-    log.warn({ event: 'map.unwritten', error }),
-  );
-  teardown.add('map', () => map.close());
-  const book = new AddressBook(map);
-  const { clusterId, tls } = identity;
-  const isRevoked = (serial: string): boolean => map.isRevoked(serial);
-  const peers = new Peers({ clusterId, tls, addressOf: (peer) => book.of(peer, 'grpcAddress') });
-  teardown.add('peers', () => peers.close());
-  const rpc = new RpcServer({ tls, clusterId, isRevoked, host: bindOf(input), port: ports.grpc });
-  const wire = new WireServer({
-    tls,
-    clusterId,
-    isRevoked,
-    host: bindOf(input),
-    port: ports.wire,
-    onProblem: (event, fields) => log.info({ event, ...fields }),
-  });
+  const network = await openNetwork(input);
+  const { map, incarnation, book, peers, rpc, wire } = network;
   const metrics = new MetricsRegistry();
   const consensusMetrics = new ConsensusMetrics(metrics);
-  const common = { rpc, book, isRevoked, consensusMetrics, map, peers };
-  const consensus = await openConsensus(input, common);
+  const consensus = await openConsensus(input, { ...network, consensusMetrics });
   const holder: { shard?: SystemShard } = {};
   const systemShard = (): SystemShard | undefined => holder.shard;
   const { host } = consensus;
   const registry = new Registry({ self, host, shard: systemShard, map, peers, stopping });
   const stateGuard = new StateGuard({ self, host, map: () => map.current, metrics, log });
-  const shared = { ...consensus, map, book, registry, metrics, stateGuard };
+  const shared = { ...consensus, map, incarnation, book, registry, metrics, stateGuard };
   const caller = { self, host, map, peers, stopping };
   const volumeShards = await openVolumeShards(input, shared, caller);
   volumeShards.register(wire);
@@ -161,13 +145,8 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     ...input,
     metrics,
     ...consensus,
+    ...network,
     self,
-    ports,
-    map,
-    book,
-    peers,
-    rpc,
-    wire,
     registry,
     groups,
     ...ownWork(registry, volumeShards, caller),
@@ -175,6 +154,35 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     systemShard,
     stateGuard,
   };
+}
+
+type Network = Pick<Core, 'ports' | 'map' | 'incarnation' | 'book' | 'peers' | 'rpc' | 'wire'>;
+
+/** Who the other peers are, and the connections to and from them. */
+async function openNetwork(input: CoreInput): Promise<Network> {
+  const { config, identity, settings, log, teardown } = input;
+  const ports = portsFrom(settings.port);
+  const map = await MapCache.open(config.dataDirectory, (error) =>
+    log.warn({ event: 'map.unwritten', error }),
+  );
+  teardown.add('map', () => map.close());
+  const incarnation = await Incarnation.open(config.dataDirectory, map);
+  const book = new AddressBook(map, (peer) => incarnation.excludes(peer));
+  const { clusterId, tls } = identity;
+  const peers = new Peers({ clusterId, tls, addressOf: (peer) => book.of(peer, 'grpcAddress') });
+  teardown.add('peers', () => peers.close());
+  const access = { tls, clusterId, isRevoked: incarnation.isRevoked, host: bindOf(input) };
+  const rpc = new RpcServer({
+    ...access,
+    port: ports.grpc,
+    admit: (peer) => incarnation.admit(peer),
+  });
+  const wire = new WireServer({
+    ...access,
+    port: ports.wire,
+    onProblem: (event, fields) => log.info({ event, ...fields }),
+  });
+  return { ports, map, incarnation, book, peers, rpc, wire };
 }
 
 /** Looks through the metadata on this peer's disk, and compares it with that of others, until the peer stops. */
@@ -246,10 +254,8 @@ async function openVolumeShards(
     metrics,
     stateGuard,
     leadership,
-  }: Pick<
-    Core,
-    'map' | 'book' | 'wal' | 'host' | 'registry' | 'metrics' | 'stateGuard' | 'leadership'
-  >,
+    incarnation,
+  }: Consensus & Pick<Core, 'map' | 'incarnation' | 'book' | 'registry' | 'metrics' | 'stateGuard'>,
   caller: Omit<ShardCallerOptions, 'here'>,
 ): Promise<VolumeShards> {
   const peers = chunkPeersOf({ config, identity, book });
@@ -269,6 +275,7 @@ async function openVolumeShards(
   const intents = new IntentLogs(wal);
   const shards = await VolumeShards.open(path, {
     host,
+    incarnation,
     onFatal,
     onDamage: (problem) => stateGuard.damaged(problem),
     isOnlyCopy: () => !stateGuard.isElsewhere(),
@@ -277,6 +284,7 @@ async function openVolumeShards(
     takeIntents: (peer, id, from) => takeIntents(intentPeers.call, map.current, { peer, id, from }),
     queryBase: ({ shard, volume }, wanted) => (holder.look as QueryShard)(shard, volume, wanted),
     confirmFreed: async (shard, freed) => {
+      incarnation.refuseWhileUnfinished();
       const question = { shard, chunks: [], freed };
       return freedByAll(await askReplicas(holder.ask as AskReplica, question, 'majority'));
     },
@@ -305,8 +313,8 @@ function isPeerDown(map: ClusterMap | undefined, host: string): boolean {
 }
 
 /** Whether some shard has no other member; also before the cluster has a map. */
-function isAlone(map: ClusterMap | undefined, self: PeerNumber): boolean {
-  const members = map?.shards.map((shard) => shard.members) ?? [[self]];
+function isAlone(shards: ClusterMap['shards'] | undefined, self: PeerNumber): boolean {
+  const members = shards?.map((shard) => shard.members) ?? [[self]];
   return members.some((all) => all.length === 1 && all[0] === self);
 }
 
@@ -319,13 +327,10 @@ type Consensus = Pick<Core, 'wal' | 'transport' | 'host' | 'leadership' | 'leade
 
 async function openConsensus(
   input: CoreInput,
-  parts: Pick<Core, 'rpc' | 'book' | 'map' | 'peers'> & {
-    readonly isRevoked: (serial: string) => boolean;
-    readonly consensusMetrics: ConsensusMetrics;
-  },
+  parts: Network & { readonly consensusMetrics: ConsensusMetrics },
 ): Promise<Consensus> {
   const { config, identity, teardown, onFatal, log } = input;
-  const { rpc, book, map, isRevoked, consensusMetrics } = parts;
+  const { rpc, book, map, incarnation, consensusMetrics } = parts;
   const logDirectory = join(config.dataDirectory, DATA_NAMES.log);
   const walDirectory = join(logDirectory, 'wal');
   const spoolDirectory = join(logDirectory, 'states');
@@ -336,7 +341,7 @@ async function openConsensus(
   const wal = await openLog({
     directory: walDirectory,
     scarceBytes: (await diskReserve(walDirectory)).forMetadata,
-    isOnlyCopy: () => isAlone(map.current, identity.number),
+    isOnlyCopy: () => isAlone(incarnation.plannedShards ?? map.current?.shards, identity.number),
     onMended: (files) => log.warn({ event: 'log.mended', files }),
     onFatal,
     onPinned,
@@ -349,7 +354,7 @@ async function openConsensus(
     self: identity.number,
     tls: () => identity.tls,
     addressOf: (peer) => book.of(peer, 'grpcAddress'),
-    isRevoked,
+    isRevoked: incarnation.isRevoked,
     peerOf: (call) => rpc.peerOf(call, ['node']),
   });
   transport.register(rpc.server);

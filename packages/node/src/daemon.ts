@@ -54,6 +54,10 @@ import { createToken } from './membership/tokens.ts';
 import { openChunks } from './open-chunks.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
+import { keepCopy } from './recovery/kept-copy.ts';
+import { LeftBehindWatch, refuseLeftBehind } from './recovery/left-behind.ts';
+import { Recovery } from './recovery/recovery.ts';
+import { Survivor } from './recovery/survivor.ts';
 import { SpaceSurvey } from './space/space-survey.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
@@ -85,6 +89,8 @@ export interface RunningPeer {
   readonly core: Core;
   /** Resolves with the reason when the peer can no longer run; it must then be closed, and started anew. */
   readonly failed: Promise<unknown>;
+  /** Resolves when the peer has stored the plan of a recovery. It must then be closed and started again, to apply it. */
+  readonly mustRestart: Promise<void>;
   /** Stops in order: leadership is handed over, calls in flight end, everything is on disk. */
   close(): Promise<void>;
 }
@@ -119,10 +125,18 @@ export async function startPeer(
   setMaxListeners(0, stopping);
   try {
     const { identity, settings } = await openDirectory(config, teardown);
-    await refuseDuplicateIdentity(config, identity, log);
+    await Promise.all([
+      refuseDuplicateIdentity(config, identity, log),
+      refuseLeftBehind(config.dataDirectory, identity),
+    ]);
+    await keepCopy(config.dataDirectory, log);
     const core = await buildCore({ config, identity, settings, log, teardown, stopping, onFatal });
     serveTwinSearch(core);
-    const renewAdmin = await serve(core, o.hostParts ?? (() => []));
+    const survivor = new Survivor(core);
+    await survivor.applyPlan();
+    survivor.register(core.rpc);
+    const recovery = new Recovery(core, survivor);
+    const renewAdmin = await serve(core, recovery, o.hostParts ?? (() => []));
     await foundCluster(core);
     await keepAddress(config.dataDirectory, settings);
     await copyIdentity(config.dataDirectory);
@@ -130,7 +144,8 @@ export async function startPeer(
     keepCertificate(core, renewAdmin);
     const { clusterId, name, number: peer } = identity;
     log.info({ event: 'peer.started', clusterId, peer, name, ports: core.ports });
-    return { clusterId, peer, name, core, failed, close: () => stop(core, stopper) };
+    const { mustRestart } = survivor;
+    return { clusterId, peer, name, core, failed, mustRestart, close: () => stop(core, stopper) };
   } catch (error) {
     stopper.abort();
     await teardown.unwind();
@@ -216,6 +231,7 @@ function newLiveness({ config, rpc, map, registry }: Core): Liveness {
 /** Answers as {@link listenAdmin}. */
 async function serve(
   core: Core,
+  recovery: Recovery,
   hostParts: ConditionSource['hostParts'],
 ): Promise<(tls: TlsMaterial) => void> {
   const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
@@ -276,13 +292,17 @@ async function serve(
   const controller = new Controller({ ...core, liveness });
   startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left });
   const operations = adminOperations(core, { heartbeat, source, space, spaces, store, findAbsent });
+  observe(core, heartbeat);
+  return listenAdmin(core, { ...operations, recovery });
+}
+
+function observe(core: Core, heartbeat: HeartbeatSender): void {
   observePeer(core.metrics, {
-    map: () => map.current,
+    map: () => core.map.current,
     shards: () => shardStatuses(core),
     volumes: () => volumeCountHere(core) ?? 0,
     isHeard: () => heartbeat.isHeard,
   });
-  return listenAdmin(core, operations);
 }
 
 function startAll(
@@ -355,8 +375,7 @@ function beginHeartbeat(
     },
     search: () => searchPeers(core.config.seeds, discovery, core),
   });
-  heartbeat.start();
-  core.teardown.add('heartbeat', () => heartbeat.close());
+  startAll(core.teardown, { heartbeat, 'left behind': new LeftBehindWatch(core, heartbeat) });
   return heartbeat;
 }
 
@@ -425,7 +444,7 @@ function adminOperations(
     readonly store: ChunkStore;
     readonly findAbsent: AdminOperations['findAbsent'];
   },
-): AdminOperations {
+): Omit<AdminOperations, 'recovery'> {
   const { registry, volumes, snapshots, map, identity } = core;
   const digest = certificateDigest(identity.authority.cert);
   return {
@@ -474,9 +493,9 @@ async function listenAdmin(
   core: Core,
   operations: AdminOperations,
 ): Promise<(tls: TlsMaterial) => void> {
-  const { config, identity, ports, map, teardown } = core;
+  const { config, identity, ports, incarnation, teardown } = core;
   const { tls, clusterId } = identity;
-  const access = { tls, clusterId, isRevoked: (serial: string) => map.isRevoked(serial) };
+  const access = { tls, clusterId, isRevoked: incarnation.isRevoked };
   const admin = await listenTls(operations, access, { host: bindOf(core), port: ports.admin });
   teardown.add('admin', () => admin.close());
   const socket = await listenSocket(operations, config.adminSocket, access.isRevoked);

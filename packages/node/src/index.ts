@@ -3,6 +3,7 @@ export type { RunningPeer } from './daemon.ts';
 export type { JobStatus } from './jobs/job-status.ts';
 export { noteMembership, refuseLostMember } from './membership/empty-disk-guard.ts';
 export { mendIdentity } from './membership/identity.ts';
+export { whyLeftBehind } from './membership/incarnation.ts';
 export {
   type InitOptions,
   type InitResult,
@@ -13,6 +14,7 @@ export { type JoinOptions, type JoinResult, joinCluster } from './membership/joi
 export { addressWarning } from './membership/own-address.ts';
 export { renewClient } from './membership/renewal.ts';
 export { createLog, type EventFields, type Log } from './process/log.ts';
+export type { RecoveryReport } from './recovery/report.ts';
 export type { DividedSpace, SpaceBreakdown, SpaceParts } from './space/breakdown.ts';
 export type { UsedVolume } from './space/space-survey.ts';
 export { startPeer } from './start.ts';

@@ -4,6 +4,7 @@ import { ChunkStore, serveChunks } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   type Epoch,
+  HoldfastError,
   type PeerNumber,
   ROOT_VOLUME,
   type ShardId,
@@ -27,6 +28,7 @@ import type { QueryShard, RunInShard } from './leaders/shard-calls.ts';
 import type { AddressBook } from './membership/address-book.ts';
 import { DATA_NAMES } from './membership/data-directory.ts';
 import type { Identity } from './membership/identity.ts';
+import type { Incarnation } from './membership/incarnation.ts';
 import type { MapCache } from './membership/map-cache.ts';
 import type { Registry } from './membership/registry.ts';
 import type { Log } from './process/log.ts';
@@ -47,6 +49,7 @@ export interface ChunkParts {
     readonly orphanAgeMs: number;
   };
   readonly map: MapCache;
+  readonly incarnation: Incarnation;
   readonly book: AddressBook;
   readonly registry: Pick<Registry, 'execute' | 'view'>;
   readonly wire: WireServer;
@@ -171,6 +174,18 @@ function openFreedChunkReview(
   return freedChunkReview;
 }
 
+/**
+ * Throws CONFLICT while a recovery is unfinished, or a volume is lost. No shard names the chunks of
+ * such a volume, but a lost host's disk may turn up with its metadata.
+ */
+async function refuseAfterLoss({ incarnation, registry }: ChunkParts): Promise<void> {
+  if (incarnation.current === undefined) return;
+  incarnation.refuseWhileUnfinished();
+  const { volumes } = await registry.view({ view: 'volumes' });
+  if (volumes.some(({ isLost }) => isLost))
+    throw new HoldfastError('CONFLICT', 'unnamed chunks are kept while a volume is lost');
+}
+
 function searchOrphans(parts: ChunkParts, store: ChunkStore): Orphans {
   const { config, metrics, log } = parts;
   const collector = openCollector(parts, 'orphan collector');
@@ -182,8 +197,10 @@ function searchOrphans(parts: ChunkParts, store: ChunkStore): Orphans {
       const question = { shard, chunks, freed: [] };
       return knownToAny(await askReplicas(parts.askReplica, question, 'all'));
     },
-    fence: (shard, before) =>
-      parts.runInShard(shard, ROOT_VOLUME, { op: 'raise-gc-watermark', before }),
+    fence: async (shard, before) => {
+      await refuseAfterLoss(parts);
+      return parts.runInShard(shard, ROOT_VOLUME, { op: 'raise-gc-watermark', before });
+    },
     deleteChunks: (chunks) => collector.delete(chunks),
     nowMs: Date.now,
     steadyMs: () => performance.now(),

@@ -8,6 +8,7 @@ export * from './cluster/cluster.ts';
 export type { CopyGoal, CopyProgress } from './cluster/copy-goal.ts';
 export type { CopyOnDisk } from './cluster/copy-on-disk.ts';
 export * from './cluster/peer-holdings.ts';
+export * from './cluster/recovery.ts';
 export { decode, decodeRequest, encode, encodeBriefly } from './encoding/codec.ts';
 export { ownBytes } from './encoding/own-bytes.ts';
 export { askAnew } from './errors/ask-anew.ts';

@@ -22,6 +22,7 @@ import type {
   VolumePolicy,
   VolumeRecord,
 } from '@holdfast/protocol';
+import type { RecoveryChange } from './recovery-change.ts';
 import type { Removal } from './removal.ts';
 import type { TrashChange } from './trash-change.ts';
 
@@ -154,6 +155,7 @@ export type RegistryChange =
       readonly since?: number;
     }
   | TrashChange
+  | RecoveryChange
   /** The shard refused: the volume is as before. `revision`: of the removal; without effect when that is over. */
   | { readonly op: 'cancel-remove'; readonly volume: VolumeNumber; readonly revision?: number }
   /** The shard has dropped what the volume held: its name is free again, its space is being given back. */

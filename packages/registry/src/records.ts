@@ -1,6 +1,7 @@
 /** The registry's records in memory, and which of them a command changed. */
 import {
   type ClusterMap,
+  type ClusterRecovery,
   decode,
   type Epoch,
   encode,
@@ -33,6 +34,8 @@ export interface ClusterRecord {
   readonly tableVersion?: number;
   /** Commands answered so far; the answer of command i lies in slot i mod answersMax. */
   readonly answered: number;
+  /** Absent if the cluster never had one. */
+  readonly recovery?: ClusterRecovery;
 }
 
 /** Peers that are to hold nothing show a weight of 0; their own is kept for when they come back. */
@@ -243,6 +246,7 @@ export class RegistryRecords {
         previous === undefined ? { replicas } : { replicas, previous },
       ),
       revoked: this.revoked,
+      ...(this.cluster.recovery && { recovery: this.cluster.recovery }),
     };
     return this.#map;
   }

@@ -33,6 +33,7 @@ import {
   RegistryRecords,
   type StoredVolume,
 } from './records.ts';
+import { finishRecovery, loseVolume, recoverCluster } from './recovery.ts';
 import { whyNotReplaced } from './replacements.ts';
 import { putRepository, removeRepository, setUpkeep } from './repositories.ts';
 import { claimRestore, endRestore, noteRestore } from './restores.ts';
@@ -200,7 +201,22 @@ export class RegistryState {
       case 'revoke-certificate':
         return this.#newEpoch(this.#revokeCertificate(change.serial));
       default:
-        return changeBackups(records, change, time);
+        return this.#recover(change, time) ?? changeBackups(records, change, time);
+    }
+  }
+
+  /** Undefined for a change that is no part of a recovery. */
+  #recover(change: RegistryChange, time: string): RegistryResult | undefined {
+    const records = this.#records;
+    switch (change.op) {
+      case 'recover-cluster':
+        return this.#onPeers(() => recoverCluster(records, change, time));
+      case 'lose-volume':
+        return loseVolume(records, change);
+      case 'finish-recovery':
+        return this.#newEpoch(finishRecovery(records, change));
+      default:
+        return undefined;
     }
   }
 

@@ -22,6 +22,8 @@ export const RPC = {
   view: '/holdfast.v1.Membership/View',
   execute: '/holdfast.v1.Membership/Execute',
   callBack: '/holdfast.v1.Membership/CallBack',
+  survey: '/holdfast.v1.Recovery/Survey',
+  recover: '/holdfast.v1.Recovery/Recover',
   run: '/holdfast.v1.Shards/Run',
   look: '/holdfast.v1.Shards/Look',
   replica: '/holdfast.v1.Shards/Replica',

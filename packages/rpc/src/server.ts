@@ -47,6 +47,8 @@ export interface RpcServerOptions {
   readonly tls: TlsMaterial;
   readonly clusterId: string;
   readonly isRevoked: (serial: string) => boolean;
+  /** Sees each verified caller first, and throws the refusal of one that no longer belongs. */
+  readonly admit?: (peer: PeerIdentity) => void;
   readonly host: string;
   readonly port: number;
 }
@@ -181,6 +183,7 @@ export class RpcServer {
       );
     }
     const peer = verifyCertificate(this.#options.tls.ca, certificate.raw, Date.now());
+    this.#options.admit?.(peer);
     if (peer.clusterId !== this.#options.clusterId || this.#options.isRevoked(peer.serial)) {
       throw new HoldfastError('FORBIDDEN', `the certificate of '${peer.name}' was revoked`);
     }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { createServer as createPlainServer, type Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { HoldfastError, type PartBuild } from '@holdfast/protocol';
+import { HoldfastError, type PartBuild, type PeerNumber } from '@holdfast/protocol';
 import { type WireAnswer, WireConnection, type WireRequest } from './connection.ts';
 import { GREETING, parseGreeting } from './greeting.ts';
 import { type PeerIdentity, type PeerRole, peerIdentity, type TlsMaterial } from './identity.ts';
@@ -30,7 +30,8 @@ export interface WireServerOptions {
   /** 0 takes a free one. */
   readonly port: number;
   readonly clusterId: string;
-  readonly isRevoked: (serial: string) => boolean;
+  /** `peer` is the number in a peer's certificate. */
+  readonly isRevoked: (serial: string, peer?: PeerNumber) => boolean;
   /** Told of peers that were turned away and of connections that broke the protocol. */
   readonly onProblem?: (event: string, fields: Readonly<Record<string, unknown>>) => void;
 }
@@ -164,7 +165,8 @@ export class WireServer {
   /** Ends connections whose certificate has been revoked meanwhile. */
   dropRevoked(): void {
     for (const connection of this.#connections) {
-      if (this.#options.isRevoked(connection.peer.serial)) void connection.close();
+      const { serial, number } = connection.peer;
+      if (this.#options.isRevoked(serial, number)) void connection.close();
     }
   }
 
@@ -187,7 +189,7 @@ export class WireServer {
     }
     try {
       const peer = peerIdentity(socket, this.#options.clusterId);
-      if (this.#options.isRevoked(peer.serial))
+      if (this.#options.isRevoked(peer.serial, peer.number))
         throw new HoldfastError('FORBIDDEN', 'the certificate was revoked');
       this.#add(socket, peer);
     } catch (error) {

@@ -2,7 +2,7 @@ import { watchFile } from 'node:fs';
 import { join } from 'node:path';
 import { receivePartReports } from '@holdfast/host/part-reports';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
-import type { ShownStatus } from '@holdfast/node';
+import type { RunningPeer, ShownStatus } from '@holdfast/node';
 import { type Command, Option } from 'commander';
 import { buildLines } from '../build-lines.ts';
 import { contextOf } from '../context.ts';
@@ -51,18 +51,12 @@ export function addNode(program: Command): void {
     if (options['hostNote'] === true) await keepHostNote(dataDirectory);
     // What peers keep (state of the system shard: passwords of repositories) is for root alone.
     process.umask(0o077);
-    const peer = await startPeer(
-      loadConfig({
-        flags: { ...flagsOf(options), data: dataDirectory },
-        environment: process.env,
-        ...(typeof options['config'] === 'string' ? { file: options['config'] } : {}),
-      }),
-      { hostParts },
-    );
-    const failure = await Promise.race([stopSignal().then(() => undefined), peer.failed]);
-    await peer.close();
-    endSoon();
-    if (failure !== undefined) throw failure;
+    const config = loadConfig({
+      flags: { ...flagsOf(options), data: dataDirectory },
+      environment: process.env,
+      ...(typeof options['config'] === 'string' ? { file: options['config'] } : {}),
+    });
+    await runPeer(() => startPeer(config, { hostParts }));
   });
   node
     .command('ls')
@@ -93,6 +87,21 @@ export function addNode(program: Command): void {
         'if that host is still there, stop Holdfast on it: the cluster refuses it from now on',
       ]);
     });
+}
+
+/** Runs the peer until a signal says to stop. It restarts within this process, since nothing may supervise it. */
+async function runPeer(start: () => Promise<RunningPeer>): Promise<void> {
+  let stopped: Promise<'stop'> | undefined;
+  for (;;) {
+    const peer = await start();
+    stopped ??= stopSignal().then(() => 'stop');
+    const end = await Promise.race([stopped, peer.failed, peer.mustRestart.then(() => 'restart')]);
+    await peer.close();
+    if (end === 'restart') continue;
+    endSoon();
+    if (end === 'stop') return;
+    throw end;
+  }
 }
 
 /** Notes the membership now, and whenever the cluster has changed. */

@@ -299,7 +299,8 @@ function stateFacts(
   return { state: `ready, unless it is incomplete, which could not be checked: ${unchecked}` };
 }
 
-function stateText({ state, restore }: VolumeRecord): string {
+function stateText({ state, restore, isLost }: VolumeRecord): string {
+  if (isLost === true && state === 'ready') return 'lost';
   const isComplete = restore === undefined || restore.state === 'done';
   return state === 'ready' && !isComplete ? restoreText(restore) : state;
 }

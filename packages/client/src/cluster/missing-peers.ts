@@ -73,6 +73,7 @@ export async function missingPeers(
   const names = silent().map((peer) => recordOf(peer)?.name ?? `peer ${peer}`);
   return (
     `the cluster has no quorum: ${names.join(', ')} cannot be reached, and ${needed} of ${members.length} hosts must answer. ` +
-    'Start Holdfast there, or mend the network; then it goes on by itself'
+    'Start Holdfast there, or mend the network; then it goes on by itself. ' +
+    "If they are gone for good, run 'holdfast cluster recover'"
   );
 }

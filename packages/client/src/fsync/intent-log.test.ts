@@ -1,5 +1,11 @@
 import { apply, intentLogsOf } from '@holdfast/metadata';
-import { HoldfastError, type Intent, type Operation, type PeerNumber } from '@holdfast/protocol';
+import {
+  decode,
+  HoldfastError,
+  type Intent,
+  type Operation,
+  type PeerNumber,
+} from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { MemoryJournal } from '../session/request-journal.ts';
 import { Session } from '../session/session.ts';
@@ -15,20 +21,25 @@ afterEach(() => void vi.useRealTimers());
 /** A program that syncs, and three voters that take so many milliseconds for a call. */
 class Syncing {
   readonly told: Extract<Operation, { op: 'keep-intents' }>[] = [];
+  readonly appended: Intent[] = [];
+  lastApplied: number | undefined;
   turns = 0;
   callMs: readonly number[];
   isShardSilent = false;
-  readonly #log = new IntentLog({
+  readonly log = new IntentLog({
     shard: 1 as never,
     voters: () => [1, 2, 3] as PeerNumber[],
     settle: async () => {},
     newEpoch: () => ++this.turns,
-    call: async (peer) => {
+    call: async (peer, method, header) => {
+      if (method === 'intents.append' && peer === 1)
+        this.appended.push(decode((header as { intent: Uint8Array }).intent));
       const ms = this.callMs[peer - 1];
       if (ms === DOWN) throw new HoldfastError('UNREACHABLE');
       await new Promise((resolve) => setTimeout(resolve, ms));
     },
     session: {
+      lastApplied: () => this.lastApplied,
       requests: () => [],
       idWith: () => 'a' as never,
       internalContext: () => ({ uid: 0, gid: 0, pid: 0, requestId: -1 }),
@@ -47,12 +58,28 @@ class Syncing {
   /** Resolves to the peers of all logs so far. */
   async goOn(seconds: number): Promise<string[]> {
     for (const endMs = Date.now() + seconds * 1000; Date.now() < endMs; ) {
-      if (this.#log.isReady) void this.#log.append(INTENT);
+      if (this.log.isReady) void this.log.append(INTENT);
       await vi.advanceTimersByTimeAsync(Math.max(10, ...this.callMs));
     }
     return this.told.map(({ peers }) => peers.toSorted((a, b) => a - b).join(''));
   }
 }
+
+it('notes in each entry what it builds on in its own volume', async () => {
+  const syncing = new Syncing(1, 1, 1);
+  const { log } = syncing;
+  const append = (volume: number, sequence: number) =>
+    void log.append({ ...INTENT, volume, sequence } as Intent);
+  while (!log.isReady) await vi.advanceTimersByTimeAsync(10);
+  append(7, 1);
+  append(8, 2);
+  append(7, 3);
+  syncing.lastApplied = 1;
+  log.settled(INTENT);
+  append(7, 3);
+  const follows = [{ entry: 1 }, { entry: 2 }, { entry: 1 }, { entry: 3, command: 1 }];
+  expect(syncing.appended.map((intent) => intent.follows)).toEqual(follows);
+});
 
 it('stays with peers that are only a little slower', async () => {
   expect(await new Syncing(4, 10, 1).goOn(10)).toEqual(['12']);

@@ -21,7 +21,10 @@ export type IntentCall = (peer: PeerNumber, method: string, header: object) => P
 /** What {@link IntentLog} works with. */
 export interface IntentLogOptions {
   readonly shard: ShardId;
-  readonly session: Pick<Session, 'execute' | 'idWith' | 'internalContext' | 'requests'>;
+  readonly session: Pick<
+    Session,
+    'execute' | 'idWith' | 'internalContext' | 'lastApplied' | 'requests'
+  >;
   readonly call: IntentCall;
   /** The shard's voters, best first. Empty if they are not known. */
   readonly voters: () => readonly PeerNumber[];
@@ -197,7 +200,10 @@ export class IntentLog {
     if (log === undefined) return false;
     const { volume, sequence } = intent;
     const index = log.next;
-    const bytes = encode(intent);
+    const command = this.#options.session.lastApplied({ shard: log.id.shard, volume });
+    const entry = log.unsettled.entries().find(([, one]) => one.volume === volume)?.[0] ?? index;
+    const follows = { entry, ...(command !== undefined && { command }) };
+    const bytes = encode({ ...intent, follows } satisfies Intent);
     log.next += 1;
     log.unsettled.set(index, { volume, sequence, bytes: bytes.length });
     log.volumes.add(volume);

@@ -127,6 +127,11 @@ export class Session {
     return this.#with(shard).id;
   }
 
+  /** The sequence number of the last command in a volume that this process has seen succeed. */
+  lastApplied({ shard, volume }: VolumeAddress): number | undefined {
+    return this.#with(shard).lastApplied.get(volume);
+  }
+
   /** The ids of all sessions that may be in use, with any shard. */
   get ids(): readonly SessionId[] {
     return this.#options.journal.sessions;
@@ -278,6 +283,7 @@ export class Session {
     const acknowledged = this.#rollbacks.acknowledged(address.volume);
     // Once sent, a command is followed to its end, because an interrupt could not undo it.
     const { header, retried } = await sendCommand(cluster, this.#numbers, address.shard, command);
+    if (header.ok) session.lastApplied.set(address.volume, sequence);
     if (header.ok) return { answer: header.answer };
     const { code, message = code, detail } = header;
     const refusal = fromWireError({ code, message, ...(detail === undefined ? {} : { detail }) });

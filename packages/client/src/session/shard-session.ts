@@ -1,6 +1,6 @@
 /** What a client knows of its session with one shard. */
 import { randomBytes } from 'node:crypto';
-import type { SessionId, ShardId } from '@holdfast/protocol';
+import type { SessionId, ShardId, VolumeNumber } from '@holdfast/protocol';
 
 /** The session with one shard. */
 export interface ShardSession {
@@ -8,6 +8,8 @@ export interface ShardSession {
   readonly id: SessionId;
   /** Lower sequence numbers belong to sessions before it. */
   readonly from: number;
+  /** For each volume, the sequence number of the last command that has succeeded. */
+  readonly lastApplied: Map<VolumeNumber, number>;
   opened: Promise<void> | undefined;
   timer: NodeJS.Timeout | undefined;
   /** When the last answered heartbeat was sent (performance.now). */
@@ -26,6 +28,7 @@ export function newShardSession(shard: ShardId, id: SessionId, from: number): Sh
     shard,
     id,
     from,
+    lastApplied: new Map(),
     opened: undefined,
     timer: undefined,
     confirmedAtMs: Number.NEGATIVE_INFINITY,

@@ -308,6 +308,10 @@ const OPERATIONS: {
   reclaim: { keys: list(bytes(KEY_BYTES_MAX), KEYS_MAX) },
   'chunks-collected': { places: list(whole(Number.MAX_SAFE_INTEGER), KEYS_MAX) },
   'raise-gc-watermark': { before: whole(CHUNK_NUMBERS_MAX) },
+  'enter-incarnation': {
+    incarnation: count,
+    volumes: list(whole(LIMITS.volumesMax, 1), LIMITS.volumesMax),
+  },
 };
 
 const range = { offset, length: whole(LIMITS.extentsViewBytesMax) };
@@ -437,7 +441,11 @@ function stepsOf(operation: Operation): readonly BatchStep[] {
   return operation.op === 'replay-intents' ? operation.batches.flatMap(({ steps }) => steps) : [];
 }
 
-const INTENT: ChecksOf<Intent> = { volume: whole(LIMITS.volumesMax, 1), ...intended };
+const INTENT: ChecksOf<Intent> = {
+  volume: whole(LIMITS.volumesMax, 1),
+  ...intended,
+  follows: optional(object({ command: optional(count), entry: count })),
+};
 
 /**
  * Decodes an entry of an intent log and checks its whole shape, which also bounds its depth: before it is stored, and again

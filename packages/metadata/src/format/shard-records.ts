@@ -26,6 +26,8 @@ export interface CountersRecord {
    * The GC watermark, in seconds: unknown chunks made before it are refused. It never decreases.
    */
   readonly gcWatermark: number;
+  /** The incarnation of the cluster that the shard has entered; 0 if it was never recovered. */
+  readonly incarnation: number;
 }
 
 /** The first number of a tree that is no volume. */
@@ -38,6 +40,7 @@ export const COUNTERS = recordType<CountersRecord>('counters', {
   nextFreed: { short: 'f', absent: 1 },
   nextTree: { short: 't', absent: FIRST_TREE },
   gcWatermark: { short: 'b', absent: 0 },
+  incarnation: { short: 'i', absent: 0 },
 });
 
 /** The open sessions. */

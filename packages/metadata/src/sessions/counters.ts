@@ -11,6 +11,7 @@ export function countersOf(transaction: Transaction): CountersRecord {
     nextFreed: 1,
     nextTree: FIRST_TREE,
     gcWatermark: 0,
+    incarnation: 0,
   };
   return transaction.read(COUNTERS, countersKey()) ?? first;
 }

@@ -37,6 +37,17 @@ export function hasEnded(state: StateReader, session: SessionId): boolean {
 }
 
 /**
+ * Whether the state includes a command that an open session has seen succeed. A batch of which only
+ * a part was replayed from an intent log does not count.
+ */
+export function includesCommand(state: StateReader, session: SessionId, sequence: number): boolean {
+  const transaction = new Transaction(state);
+  // Such a claim is made by a later command, and a log has no holes.
+  if (sequence < (transaction.read(SESSION, sessionKey(session))?.answeredBelow ?? 0)) return true;
+  return transaction.read(ANSWER, answerKey(session, sequence))?.result.ok === true;
+}
+
+/**
  * The stored answer to a retried batch that has already taken effect. The retry needs no log entry.
  * Otherwise a shard that is slower than its clients' timeout would fill up with retries and answer
  * none of them in time.

@@ -18,10 +18,13 @@ interface Found {
 /** The map, overlaid with what discovery has found. */
 export class AddressBook {
   readonly #map: MapCache;
+  readonly #isLeftBehind: (peer: PeerNumber) => boolean;
   readonly #found = new Map<PeerNumber, Found>();
 
-  constructor(map: MapCache) {
+  /** `isLeftBehind`: peers that are never dialed, although the map may still have them. */
+  constructor(map: MapCache, isLeftBehind: (peer: PeerNumber) => boolean = () => false) {
     this.#map = map;
+    this.#isLeftBehind = isLeftBehind;
     // For good: the map may name the old address again, when the peer has moved back.
     map.onChange(() => {
       for (const [peer, { mapped }] of this.#found)
@@ -35,6 +38,7 @@ export class AddressBook {
 
   /** Host:port of one of the peer's services; undefined when nobody has told. */
   of(peer: PeerNumber, service: keyof PeerAddresses): string | undefined {
+    if (this.#isLeftBehind(peer)) return undefined;
     return (this.#found.get(peer)?.addresses ?? this.#map.peer(peer))?.[service];
   }
 

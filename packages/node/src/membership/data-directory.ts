@@ -21,6 +21,7 @@ export const DATA_NAMES = {
   joining: 'joining.json',
   map: 'map.json',
   twin: 'TWIN',
+  recovery: 'recovery.json',
   log: 'raft',
   state: 'state',
   chunks: 'chunks',

@@ -210,8 +210,9 @@ export async function writeIdentity(dataDirectory: string, identity: Identity): 
     await writeDurably(join(staged, FILES.founding), sealedJson(founding));
   // That of another membership must never come back.
   await forgetIdentityCopy(dataDirectory);
-  // A new member has no twin.
-  await rm(join(dataDirectory, DATA_NAMES.twin), { force: true });
+  // A new member has no twin, and no part in an earlier recovery.
+  for (const name of [DATA_NAMES.twin, DATA_NAMES.recovery])
+    await rm(join(dataDirectory, name), { force: true });
   await rename(staged, join(dataDirectory, DATA_NAMES.identity));
   await syncDirectory(dataDirectory);
 }

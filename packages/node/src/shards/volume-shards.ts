@@ -42,12 +42,15 @@ import type { Inspection } from './integrity/state-guard.ts';
 import { ownerName, serveIntents } from './intent-log/service.ts';
 import type { BlockedVolume } from './sessions/blocked-volumes.ts';
 import { VolumeShard } from './shard.ts';
+import { type IncarnationSource, ShardRecovery } from './shard-recovery.ts';
 import type { VolumeServiceOptions } from './volume-service.ts';
 import { VolumeService } from './volume-service.ts';
 
 /** Options of {@link VolumeShards}. */
 export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'host'>, LevelStoreOptions {
   readonly host: ShardHost;
+  /** Absent: the cluster was never recovered. */
+  readonly incarnation?: IncarnationSource;
   /** Intent logs on this peer. */
   readonly intents?: IntentLogs;
   /** Whether a shard's quorum depends on another peer whose disk is getting full. */
@@ -107,6 +110,7 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'reclaim',
   'chunks-collected',
   'move-inline',
+  'enter-incarnation',
 ]);
 
 /** Milliseconds between checks of whether a replica has caught up. */
@@ -115,6 +119,7 @@ const CATCH_UP_POLL_MS = 20;
 interface OpenShard {
   readonly machine: VolumeShard;
   readonly service: VolumeService;
+  readonly recovery: ShardRecovery;
 }
 
 /** All volume shards of a peer over one store. */
@@ -128,7 +133,9 @@ export class VolumeShards {
     this.#store = store;
     this.#options = options;
     this.#stopListening = options.host.onLeader((change) => {
-      this.#open.get(change.shard)?.service.leaderChanged(change);
+      const open = this.#open.get(change.shard);
+      open?.service.leaderChanged(change);
+      open?.recovery.leaderChanged(change);
     });
   }
 
@@ -177,7 +184,9 @@ export class VolumeShards {
   /** The state machine of a shard, for ShardHost.openShard. */
   async openShard(shard: ShardId): Promise<StateMachine> {
     const machine = new VolumeShard(await LevelState.open(this.#store, shard));
-    this.#open.set(shard, { machine, service: new VolumeService(machine, this.#options) });
+    const recovery = new ShardRecovery(machine, this.#options);
+    const service = new VolumeService(machine, { ...this.#options, takeIntents: recovery.take });
+    this.#open.set(shard, { machine, service, recovery });
     this.#dropIntents(machine);
     return machine;
   }
@@ -213,6 +222,7 @@ export class VolumeShards {
 
   /** Closes a shard whose replica is closed already. */
   async closeShard(shard: ShardId): Promise<void> {
+    await this.#open.get(shard)?.recovery.close();
     await this.#open.get(shard)?.service.close();
     this.#open.delete(shard);
     await this.#store.closeShard(shard);
@@ -233,6 +243,7 @@ export class VolumeShards {
       });
     if (applied === 0) await host.readBarrier(shard, { signal });
     else await this.#reached(shard, applied, signal);
+    this.#open.get(shard)?.recovery.refuseWhilePending();
     const { installs, state } = machine;
     const { voters, votersOutgoing } = status.membership;
     const word = {
@@ -305,12 +316,19 @@ export class VolumeShards {
     return this.#open.get(shard)?.machine.state;
   }
 
-  /** The service of a shard. Throws NOT_LEADER, with a leader hint, unless this peer leads it. */
+  /**
+   * The service of a shard. Throws NOT_LEADER, with a leader hint, unless this peer leads it, and
+   * NO_QUORUM while the shard is being recovered.
+   */
   service(shard: ShardId): VolumeService {
     const { host } = this.#options;
     const open = this.#open.get(shard);
-    if (open !== undefined && host.isLeader(shard)) return open.service;
-    throw new HoldfastError('NOT_LEADER', undefined, { detail: { leader: host.leaderOf(shard) } });
+    if (open === undefined || !host.isLeader(shard))
+      throw new HoldfastError('NOT_LEADER', undefined, {
+        detail: { leader: host.leaderOf(shard) },
+      });
+    open.recovery.refuseWhilePending();
+    return open.service;
   }
 
   /**
@@ -433,6 +451,9 @@ export class VolumeShards {
 
   async #stop(): Promise<void> {
     this.#stopListening();
-    for (const { service } of this.#open.values()) await service.close();
+    for (const { service, recovery } of this.#open.values()) {
+      await recovery.close();
+      await service.close();
+    }
   }
 }

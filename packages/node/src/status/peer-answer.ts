@@ -30,6 +30,7 @@ import type { SystemShard } from '../shards/system-shard.ts';
 import { buildsHere } from './builds.ts';
 import type { HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
+import { lostVolumes } from './recovery-reasons.ts';
 import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 import { tooFewPeers } from './too-few-peers.ts';
@@ -165,6 +166,8 @@ export interface PeerAnswer {
   readonly copyGoals?: readonly CopyGoal[];
   /** Likewise. */
   readonly tooFewPeers?: readonly StatusReason[];
+  /** Likewise. */
+  readonly lostVolumes?: readonly StatusReason[];
   /** What this peer's last search found. */
   readonly absentData?: readonly AbsentData[];
   /** Of the shards that this peer leads. */
@@ -245,6 +248,7 @@ export async function answerHere(
             parts.registry.applied().volumes,
             parts.map.current?.peers ?? [],
           ),
+          lostVolumes: lostVolumes(parts.registry.applied().volumes),
           schedules: source.schedules().slice(0, TOLD_MAX),
           backups: source.backups().slice(0, TOLD_MAX),
           repositories: source.repositories().slice(0, TOLD_MAX),

@@ -37,6 +37,7 @@ import {
   shardStatuses,
 } from './peer-answer.ts';
 import { leaderFirst, type Silences, unanswering } from './reachability.ts';
+import { unfinishedRecovery } from './recovery-reasons.ts';
 import type { RestoreStatus } from './restore-status.ts';
 import { isNeededBy, mayHaveOnlyLog, mergeShards } from './shard-members.ts';
 import { hostNamed, shardNumbered } from './subject.ts';
@@ -121,6 +122,7 @@ interface StatusInput extends Silences {
   readonly absentData?: readonly AbsentData[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
+  readonly lostVolumes?: readonly StatusReason[];
   readonly closedPorts?: readonly ClosedPort[];
   readonly builds?: readonly RunningBuild[];
   /** What the others say who refuse this peer. */
@@ -144,6 +146,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
       ? [
           ...lost,
           ...leaderless(shards),
+          ...(input.lostVolumes ?? []),
           ...missed,
           ...stuck,
           ...closed.filter(leads).map(closedPortReason),
@@ -155,6 +158,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     ...absent(input, missed.length > 0),
     ...peers.flatMap(failingParts),
     ...(input.tooFewPeers ?? []),
+    ...unfinishedRecovery(map),
     ...growing(map, shards),
     ...thinLogs(peers, shards),
     ...movingReasons(moving),
@@ -222,7 +226,7 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
       code: 'shard.leaderless',
       message: `shard ${shard} has no leader among its members ${members.join(', ')}`.trimEnd(),
       subject: shardNumbered(shard),
-      fix: 'start the members that do not run',
+      fix: "start the members that do not run; if most of them are gone for good, run 'holdfast cluster recover'",
     }));
 }
 
@@ -446,6 +450,7 @@ export async function clusterStatus(
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],
     tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
+    lostVolumes: told.find((answer) => answer.lostVolumes)?.lostVolumes ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
     builds: distinctBuilds(told.flatMap((answer) => answer.builds ?? [])),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),

@@ -6,6 +6,7 @@ import type { Epoch, PartitionId, PeerNumber, ShardId, VolumeNumber } from '../i
 import type { Database } from '../volumes/databases.ts';
 import type { TrashRecord } from '../volumes/trash.ts';
 import type { VolumePolicy } from '../volumes/volume-policy.ts';
+import type { ClusterRecovery } from './recovery.ts';
 
 /**
  * up: its lease is valid; down: its lease has expired; draining: it is being emptied; out: it holds
@@ -189,6 +190,8 @@ export interface VolumeRecord {
   readonly lastVerification?: LastVerification;
   /** Present while the volume is in the trash, and until its shard has restored it. */
   readonly trash?: TrashRecord;
+  /** Only hosts that are gone had its metadata. It can be removed, but not used. */
+  readonly isLost?: true;
 }
 
 /** The replicas of a partition. All are equal: the first is not a primary. */
@@ -214,6 +217,8 @@ export interface ClusterMap {
   readonly partitions: readonly PartitionPlacement[];
   /** Serial numbers of revoked certificates, lower-case hexadecimal. */
   readonly revoked: readonly string[];
+  /** Absent if the cluster never had one. */
+  readonly recovery?: ClusterRecovery;
 }
 
 /**

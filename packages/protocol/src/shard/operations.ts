@@ -335,7 +335,17 @@ export type Operation =
    * Internal: raises the GC watermark. From now on, unknown chunks that were made before this
    * second (see madeAtOf) are refused with CHUNK_FREED. A lower value has no effect.
    */
-  | { readonly op: 'raise-gc-watermark'; readonly before: number };
+  | { readonly op: 'raise-gc-watermark'; readonly before: number }
+  /**
+   * Issued by the leader after a recovery, when it has ended all sessions (else CONFLICT). Each of
+   * the shard's `volumes` skips the inode numbers and generations that the lost hosts may have given
+   * out. It has no effect if the shard has entered that incarnation of the cluster before.
+   */
+  | {
+      readonly op: 'enter-incarnation';
+      readonly incarnation: number;
+      readonly volumes: readonly VolumeNumber[];
+    };
 
 export type OperationName = Operation['op'];
 
@@ -515,7 +525,7 @@ type IntentOperation =
     };
 
 /** The part of a batch that was fsynced. */
-export type IntendedBatch = Omit<Intent, 'volume'>;
+export type IntendedBatch = Omit<Intent, 'volume' | 'follows'>;
 
 /** Identifies an intent log by shard, session and epoch. */
 export interface IntentLogId {
@@ -531,4 +541,14 @@ export interface Intent {
   readonly steps: readonly BatchStep[];
   /** The volume's next inode number after these steps. */
   readonly nextInode: number;
+  /**
+   * What the steps build on. A recovery needs this, since the surviving log may end early. Without
+   * it, the entry is not known to follow without a gap.
+   */
+  readonly follows?: {
+    /** The sequence number of the last command in the volume that the shard had applied, if any. */
+    readonly command?: number;
+    /** The position in this log of the volume's oldest entry that the shard may not have had. */
+    readonly entry: number;
+  };
 }

@@ -13,6 +13,7 @@ import { type PeerDataSpace, withRisk } from '../../jobs/trash-space.ts';
 import type { QueryShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { type CreateToken, defaultExpiry } from '../../membership/tokens.ts';
+import type { Recovery } from '../../recovery/recovery.ts';
 import { shownStatus } from '../../status/shown-status.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
@@ -23,6 +24,7 @@ import { addCompleteness } from './completeness-route.ts';
 import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
 import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
+import { addRecovery } from './recovery-routes.ts';
 import { addRepositories } from './repository-routes.ts';
 import * as schemas from './schemas.ts';
 import { addSharedMemory } from './shared-memory-route.ts';
@@ -43,6 +45,7 @@ export interface AdminOperations extends ProbeOperations, SpaceOperations {
   readonly map: () => ClusterMap;
   readonly createToken: CreateToken;
   readonly findAbsent: FindAbsentData;
+  readonly recovery: Recovery;
 }
 
 const ADMINS = ['node', 'admin'] as const;
@@ -53,6 +56,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addSpace(api, operations);
   addNodes(api, operations);
   addDrains(api, operations);
+  addRecovery(api, operations.recovery);
   addTurn(api, operations);
   addVolumes(api, operations);
   addAttachments(api, operations.volumes);

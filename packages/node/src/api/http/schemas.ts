@@ -452,6 +452,7 @@ const VOLUME = z
       .optional()
       .describe('how far the snapshot schedule is; times in ISO 8601'),
     state: z.enum(['creating', 'ready', 'trashed', 'removing']),
+    isLost: z.literal(true).optional().describe('only hosts that are gone had its metadata'),
     createdAt: z.string(),
     attachedTo: z.array(z.string()).readonly().describe('hosts whose engine has it mounted'),
     from: z

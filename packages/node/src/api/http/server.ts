@@ -4,7 +4,7 @@ import { chmod, rm, stat } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import fastifySwagger from '@fastify/swagger';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { listenFailure } from '@holdfast/rpc';
 import { verifyCertificate } from '@holdfast/rpc/certificates';
 import { Strangers, type TlsMaterial, WIRE_LIMITS } from '@holdfast/wire';
@@ -26,7 +26,7 @@ import { type AdminOperations, addRoutes } from './routes.ts';
 export interface TlsAccess {
   readonly tls: TlsMaterial;
   readonly clusterId: string;
-  readonly isRevoked: (serial: string) => boolean;
+  readonly isRevoked: (serial: string, peer?: PeerNumber) => boolean;
 }
 
 /** The API for hosts with a certificate of the cluster. Throws PORT_IN_USE, BAD_CONFIG. */
@@ -152,7 +152,7 @@ function takeEmptyBodies(api: Api): void {
 function callerByCertificate(request: FastifyRequest, access: TlsAccess): ApiCaller {
   const { raw } = (request.raw.socket as TLSSocket).getPeerCertificate();
   const peer = verifyCertificate(access.tls.ca, raw, Date.now());
-  if (access.isRevoked(peer.serial))
+  if (access.isRevoked(peer.serial, peer.number))
     throw new HoldfastError('FORBIDDEN', `the certificate of '${peer.name}' was revoked`);
   return { name: peer.name, role: peer.role };
 }

@@ -192,7 +192,8 @@ function lastIndex(entries: readonly TakenIntent[]): number {
   return entries.at(-1)?.index ?? 0;
 }
 
-async function takenFrom(
+/** All entries of one peer's log. Throws as {@link TakeIntents}. */
+export async function takenFrom(
   peer: PeerNumber,
   id: IntentLogId,
   take: TakeIntents,
@@ -226,7 +227,7 @@ function batchesIn(
       onUnreadable(describeFailure(error));
       break;
     }
-    const { volume, ...batch } = parsed;
+    const { volume, follows: _, ...batch } = parsed;
     const batches = volumes.get(volume) ?? new Map<number, GrowingBatch>();
     volumes.set(volume, batches);
     const steps = batches.get(batch.sequence)?.steps ?? [];

@@ -23,6 +23,7 @@ import { expect } from 'vitest';
 import { InlineMetrics } from '../../inline/metrics.ts';
 import type { InlineDestination } from '../../inline/options.ts';
 import type { SessionNoticeHeader } from '../sessions/leases.ts';
+import type { IncarnationSource } from '../shard-recovery.ts';
 import { VolumeShards } from '../volume-shards.ts';
 
 export const SHARD = 1 as ShardId;
@@ -50,6 +51,7 @@ export async function start(
     recallWaitMs?: number;
     now?: () => number;
     everyEntries?: number;
+    incarnation?: IncarnationSource;
     inline?: InlineDestination;
     isOnlyCopy?: () => boolean;
     onSyncedLost?: (loss: unknown) => void;

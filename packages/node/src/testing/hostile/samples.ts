@@ -202,5 +202,6 @@ export function controlSamples(volume: number): readonly Sample[] {
     { method: RPC.disk, header: {} },
     { method: RPC.shards, header: {} },
     { method: RPC.digests, header: {} },
+    { method: RPC.survey, header: {} },
   ];
 }

@@ -1,0 +1,82 @@
+import { setTimeout } from 'node:timers/promises';
+import type { RecoveryReport } from '@holdfast/node';
+import { describeFailure, HoldfastError } from '@holdfast/protocol';
+import type { Command } from 'commander';
+import { type CommandContext, contextOf } from '../context.ts';
+import { findingLines, outcomeLines } from '../recovery-lines.ts';
+
+/** Milliseconds for the survivors to restart and elect leaders, and between two looks. */
+const RESUME_MS_MAX = 600_000;
+const LOOK_MS = 250;
+/** Milliseconds after which the user is told what is being waited for, and then told again. */
+const TELL_MS = 20_000;
+
+/** `holdfast cluster recover` */
+export function addRecover(cluster: Command): void {
+  cluster
+    .command('recover')
+    .description(
+      'make a working cluster of the hosts that are left, when a majority is gone for good; says what may be missing, and changes nothing without --yes',
+    )
+    .option('--yes', 'give up the hosts that do not answer, and all that only they had')
+    .addHelpText(
+      'after',
+      '\nRun it on one host, while Holdfast runs on all that are left. If it is interrupted, run it again.\nSee docs/how-to/recover.md.',
+    )
+    .action(async (options: { yes?: boolean }, command: Command) => {
+      const context = contextOf(command);
+      const { output, startingAdmin } = context;
+      output.progress('asking all peers what they have');
+      const report = await startingAdmin<RecoveryReport>('GET', '/v1/recovery');
+      if (options.yes !== true) {
+        const next =
+          report.stage === 'finished'
+            ? 'There is nothing left to do.'
+            : "Nothing was changed. To go on, run 'holdfast cluster recover --yes'.";
+        output.result({ ...report, isRecovered: false }, () => [...findingLines(report), '', next]);
+        return;
+      }
+      if (!output.json) output.result(report, () => [...findingLines(report), '']);
+      await recover(context, report);
+    });
+}
+
+async function recover(context: CommandContext, report: RecoveryReport): Promise<void> {
+  const { admin, output } = context;
+  const { incarnation, stage } = report;
+  if (stage !== 'finished') {
+    output.progress('storing the plan on each survivor');
+    const survivors = report.survivors.map(({ number }) => number);
+    await admin('POST', '/v1/recovery', { survivors }).catch(stoppedHalfway);
+  }
+  output.progress('waiting for the peers to restart, and for all shards to serve');
+  const lostVolumes = await untilResumed(context).catch(stoppedHalfway);
+  await admin('POST', '/v1/recovery/finish', { incarnation }).catch(stoppedHalfway);
+  output.result({ ...report, stage: 'finished', isRecovered: true, lostVolumes }, () => [
+    ...outcomeLines(report, lostVolumes),
+  ]);
+}
+
+/** Resolves to the names of the lost volumes. */
+async function untilResumed({ admin, output }: CommandContext): Promise<readonly string[]> {
+  const beganMs = performance.now();
+  for (let toldMs = beganMs; ; await setTimeout(LOOK_MS)) {
+    try {
+      return (await admin<{ lostVolumes: string[] }>('POST', '/v1/recovery/resume')).lostVolumes;
+    } catch (error) {
+      const nowMs = performance.now();
+      const isOutage = error instanceof HoldfastError && error.kind === 'outage';
+      if (!isOutage || nowMs - beganMs > RESUME_MS_MAX) throw error;
+      if (nowMs - toldMs < TELL_MS) continue;
+      toldMs = nowMs;
+      output.progress(`still waiting: ${describeFailure(error)}`);
+    }
+  }
+}
+
+/** An outage must not read as if nothing had happened. */
+function stoppedHalfway(cause: unknown): never {
+  if (!(cause instanceof HoldfastError) || cause.kind !== 'outage') throw cause;
+  const message = `the recovery has stopped halfway; see that Holdfast runs on all hosts that are left, and run 'holdfast cluster recover --yes' again (${cause.message})`;
+  throw new HoldfastError(cause.code, message, { cause });
+}
