@@ -1,5 +1,6 @@
 /** `pnpm guides [PAGE...]`: follows guides on fresh hosts; those that go on from another one, after it. */
 import type { Lab } from '../lab/lab.ts';
+import { damagePhotos } from './damage.ts';
 import { follow, type Tell } from './follow.ts';
 import { databaseImage, nextRelease } from './prepare.ts';
 import { followRecover } from './recover.ts';
@@ -7,7 +8,7 @@ import { onFreshHosts, pathOf, WAYS, type Way } from './ways.ts';
 
 /** The pages that are followed on the same hosts after the guide of a way. */
 const SEQUELS: Readonly<Record<Way, readonly string[]>> = {
-  container: ['upgrade', 'recover', 'replace-host', 'leaving'],
+  container: ['upgrade', 'check', 'recover', 'replace-host', 'leaving'],
   stack: ['upgrade', 'recover'],
   plugin: ['recover'],
   systemd: ['upgrade', 'compose', 'database', 'recover'],
@@ -28,6 +29,7 @@ const isWanted = (page: string): boolean => asked.length === 0 || asked.includes
 
 async function followPage(lab: Lab, way: Way, page: string): Promise<void> {
   if (page === 'replace-host') await lab.host(3).powercut();
+  if (page === 'check') await damagePhotos(lab);
   if (page === 'database') await databaseImage(lab);
   if (page === 'upgrade') await nextRelease(lab, way === 'systemd' ? 'archive' : 'image');
   const others =

@@ -1,5 +1,6 @@
 /** Looks into a snapshot without restoring it. */
 import { HoldfastError, nameBytes } from '@holdfast/protocol';
+import type { StorageId } from './format/ids.ts';
 import type { BackupSnapshot } from './format/snapshot.ts';
 import type { TreeNode } from './format/tree.ts';
 import { BlobReader } from './repository/blob-reader.ts';
@@ -30,15 +31,32 @@ export class SnapshotContent {
 
   /** What lies at a path below the snapshot's root, `/folder/name`; `undefined` when nothing does. */
   async find(path: string): Promise<TreeNode | undefined> {
-    const names = nameBytes(path).split('/');
-    let node: TreeNode | undefined;
-    let tree: TreeNode['subtree'] = this.#snapshot.tree;
-    for (const name of names.filter((part) => part !== '')) {
-      if (tree === undefined) return undefined;
-      node = (await this.#reader.readTree(tree)).find((child) => child.name === name);
-      tree = node?.subtree;
+    return (await this.findAll([nameBytes(path)]))[0];
+  }
+
+  /** {@link find} for many paths, which are latin1. If they are sorted, each directory is read once. */
+  async findAll(paths: readonly string[]): Promise<(TreeNode | undefined)[]> {
+    /** The directories of the previous path, by depth. */
+    const way: { readonly tree: StorageId; readonly nodes: ReadonlyMap<string, TreeNode> }[] = [];
+    const found: (TreeNode | undefined)[] = [];
+    for (const path of paths) {
+      let node: TreeNode | undefined;
+      for (const [depth, name] of path.split('/').filter(Boolean).entries()) {
+        const tree = depth === 0 ? this.#snapshot.tree : node?.subtree;
+        if (tree !== undefined && way[depth]?.tree !== tree) {
+          const nodes = await this.#reader.readTree(tree);
+          way[depth] = { tree, nodes: new Map(nodes.map((child) => [child.name, child])) };
+        }
+        node = tree === undefined ? undefined : way[depth]?.nodes.get(name);
+      }
+      found.push(node);
     }
-    return node;
+    return found;
+  }
+
+  /** Another snapshot of the same repository, without reading the index again. */
+  of(snapshot: BackupSnapshot): SnapshotContent {
+    return new SnapshotContent(this.#reader, snapshot);
   }
 
   /** Whether a filter chooses an entry, or something below it. `names`: its path for the filter. */

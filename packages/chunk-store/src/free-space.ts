@@ -272,7 +272,7 @@ export class FreeSpace {
     const { segment } = writer;
     try {
       const disk = await statfs(this.#directory);
-      const setAside = (await stat(files.path(segment))).blocks * 512;
+      const setAside = writer.isAbandoned ? 0 : (await stat(files.path(segment))).blocks * 512;
       return { disk, segment, setAside };
     } catch (error) {
       // One that grows no more may be removed.

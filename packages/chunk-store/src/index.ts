@@ -1,3 +1,4 @@
+export type { CopyCondition } from './copy-check.ts';
 export { type CopiesDigest, type Digest, mixed } from './digests.ts';
 export type { StoreDisk, StoreSpace } from './free-space.ts';
 export { ChunkMetrics } from './metrics.ts';

@@ -1,7 +1,8 @@
 /** Opens, lists and deletes segment files. */
 
-import { type FileHandle, open, readdir, rm, statfs } from 'node:fs/promises';
+import { type FileHandle, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ignoreMissing } from '@holdfast/durable';
 import { DirectWriter } from '@holdfast/durable/direct-writer';
 import { dropCachedPages } from '@holdfast/durable/page-cache';
 import { preallocate } from '@holdfast/durable/preallocate';
@@ -47,6 +48,11 @@ export class SegmentFiles {
       .filter((digits) => digits !== undefined)
       .map(Number)
       .sort((a, b) => a - b);
+  }
+
+  /** Bytes of a segment's file; undefined when it does not exist. */
+  async sizeOf(segment: number): Promise<number | undefined> {
+    return (await stat(this.path(segment)).catch(ignoreMissing))?.size;
   }
 
   /** Makes a segment with space set aside where the file system can; durable with its name. */

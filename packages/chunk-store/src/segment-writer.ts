@@ -56,6 +56,8 @@ export class SegmentWriter {
   #failure: HoldfastError | undefined;
   /** Whether something of a batch that failed may lie behind the last one. */
   #isSoiled = false;
+  /** A segment whose file was deleted while it grew. */
+  #abandoned: number | undefined;
 
   constructor(options: SegmentWriterOptions) {
     this.#options = options;
@@ -108,7 +110,7 @@ export class SegmentWriter {
   async rollIfIdle(): Promise<boolean> {
     if (this.#running !== undefined || this.#failure !== undefined) return false;
     // Cutting gives back the space that was set aside for the rest of the segment.
-    const rolled = this.#clean()
+    const rolled = (this.isAbandoned ? Promise.resolve() : this.#clean())
       .then(() => this.#roll())
       .catch((error: unknown) => {
         throw this.failed(error);
@@ -116,6 +118,16 @@ export class SegmentWriter {
     this.#running = rolled.catch(() => undefined).then(() => this.#run());
     await rolled;
     return true;
+  }
+
+  /** Appends nothing more to a segment, because its file is gone. */
+  abandon(segment: number): void {
+    if (segment === this.#segment) this.#abandoned = segment;
+  }
+
+  /** Whether the next record begins a new segment for that reason. */
+  get isAbandoned(): boolean {
+    return this.#abandoned === this.#segment;
   }
 
   /** Resolves when nothing waits any more. */
@@ -175,7 +187,8 @@ export class SegmentWriter {
     if (appends.length === 0) return;
     if (this.#isSoiled) await this.#clean();
     const total = appends.reduce((sum, append) => sum + recordBytes(append.head.length), 0);
-    if (this.#offset > 0 && this.#offset + total > this.#options.segmentBytes) await this.#roll();
+    const isFull = this.#offset > 0 && this.#offset + total > this.#options.segmentBytes;
+    if (isFull || this.isAbandoned) await this.#roll();
     const { parts, appended } = layOut(appends, this.#segment, this.#offset);
     const start = performance.now();
     try {

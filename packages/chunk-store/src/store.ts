@@ -13,6 +13,7 @@ import {
 } from '@holdfast/protocol';
 import { ChunkIndex } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
+import { CopyCheck } from './copy-check.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
 import { PartitionDigests } from './digests.ts';
 import { FreeSpace, type SpaceUse, type StoreDisk, type StoreSpace } from './free-space.ts';
@@ -70,6 +71,7 @@ export class ChunkStore {
   /** What each partition holds, as of the last durable change. */
   readonly digests: PartitionDigests;
   readonly wantedCopies: WantedCopies;
+  readonly check: CopyCheck;
   readonly #parts: Parts;
   readonly #metrics: ChunkMetrics;
   readonly #writer: SegmentWriter;
@@ -127,10 +129,11 @@ export class ChunkStore {
     this.#compaction = this.#compactor(parts);
     this.#reader = new RecordReader(files);
     this.wantedCopies = new WantedCopies(index, this.digests, this.#reader, this.#noteDamage);
+    const access = { reader: this.#reader, writer: this.#writer };
+    this.check = new CopyCheck({ ...parts, ...access, noteDamage: this.#noteDamage });
     this.#freed = new FreedChunks({
       index,
-      reader: this.#reader,
-      writer: this.#writer,
+      ...access,
       checkSpace: (length) => this.#checkSpace(length),
       onRead: (chunk) => options.onFreedRead?.(chunk),
       onUndeleted: () => this.#metrics.undeletedChunks.inc(),
@@ -282,7 +285,7 @@ export class ChunkStore {
       if (!isSame)
         throw new HoldfastError('CORRUPT', `chunk ${chunk} is here already with other bytes`);
       // What is stored may have rotted: then the new copy replaces it.
-      if (await this.#reader.isSound(chunk, known)) {
+      if ((await this.check.isInFile(known)) && (await this.#reader.isSound(chunk, known))) {
         this.#parts.damaged.delete(chunk);
         return;
       }

@@ -1,6 +1,6 @@
 /** Keeps pieces of chunks in memory. */
 
-import { type ChunkId, LIMITS } from '@holdfast/protocol';
+import { type ChunkId, HoldfastError, LIMITS } from '@holdfast/protocol';
 import { cachedBytesDropped, RECEIVED_BODIES } from '@holdfast/wire';
 import { LRUCache } from 'lru-cache';
 
@@ -102,8 +102,15 @@ export class SegmentCache {
     const pieces: Uint8Array[] = [];
     let at = offset;
     for (const segment of segments) {
-      const piece = (await segment.arrival).subarray(at - segment.offset, end - segment.offset);
-      pieces.push(piece);
+      try {
+        pieces.push((await segment.arrival).subarray(at - segment.offset, end - segment.offset));
+      } catch (error) {
+        // A segment is longer than what is wanted, and its lost bytes may belong to another file.
+        const wantedBytes = Math.min(end, segment.offset + segment.length) - at;
+        const isDamage = error instanceof HoldfastError && error.kind === 'damage';
+        if (!isDamage || wantedBytes === segment.length) throw error;
+        pieces.push(await this.#origin.read(chunk, at, wantedBytes));
+      }
       at = segment.offset + segment.length;
     }
     return pieces;

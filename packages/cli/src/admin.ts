@@ -1,7 +1,7 @@
 /** Calls the admin API, over the local peer's socket or HTTPS. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { RequestOptions } from 'node:http';
+import type { IncomingMessage, RequestOptions } from 'node:http';
 import { dirname, join } from 'node:path';
 import { processUsing, refuseStranger } from '@holdfast/host/data-directory';
 import {
@@ -40,6 +40,32 @@ export async function callAdmin<T>(
   path: string,
   body?: unknown,
 ): Promise<T> {
+  return (await exchange(target, { method, path, body })) as T;
+}
+
+/**
+ * As {@link callAdmin}, for a route that answers with JSON lines. `onLine` gets each as it arrives,
+ * and may throw. It also resolves when the peer breaks off, so the last line must show the end.
+ */
+export async function callAdminForLines<T>(
+  target: AdminTarget,
+  call: AdminCall,
+  onLine: (line: T) => void,
+): Promise<void> {
+  await exchange(target, call, (line) => onLine(parse(line, target) as T));
+}
+
+interface AdminCall {
+  readonly method: string;
+  readonly path: string;
+  readonly body?: unknown;
+}
+
+async function exchange(
+  target: AdminTarget,
+  { method, path, body }: AdminCall,
+  onLine?: (line: string) => void,
+): Promise<unknown> {
   const options: RequestOptions = {
     method,
     path,
@@ -50,11 +76,11 @@ export async function callAdmin<T>(
     },
   };
   const payload = body === undefined ? undefined : JSON.stringify(body);
-  const { status, text } = await send(target, options, payload).catch((error: unknown) =>
+  const { status, text } = await send(target, options, payload, onLine).catch((error: unknown) =>
     explain(error, target),
   );
   const parsed = text === '' ? undefined : parse(text, target);
-  if (status < 400) return parsed as T;
+  if (status < 400) return parsed;
   throw fromWireError(asWireError(parsed, status));
 }
 
@@ -121,6 +147,7 @@ async function send(
   target: AdminTarget,
   options: RequestOptions,
   payload: string | undefined,
+  onLine?: (line: string) => void,
 ): Promise<{ status: number; text: string }> {
   const where = target.host ?? join(target.dataDirectory, 'admin.sock');
   // Not the global agent: a kept connection may be to a peer that has restarted since, and NODE_USE_ENV_PROXY gives it a proxy.
@@ -136,6 +163,12 @@ async function send(
     const request = start(complete, (response) => {
       let text = '';
       response.setEncoding('utf8');
+      if (onLine !== undefined && response.statusCode === 200) {
+        // The caller notices a broken answer by its missing last line.
+        request.removeAllListeners('error').on('error', () => {});
+        readLines(response, onLine).then(() => resolve({ status: 200, text }), reject);
+        return;
+      }
       response.on('data', (part: string) => {
         text += part;
       });
@@ -152,6 +185,20 @@ async function send(
     );
     request.end(payload);
   });
+}
+
+async function readLines(response: IncomingMessage, onLine: (line: string) => void): Promise<void> {
+  let unfinished = '';
+  try {
+    for await (const part of response as AsyncIterable<string>) {
+      const [first = '', ...others] = part.split('\n');
+      const lines = [unfinished + first, ...others];
+      unfinished = lines.pop() ?? '';
+      for (const line of lines) if (line !== '') onLine(line);
+    }
+  } catch (error) {
+    if (error instanceof HoldfastError) throw error;
+  }
 }
 
 async function remote(

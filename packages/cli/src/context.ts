@@ -1,7 +1,7 @@
 /** What every command gets: the global options, the output, and calls to the admin API. */
 import { HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type AdminTarget, callAdmin, callStartingAdmin } from './admin.ts';
+import { type AdminTarget, callAdmin, callAdminForLines, callStartingAdmin } from './admin.ts';
 import { Output } from './output.ts';
 
 /** Options that every command takes. */
@@ -19,6 +19,13 @@ export interface CommandContext {
   admin<T>(method: string, path: string, body?: unknown): Promise<T>;
   /** The same, and waits for a local peer that is starting. */
   startingAdmin<T>(method: string, path: string, body?: unknown): Promise<T>;
+  /** Calls a route that answers with JSON lines: see {@link callAdminForLines}. */
+  adminLines<T>(
+    method: string,
+    path: string,
+    body: unknown,
+    onLine: (line: T) => void,
+  ): Promise<void>;
 }
 
 /** Reads the global options, wherever on the line they were given. */
@@ -34,6 +41,8 @@ export function contextOf(command: Command): CommandContext {
     output: new Output(options.json === true),
     dataDirectory: options.data,
     admin: (method, path, body) => callAdmin(target, method, path, body),
+    adminLines: (method, path, body, onLine) =>
+      callAdminForLines(target, { method, path, body }, onLine),
     startingAdmin: (method, path, body) => callStartingAdmin(target, method, path, body),
   };
 }

@@ -11,6 +11,7 @@ import {
 import { baseRange, baseRecords, checkHolder } from './clones/base-records.ts';
 import { checkView } from './commands/validate.ts';
 import { changedRanges } from './content/changed-ranges.ts';
+import { chunkUsers } from './content/chunk-users.ts';
 import { extentsBetween } from './content/content-reader.ts';
 import { dataRanges, seek } from './content/seek.ts';
 import { volumeChunks } from './content/volume-chunks.ts';
@@ -93,6 +94,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<View['view']> = new Set<View['view']>([
   'known-chunks',
   'ended-sessions',
   'chunks',
+  'chunk-users',
 ]);
 
 /**
@@ -283,6 +285,8 @@ function answerOf(
       throw new HoldfastError('INTERNAL', 'this is not a query of a volume');
     case 'chunks':
       return volumeChunks(state, context, wanted);
+    case 'chunk-users':
+      return chunkUsers(state, context, wanted);
     case 'space':
       return space(state, context);
     case 'stored-bytes':

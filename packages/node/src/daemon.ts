@@ -12,7 +12,7 @@ import {
   type ShardId,
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
-import { ChunkPeers, chunkPeersOf } from '@holdfast/repair';
+import { ChunkPeers, chunkPeersOf, type FsckParts, fsck } from '@holdfast/repair';
 import { isOwnAddress, multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
 import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
 import { sharingRuns, withDeadline } from '@holdfast/waiting';
@@ -237,7 +237,8 @@ async function serve(
   const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
   const { clusterId, clusterName, authority } = identity;
   const liveness = newLiveness(core);
-  const { store, repair, orphans, copies, findAbsent } = await openChunks(core);
+  const chunks = await openChunks(core);
+  const { store, repair, orphans, copies, findAbsent } = chunks;
   serveMembership(rpc, {
     self: core.self,
     clusterId,
@@ -291,7 +292,7 @@ async function serve(
   void watchOwnReach(core, core.leadership.reach);
   const controller = new Controller({ ...core, liveness });
   startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left });
-  const operations = adminOperations(core, { heartbeat, source, space, spaces, store, findAbsent });
+  const operations = adminOperations(core, { heartbeat, source, space, spaces, ...chunks });
   observe(core, heartbeat);
   return listenAdmin(core, { ...operations, recovery });
 }
@@ -443,6 +444,7 @@ function adminOperations(
     readonly spaces: AdminOperations['spaces'];
     readonly store: ChunkStore;
     readonly findAbsent: AdminOperations['findAbsent'];
+    readonly fsckParts: FsckParts;
   },
 ): Omit<AdminOperations, 'recovery'> {
   const { registry, volumes, snapshots, map, identity } = core;
@@ -457,6 +459,8 @@ function adminOperations(
     config: core.config,
     spaces: o.spaces,
     findAbsent: o.findAbsent,
+    fsck: (request, { onProgress, signal }) =>
+      fsck(o.fsckParts, request, { onProgress, signal: AbortSignal.any([signal, core.stopping]) }),
     map: () => {
       if (map.current === undefined)
         throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');

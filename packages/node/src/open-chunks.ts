@@ -18,8 +18,10 @@ import {
   chunkRules,
   type FindAbsentData,
   FreedChunkReview,
+  type FsckParts,
   Orphans,
   Repair,
+  serveFsck,
 } from '@holdfast/repair';
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
 import type { WireServer } from '@holdfast/wire';
@@ -69,6 +71,7 @@ interface OpenChunks {
   readonly orphans: Orphans;
   readonly copies: ChangedCopies;
   readonly findAbsent: FindAbsentData;
+  readonly fsckParts: FsckParts;
 }
 
 /**
@@ -106,6 +109,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   );
   const peers = new ChunkPeers(chunkPeersOf(parts));
   teardown.add('chunk peers', () => peers.close());
+  const review = freedChunkReview.review.bind(freedChunkReview);
   const repair = new Repair({
     self,
     store,
@@ -114,16 +118,30 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     call: peers.call,
     report: ({ epoch, partitions }) =>
       registry.execute({ op: 'partitions-synced', peer: self, epoch: epoch as Epoch, partitions }),
-    review: (chunks) => freedChunkReview.review(chunks),
+    review,
     registry: metrics,
     log,
     limits: { intervalMs: config.repairIntervalMs, bytesPerSecond: config.repairBytesPerSecond },
   });
   holder.repair = repair;
+  serveFsck(wire, { store, transfer: repair.transfer, review });
   teardown.add('repair', () => repair.close());
   const stopListening = map.onChange((newest) => repair.mapChanged(newest));
   teardown.add('repair maps', stopListening);
-  const copies = new ChangedCopies({
+  const fsckParts = { ...parts, map: () => map.current, call: peers.call };
+  return {
+    store,
+    repair,
+    orphans: searchOrphans(parts, store),
+    copies: followCopies(parts, store, repair),
+    findAbsent: absentDataFinder(fsckParts),
+    fsckParts,
+  };
+}
+
+function followCopies(parts: ChunkParts, store: ChunkStore, repair: Repair): ChangedCopies {
+  const { self, map, config, registry, log } = parts;
+  return new ChangedCopies({
     self,
     map: () => map.current,
     store,
@@ -136,8 +154,6 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     intervalMs: config.repairIntervalMs,
     nowMs: () => performance.now(),
   });
-  const findAbsent = absentDataFinder({ ...parts, map: () => map.current, call: peers.call });
-  return { store, repair, orphans: searchOrphans(parts, store), copies, findAbsent };
 }
 
 /** All of a cluster are made with its first entry: every map has them. */

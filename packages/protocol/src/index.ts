@@ -42,6 +42,7 @@ export { parseDuration, parseSize } from './text/quantities.ts';
 export { bytesText, countText, durationText, nameBytes, nameText } from './text/texts.ts';
 export * from './versions.ts';
 export * from './volumes/databases.ts';
+export type * from './volumes/fsck.ts';
 export * from './volumes/single-host.ts';
 export * from './volumes/snapshot-names.ts';
 export * from './volumes/trash.ts';

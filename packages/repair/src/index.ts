@@ -1,4 +1,6 @@
 export { chunkRules } from './chunk-rules.ts';
+export { type FsckObserver, type FsckParts, fsck } from './fsck/fsck.ts';
+export { serveFsck } from './fsck/service.ts';
 export { FreedChunkReview } from './gc/freed-chunk-review.ts';
 export { Orphans } from './gc/orphan-chunks.ts';
 export { OrphanMetrics, RepairMetrics, type RepairStatus } from './metrics.ts';

@@ -347,6 +347,7 @@ const VIEWS: {
   'known-chunks': { chunks: list(chunk, LIMITS.knownChunksMax) },
   'ended-sessions': { sessions: list(session, LIMITS.sessionsMax) },
   chunks: { after: chunkOrNone, count },
+  'chunk-users': { after: latin1(KEY_BYTES_MAX * 2) },
   'base-records': {
     by: whole(LIMITS.volumesMax, 1),
     keys: list(bytes(KEY_BYTES_MAX), KEYS_MAX),

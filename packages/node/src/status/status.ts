@@ -235,8 +235,7 @@ function unreadable(data: readonly AbsentData[], peers: readonly PeerStatus[]): 
   if (data.length === 0) return [];
   if (away.length === 0) {
     const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
-    const fix =
-      'restore a backup into a new volume, or copy there what can be read; then remove the old volume, also from the trash';
+    const fix = "'holdfast fsck' names the files, and the snapshots and backups that have them";
     return [{ code: 'data.lost', message, fix }];
   }
   return [

@@ -112,6 +112,12 @@ type ViewQuery =
    * the previous reply, or '' at first.
    */
   | { readonly view: 'chunks'; readonly after: ChunkId | ''; readonly count: number }
+  /**
+   * Internal: the ranges of files that refer to chunks, in the volume or in any of its snapshots.
+   * Some may be overwritten or deleted already. What a clone inherits is listed for its origin.
+   * `after` is `next` of the previous reply, or '' at first.
+   */
+  | { readonly view: 'chunk-users'; readonly after: string }
   | BaseView
   /**
    * The volume's raw records from a key on, for the holder of a write delegation. Other sessions
@@ -190,6 +196,16 @@ export interface ViewAnswers {
   chunks: {
     readonly chunks: readonly { readonly chunk: ChunkId; readonly length: number }[];
     readonly next?: ChunkId;
+  };
+  /** `next` is absent at the end. A range may appear several times. */
+  'chunk-users': {
+    readonly users: readonly {
+      readonly ino: InodeNumber;
+      readonly offset: number;
+      readonly length: number;
+      readonly chunks: readonly ChunkId[];
+    }[];
+    readonly next?: string;
   };
   'base-records': BaseRecords;
   'base-range': BaseRecords;

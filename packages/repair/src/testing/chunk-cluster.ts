@@ -18,11 +18,13 @@ import { shapeOf } from '@holdfast/wire/shape';
 import { TestAuthority } from '@holdfast/wire/testing';
 import { Registry } from 'prom-client';
 import { chunkRules } from '../chunk-rules.ts';
+import { serveFsck } from '../fsck/service.ts';
 import type { RepairLimits } from '../limits.ts';
 import { ChunkPeers } from '../peers.ts';
 import { Repair } from '../repair.ts';
 
 const CLUSTER = 'c0ffee';
+const LOOPBACK = { clusterId: CLUSTER, host: '127.0.0.1', port: 0 };
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** A peer of a {@link TestChunkPeers}: store, server and repair as in the daemon, nothing else. */
@@ -164,9 +166,9 @@ export class TestChunkPeers {
       log: SILENT,
       limits: { intervalMs: 50, confirmMs: 0, ...limits },
     });
-    const at = { tls, clusterId: CLUSTER, host: '127.0.0.1', port: 0 };
-    const server = new WireServer({ ...at, isRevoked: () => false });
+    const server = new WireServer({ ...LOOPBACK, tls, isRevoked: () => false });
     serveChunks(server, store, chunkRules(number, map));
+    serveFsck(server, { store, transfer: repair.transfer, review: async () => new Set() });
     serveMap(server, map);
     const { port } = await server.listen();
     let isCut: Promise<void> | undefined;

@@ -22,6 +22,7 @@ import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
 import { addCompleteness } from './completeness-route.ts';
 import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
+import { addFsck, type RunFsck } from './fsck-route.ts';
 import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRecovery } from './recovery-routes.ts';
@@ -45,6 +46,7 @@ export interface AdminOperations extends ProbeOperations, SpaceOperations {
   readonly map: () => ClusterMap;
   readonly createToken: CreateToken;
   readonly findAbsent: FindAbsentData;
+  readonly fsck: RunFsck;
   readonly recovery: Recovery;
 }
 
@@ -61,6 +63,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addVolumes(api, operations);
   addAttachments(api, operations.volumes);
   addCompleteness(api, operations.snapshots);
+  addFsck(api, operations.fsck);
   addSharedMemory(api, operations);
   addSnapshots(api, operations.snapshots);
   addTrash(api, operations);
