@@ -1,6 +1,66 @@
 # Alert rules for Prometheus: `rule_files: [holdfast.rules.yaml]`. What to do is in docs/how-to/monitor.md.
 # Scraped are the peers (port 7404, /metrics) and the volume drivers and mounts as docs/reference/metrics.md says.
 groups:
+  - name: holdfast-cluster
+    rules:
+      - alert: HoldfastHealthError
+        expr: max(holdfast_health{state="error"}) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: some operations of the cluster fail
+          description: "'holdfast status' says why, and what to do"
+      - alert: HoldfastHealthWarning
+        expr: max by (code) (holdfast_health_reasons{severity="warning"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "the cluster has warned of {{ $labels.code }} for half an hour"
+          description: "'holdfast status' says why, and what to do"
+      - alert: HoldfastHealthUnknown
+        expr: absent(holdfast_health)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: no peer tells the health of the cluster
+          description: start peers until a majority runs, and see that Prometheus scrapes all of them
+      - alert: HoldfastSpaceLow
+        expr: holdfast_space_free_bytes / holdfast_space_total_bytes < 0.15
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "peer {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space left"
+          description: "'holdfast df' shows what takes it; remove files, or add disks or peers"
+      - alert: HoldfastSpaceNearlyGone
+        expr: holdfast_space_free_bytes / holdfast_space_total_bytes < 0.05
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "peer {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space left"
+          description: "'holdfast df' shows what takes it; remove files, or add disks or peers"
+      - alert: HoldfastSpaceRunsOut
+        expr: >-
+          predict_linear(holdfast_space_free_bytes[6h], 86400) < 0
+          and holdfast_space_free_bytes / holdfast_space_total_bytes < 0.4
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "peer {{ $labels.instance }} is full within a day if it goes on like this"
+          description: "'holdfast df' shows what takes the space"
+      - alert: HoldfastQuotaNearlyUsed
+        expr: max by (volume) (holdfast_volume_used_bytes / holdfast_volume_quota_bytes) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "volume {{ $labels.volume }} uses {{ $value | humanizePercentage }} of its size"
+          description: remove files, or raise the limit with 'holdfast volume set'
+      - alert: HoldfastInodesNearlyUsed
+        expr: max by (volume) (holdfast_volume_used_inodes / holdfast_volume_quota_inodes) > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "volume {{ $labels.volume }} has {{ $value | humanizePercentage }} of the files that it may have"
+          description: remove files, or raise the limit with 'holdfast volume set'
   - name: holdfast-peers
     rules:
       - alert: HoldfastShardLeaderless

@@ -10,11 +10,13 @@ import { GENERATED, markdownTable } from './markdown.ts';
 /** What each label holds; all are bounded in number. */
 const LABELS: Readonly<Record<string, string>> = {
   shard: 'number of the shard, 0 is the system shard',
-  state: '`up`, `down`, `draining`, `out`',
+  state: 'of a peer `up`, `down`, `draining`, `out`; of the health `ok`, `warning`, `error`',
+  code: 'a [reason of the status](../troubleshooting.md#status-reasons), such as `peer.down`',
+  severity: '`warning`, `error`',
   reason: 'why a chunk was copied',
   result: 'what became of a command',
   op: 'operation of the kernel, such as `read`, `write`, `fsync`',
-  volume: 'name of a volume; of those with a snapshot schedule 1,000 at most, late ones first',
+  volume: 'name of a volume; 1,000 at most, those first that are late or near a quota',
   kind: '`backup`, `prune`, `verify`',
   repository: 'name of a repository that the cluster knows, 1,000 at most',
   call: 'call of the volume plugin protocol, such as `Mount`',

@@ -54,11 +54,12 @@ describe('a removed volume', () => {
     const text = await cluster.peer(0).holdfast('--json', ...command);
     return (JSON.parse(text) as Named[]).map(({ name }) => name);
   };
-  /** All that is known of a volume, but for what its snapshots take, which changes behind it. */
+  /** All that is known of a volume, but for what it and its snapshots take, which changes behind it. */
   const inspect = async (name: string): Promise<unknown> => {
     const text = await cluster.peer(0).holdfast('--json', 'volume', 'inspect', name);
     const known = JSON.parse(text) as { snapshots: readonly Named[] };
-    return { ...known, snapshots: known.snapshots.map((snapshot) => snapshot.name) };
+    const snapshots = known.snapshots.map((snapshot) => snapshot.name);
+    return { ...known, snapshots, usedBytes: 0, usedInodes: 0 };
   };
   const docker = async (call: string, document: object): Promise<Record<string, unknown>> =>
     (await callPlugin(socket, `/VolumeDriver.${call}`, document)).body;

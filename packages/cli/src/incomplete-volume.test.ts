@@ -17,7 +17,7 @@ async function inspect(line: string, completeness: object): Promise<string> {
 }
 
 it.each([
-  [{}, /^state: +ready\ncreated:/m],
+  [{}, /^state: +ready\nused:/m],
   [{ incomplete: 'it was killed' }, /^state: +incomplete\nwhy: +it was killed$/m],
   [
     { code: 'DEADLINE', message: 'no answer' },
@@ -40,5 +40,7 @@ it.each([
   [{ code: 'DEADLINE', message: 'no answer' }, /^v .* ready .*\nw .* ready /m],
 ])("'volume ls' tells the states when the status says %j", async (said, states) => {
   const volumes = [volume, { ...volume, name: 'w' }];
-  expect((await runLine(await answering({ volumes }, said), 'volume ls')).out).toMatch(states);
+  expect(
+    (await runLine(await answering({ volumes, isCurrent: true }, said), 'volume ls')).out,
+  ).toMatch(states);
 });

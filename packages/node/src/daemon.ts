@@ -58,9 +58,11 @@ import { keepCopy } from './recovery/kept-copy.ts';
 import { LeftBehindWatch, refuseLeftBehind } from './recovery/left-behind.ts';
 import { Recovery } from './recovery/recovery.ts';
 import { Survivor } from './recovery/survivor.ts';
+import { observeSpace } from './space/metrics.ts';
 import { SpaceSurvey } from './space/space-survey.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
+import { HealthMetrics, type HealthMetricsParts } from './status/health-metrics.ts';
 import type { HostPart } from './status/host-parts.ts';
 import { LeftVolumesWatch } from './status/left-volumes-watch.ts';
 import { observePeer } from './status/metrics.ts';
@@ -293,11 +295,20 @@ async function serve(
   const controller = new Controller({ ...core, liveness });
   startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left });
   const operations = adminOperations(core, { heartbeat, source, space, spaces, ...chunks });
-  observe(core, heartbeat);
+  observe(core, { heartbeat, status, space, source });
   return listenAdmin(core, { ...operations, recovery });
 }
 
-function observe(core: Core, heartbeat: HeartbeatSender): void {
+function observe(
+  core: Core,
+  o: Pick<HealthMetricsParts, 'status' | 'space'> & {
+    readonly heartbeat: HeartbeatSender;
+    readonly source: ConditionSource;
+  },
+): void {
+  const { heartbeat, status, space, source } = o;
+  startAll(core.teardown, { health: new HealthMetrics({ ...core, status, space }) });
+  observeSpace(core.metrics, source.space);
   observePeer(core.metrics, {
     map: () => core.map.current,
     shards: () => shardStatuses(core),

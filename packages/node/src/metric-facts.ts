@@ -13,6 +13,8 @@ import { ScheduleMetrics } from './jobs/schedule-metrics.ts';
 import { TrashMetrics } from './jobs/trash-metrics.ts';
 import { createLog } from './process/log.ts';
 import { StateGuard } from './shards/integrity/state-guard.ts';
+import { observeSpace } from './space/metrics.ts';
+import { HealthMetrics } from './status/health-metrics.ts';
 import { observePeer } from './status/metrics.ts';
 
 /** A metric as it is registered. */
@@ -65,6 +67,15 @@ export function peerMetricFacts(): readonly MetricFacts[] {
     jobs: { ofVolume: () => undefined },
     metrics: registry,
     now: none,
+  });
+  const never = () => Promise.withResolvers<never>().promise;
+  observeSpace(registry, never);
+  new HealthMetrics({
+    registry: nobody,
+    status: never,
+    space: { withUsage: never },
+    metrics: registry,
+    log: createLog('silent'),
   });
   new BackupJobMetrics(registry, { volumes: () => [], repositories: () => [] });
   return metricFacts(registry).filter(({ name }) => name.startsWith('holdfast_'));

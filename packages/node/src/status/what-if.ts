@@ -239,13 +239,14 @@ function healingOf(
     return { heals: true, message: 'no copy is lost', bytes: 0, startsInMs: 0, endsInMs: 0 };
   const keepers = keepersOf(scene);
   const lacking = volumes.filter(({ heals }) => !heals);
-  const copies = Math.min(...new Set(volumes.map((volume) => volume.copies)), 3);
-  if (keepers.length < copies)
+  if (keepers.length === 0 || (lacking.length > 0 && lacking.length === volumes.length)) {
+    const copies = volumes.reduce((most, volume) => Math.max(most, volume.copies), 1);
     return never(
-      `${countText(keepers.length, 'peer')} cannot keep ${copies} copies; bring the hosts back, or add others`,
+      keepers.length < copies
+        ? `${countText(keepers.length, 'peer')} cannot keep ${copies} copies; bring the hosts back, or add others`
+        : 'no volume gets all its copies again until hosts come back',
     );
-  if (lacking.length > 0 && lacking.length === volumes.length)
-    return never('no volume gets all its copies again until hosts come back');
+  }
   const sum = (peers: readonly PeerStatus[], of: (peer: PeerStatus) => number | undefined) =>
     peers.reduce((all, peer) => all + (of(peer) ?? 0), 0);
   // A peer that does not answer has had its share by weight.
