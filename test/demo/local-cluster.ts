@@ -173,7 +173,8 @@ export class LocalPeer {
     process.kill(daemon, 'SIGKILL');
     await end(this.#mount, 'SIGKILL');
     this.#mount = undefined;
-    await run('umount', ['-l', this.mountPath]);
+    // A thread of the killed daemon may wait for a page that a program has locked, and so keep the connection alive. -f ends it.
+    await run('umount', ['-f', '-l', '-c', this.mountPath]);
     rmSync(this.mountState, { recursive: true });
   }
 
