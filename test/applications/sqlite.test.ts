@@ -142,6 +142,8 @@ describe('a database that shares memory through a file', () => {
     process.kill(third.keeperPid, 'SIGSTOP');
     try {
       process.kill(await third.mountDaemonPid(), 'SIGKILL');
+      // The first host may lead the shard. These commits come after its record of that death, which the next leader needs.
+      await writer.atLeast(writer.acknowledged.length + 50);
       await Promise.all([first.killNode(), first.loseMount()]);
       await writer.kill();
       const present = new Set((await query('SELECT id FROM rows')).split('\n'));

@@ -187,6 +187,21 @@ describe('session leases', () => {
     expect(world.expired).toEqual([B, A]);
   });
 
+  it('are the longer ones under the next leader when this one dies before its next sweep', async () => {
+    const { world, leases, run, pass } = leader();
+    leases.lead();
+    run(A, OPEN);
+    const heard = channel();
+    await leases.heard(A, heard, { hasSuccessor: true });
+    leases.left(heard, { isHostAlive: true });
+    leases.lead();
+    await expect(leases.heard(C, channel(), ALONE)).rejects.toThrow(HoldfastError);
+    pass(LIMITS.sessionReturnMs - SWEEP_MS);
+    expect(world.expired).toEqual([]);
+    pass(2 * SWEEP_MS);
+    expect(world.expired).toEqual([A]);
+  });
+
   it('are full ones for every open session when leadership begins', async () => {
     const { world, leases, run, pass } = leader();
     run(A, OPEN);

@@ -206,10 +206,12 @@ export class SessionLeases {
    * it. Then only the process is gone, and a session with a successor may stay silent for longer.
    */
   left(channel: SessionChannel, { isHostAlive }: { readonly isHostAlive: boolean }): void {
-    for (const lease of this.#leases.values()) {
+    for (const [session, lease] of this.#leases) {
       if (lease.channel !== channel) continue;
       lease.channel = undefined;
       lease.isAway = isHostAlive && lease.hasSuccessor;
+      // At once: a leader that dies before it has recorded this leaves the session the short lease.
+      void this.#note(session, lease);
     }
   }
 
@@ -282,8 +284,8 @@ export class SessionLeases {
   }
 
   /**
-   * Records a change of a session's {@link Absence} in the shard. A successor that arrives before the
-   * next sweep costs no commit. Never rejects: the next sweep tries again.
+   * Records a change of a session's {@link Absence} in the shard. Never rejects: the next sweep tries
+   * again.
    */
   async #note(session: SessionId, lease: Lease): Promise<void> {
     const { isAway, isUpgrading, noted } = lease;
