@@ -207,6 +207,9 @@ importers:
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../history
       '@holdfast/host':
         specifier: workspace:*
         version: link:../host
@@ -315,6 +318,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../history
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -336,6 +342,18 @@ importers:
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
+
+  packages/history:
+    dependencies:
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
   packages/host:
     dependencies:
@@ -393,6 +411,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../history
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -646,6 +667,9 @@ importers:
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../history
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol

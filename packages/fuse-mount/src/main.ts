@@ -17,13 +17,14 @@ import {
   sharedMemoryText,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { logFormat, logOutput, withDeadline } from '@holdfast/waiting';
-import pino, { type Logger } from 'pino';
+import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/waiting';
+import pino from 'pino';
 import { DatabaseServers, type ServerFile } from './daemon/database-servers.ts';
 import { MountMetrics } from './daemon/metrics.ts';
 import { serveMetrics } from './daemon/metrics-socket.ts';
 import { type DaemonOptions, parseDaemonOptions } from './daemon/options.ts';
 import { renewBy } from './daemon/renewal.ts';
+import { type MountReports, startReports } from './daemon/reports.ts';
 import { whileQuorum } from './daemon/while-quorum.ts';
 import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
@@ -59,16 +60,23 @@ const log = pino(logFormat('mount', 'info'), logOutput(process.stderr));
 /** Metrics count every failed request. The log gets only the first failure of each interval, with a count. */
 class LoggingObserver implements MountObserver {
   readonly #metrics: MountMetrics;
-  readonly #log: Logger;
+  readonly #meter: MountReports['meter'];
+  readonly #log: Log;
   readonly #databases: DatabaseServers;
   readonly onStale: () => void;
   #failures = 0;
   #quietUntilMs = 0;
 
-  constructor(metrics: MountMetrics, logger: Logger, client: ClusterClient, onStale: () => void) {
-    this.#databases = new DatabaseServers(client, (fields) => logger.warn(fields));
+  constructor(
+    metrics: MountMetrics,
+    reports: MountReports,
+    client: ClusterClient,
+    onStale: () => void,
+  ) {
+    this.#databases = new DatabaseServers(client, (fields) => log.warn(fields));
     this.#metrics = metrics;
-    this.#log = logger;
+    this.#meter = reports.meter;
+    this.#log = reports.log;
     this.onStale = onStale;
   }
 
@@ -76,8 +84,10 @@ class LoggingObserver implements MountObserver {
     this.#databases.noticed(file);
   }
 
-  onRequest(op: string, seconds: number, errno: number, bytes: number): void {
+  onRequest(op: string, seconds: number, errno: number, bytes: number, volume: number): void {
     this.#metrics.onRequest(op, seconds, errno, bytes);
+    // A wait for a lock is the programs' own doing, and would hide all other latency.
+    if (op !== 'setlkw') this.#meter.request(volume, seconds, bytes, op === 'write');
   }
 
   onProblem(event: string, fields: Readonly<Record<string, unknown>>): void {
@@ -86,6 +96,7 @@ class LoggingObserver implements MountObserver {
       this.#log.warn({ event, ...fields });
       return;
     }
+    this.#meter.failure();
     this.#failures += 1;
     if (performance.now() < this.#quietUntilMs) return;
     this.#log.warn({ event, ...fields, failures: this.#failures });
@@ -103,20 +114,27 @@ async function run(options: DaemonOptions): Promise<number> {
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
   setIoFlusher();
-  const client = await ClusterClient.create({
+  const client: ClusterClient = await ClusterClient.create({
     part: 'mount',
     dataDirectory: options.dataDirectory,
     addresses: options.addresses,
     journalDirectory,
     isUpgrading: () => holderOf(stateDirectory) !== undefined,
-    onChangesLost: (volume, error) => log.error({ event: 'changes.lost', volume, error }),
-    onChangesDamaged: (where) => log.error({ event: 'changes.damaged', where, message: DAMAGED }),
+    onChangesLost: (volume, error) => reports.log.error({ event: 'changes.lost', volume, error }),
+    onChangesDamaged: (where) =>
+      reports.log.error({ event: 'changes.damaged', where, message: DAMAGED }),
     onSharedMemoryRefused: (volume, use) =>
-      log.warn({ event: 'shared-memory.refused', volume, ...use, message: sharedMemoryText(use) }),
+      reports.log.warn({
+        event: 'shared-memory.refused',
+        volume,
+        ...use,
+        message: sharedMemoryText(use),
+      }),
     listAccess: options.listAccess,
     ...(options.operationWaitMs !== undefined && { operationWaitMs: options.operationWaitMs }),
   });
   watchCertificate(client, options);
+  const reports = startReports(client, options.mountpoint, log);
   const metrics = new MountMetrics(() => ({
     openFiles: server.openFiles,
     inFlight: server.inFlight,
@@ -124,7 +142,7 @@ async function run(options: DaemonOptions): Promise<number> {
   }));
   const fences =
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
-  const staleVolumes = new StaleVolumes(() => server.staleFiles, client, options);
+  const staleVolumes = new StaleVolumes(() => server.staleFiles, client, options, reports.log);
   const server: MountServer = inherited(() =>
     MountServer.start({
       descriptor: options.descriptor,
@@ -134,7 +152,7 @@ async function run(options: DaemonOptions): Promise<number> {
       backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
       fences,
       wishes: { clusterLocks: true },
-      observer: new LoggingObserver(metrics, log, client, () => staleVolumes.changed()),
+      observer: new LoggingObserver(metrics, reports, client, () => staleVolumes.changed()),
     }),
   );
   neverHangAtExit(server);
@@ -149,7 +167,11 @@ async function run(options: DaemonOptions): Promise<number> {
   const failed = (error: Error): void => log.error({ event: 'metrics.failed', error });
   if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
-  log.info({ event: 'mount.served', mountpoint: options.mountpoint, openFiles: server.openFiles });
+  reports.log.info({
+    event: 'mount.served',
+    mountpoint: options.mountpoint,
+    openFiles: server.openFiles,
+  });
   const status = await end(server, client);
   if (status === 0) noteSent(stateDirectory);
   return status;
@@ -295,6 +317,7 @@ class StaleVolumes {
   readonly #staleFiles: () => ReadonlyMap<VolumeNumber, number>;
   readonly #client: ClusterClient;
   readonly #options: DaemonOptions;
+  readonly #log: Log;
   #told: ReadonlyMap<VolumeNumber, number> = new Map();
   #isDue = false;
 
@@ -302,7 +325,9 @@ class StaleVolumes {
     staleFiles: () => ReadonlyMap<VolumeNumber, number>,
     client: ClusterClient,
     options: DaemonOptions,
+    logger: Log,
   ) {
+    this.#log = logger;
     this.#staleFiles = staleFiles;
     this.#client = client;
     this.#options = options;
@@ -324,7 +349,12 @@ class StaleVolumes {
     for (const [volume, files] of staleFiles) {
       if (files <= (this.#told.get(volume) ?? 0)) continue;
       const name = this.#client.volumes.knownByNumber(volume)?.name ?? volume;
-      log.error({ event: 'volume.stale', volume: name, files, message: staleFilesText(files) });
+      this.#log.error({
+        event: 'volume.stale',
+        volume: name,
+        files,
+        message: staleFilesText(files),
+      });
     }
     this.#told = staleFiles;
     try {

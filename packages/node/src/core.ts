@@ -12,6 +12,8 @@ import {
   type Wal,
 } from '@holdfast/consensus';
 import { diskReserve } from '@holdfast/durable';
+import type { EventOutbox } from '@holdfast/history/events/outbox';
+import type { LoadMeter } from '@holdfast/history/reports/load-meter';
 import { type ClusterMap, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { ChunkPeers, chunkPeersOf } from '@holdfast/repair';
 import { allAddressesFor, Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
@@ -59,6 +61,9 @@ export interface CoreInput {
   readonly identity: PeerIdentityFiles;
   readonly settings: PeerSettings;
   readonly log: Log;
+  /** The events and the load of this peer, until they are reported. */
+  readonly outbox: EventOutbox;
+  readonly meter: LoadMeter;
   readonly teardown: Teardown;
   /** Aborted when the peer begins to stop. */
   readonly stopping: AbortSignal;
@@ -345,7 +350,10 @@ async function openConsensus(
     onMended: (files) => log.warn({ event: 'log.mended', files }),
     onFatal,
     onPinned,
-    onFlush: consensusMetrics.onFlush,
+    onFlush: (flush) => {
+      consensusMetrics.onFlush(flush);
+      input.meter.flush(flush.seconds);
+    },
   });
   teardown.add('wal', () => wal.close());
   if (wal.tornBytes > 0) log.warn({ event: 'log.torn', bytes: wal.tornBytes });

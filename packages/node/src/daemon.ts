@@ -5,6 +5,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChunkStore } from '@holdfast/chunk-store';
 import { shardLogs } from '@holdfast/consensus';
+import { notingEvents } from '@holdfast/history/events/log-events';
+import { EventOutbox } from '@holdfast/history/events/outbox';
+import { LoadMeter } from '@holdfast/history/reports/load-meter';
 import {
   HoldfastError,
   type PeerNumber,
@@ -17,10 +20,11 @@ import { isOwnAddress, multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfa
 import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
 import { sharingRuns, withDeadline } from '@holdfast/waiting';
 import { localSocketOf, type TlsMaterial } from '@holdfast/wire';
+import { notingChanges } from './api/calls/call-events.ts';
 import { serveMembership } from './api/calls/membership-service.ts';
 import { serveRegistry } from './api/calls/registry-service.ts';
 import { listenProbes } from './api/http/probes.ts';
-import type { AdminOperations } from './api/http/routes.ts';
+import type { AdminOperations, HistoryOperations } from './api/http/routes.ts';
 import { listenSocket, listenTls } from './api/http/server.ts';
 import type { PeerConfig } from './config.ts';
 import { Controller } from './controller.ts';
@@ -52,6 +56,7 @@ import { searchPeers } from './membership/peer-search.ts';
 import { extendIfEnded, renewPeer } from './membership/renewal.ts';
 import { createToken } from './membership/tokens.ts';
 import { openChunks } from './open-chunks.ts';
+import { openHistory } from './open-history.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
 import { keepCopy } from './recovery/kept-copy.ts';
@@ -114,7 +119,8 @@ export async function startPeer(
   config: PeerConfig,
   o: PeerSurroundings = {},
 ): Promise<RunningPeer> {
-  const log = o.log ?? createLog(config.logLevel);
+  const outbox = new EventOutbox();
+  let log: Log = o.log ?? createLog(config.logLevel);
   const teardown = new Teardown(log);
   const { promise: failed, resolve: fail } = Promise.withResolvers<unknown>();
   const onFatal = (error: unknown): void => {
@@ -127,12 +133,14 @@ export async function startPeer(
   setMaxListeners(0, stopping);
   try {
     const { identity, settings } = await openDirectory(config, teardown);
+    log = notingEvents(log, outbox, identity.name);
     await Promise.all([
       refuseDuplicateIdentity(config, identity, log),
       refuseLeftBehind(config.dataDirectory, identity),
     ]);
     await keepCopy(config.dataDirectory, log);
-    const core = await buildCore({ config, identity, settings, log, teardown, stopping, onFatal });
+    const input = { config, identity, settings, log, teardown, stopping, onFatal };
+    const core = await buildCore({ ...input, outbox, meter: new LoadMeter() });
     serveTwinSearch(core);
     const survivor = new Survivor(core);
     await survivor.applyPlan();
@@ -236,20 +244,16 @@ async function serve(
   recovery: Recovery,
   hostParts: ConditionSource['hostParts'],
 ): Promise<(tls: TlsMaterial) => void> {
-  const { registry, map, rpc, wire, teardown, volumes, identity, config } = core;
-  const { clusterId, clusterName, authority } = identity;
+  const { rpc, teardown, config } = core;
   const liveness = newLiveness(core);
   const chunks = await openChunks(core);
   const { store, repair, orphans, copies, findAbsent } = chunks;
   serveMembership(rpc, {
-    self: core.self,
-    clusterId,
-    clusterName,
-    authority,
-    registry,
-    map,
+    ...core,
+    clusterId: core.identity.clusterId,
+    clusterName: core.identity.clusterName,
+    authority: core.identity.authority,
     liveness,
-    log: core.log,
     findAbsent,
     shards: async () => (await status()).shards,
     isFounding: () => isFounding(config.dataDirectory),
@@ -282,7 +286,8 @@ async function serve(
   serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));
   serveCallBacks(rpc, core);
   const space = new SpaceSurvey(core, store);
-  serveRegistry(wire, { registry, map, volumes, snapshots: core.snapshots, jobs, status });
+  serveRegistry(notingChanges(core), { ...core, jobs, status });
+  const past = openHistory(core, store, status);
   await rpc.listen();
   teardown.add('grpc', () => rpc.close());
   await markStarted(config.dataDirectory);
@@ -293,10 +298,10 @@ async function serve(
   heartbeat = beginHeartbeat(core, { liveness, discovery, store });
   void watchOwnReach(core, core.leadership.reach);
   const controller = new Controller({ ...core, liveness });
-  startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left });
+  startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left, past });
   const operations = adminOperations(core, { heartbeat, source, space, spaces, ...chunks });
   observe(core, { heartbeat, status, space, source });
-  return listenAdmin(core, { ...operations, recovery });
+  return listenAdmin(core, { ...operations, ...past.operations, recovery });
 }
 
 function observe(
@@ -457,7 +462,7 @@ function adminOperations(
     readonly findAbsent: AdminOperations['findAbsent'];
     readonly fsckParts: FsckParts;
   },
-): Omit<AdminOperations, 'recovery'> {
+): Omit<AdminOperations, 'recovery' | keyof HistoryOperations> {
   const { registry, volumes, snapshots, map, identity } = core;
   const digest = certificateDigest(identity.authority.cert);
   return {

@@ -327,6 +327,8 @@ export type RegistryChange =
   /** CONFLICT when the peer that it `replaces` must not be replaced now. */
   | { readonly op: 'create-token'; readonly token: Omit<TokenRecord, 'revoked' | 'createdAt'> }
   | { readonly op: 'revoke-token'; readonly id: string }
+  /** '' removes it. */
+  | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */
   | { readonly op: 'revoke-certificate'; readonly serial: string }
   | {

@@ -36,6 +36,8 @@ export interface ClusterRecord {
   readonly answered: number;
   /** Absent if the cluster never had one. */
   readonly recovery?: ClusterRecovery;
+  /** The URL to which changes of health are posted. It is a secret. */
+  readonly webhook?: string;
 }
 
 /** Peers that are to hold nothing show a weight of 0; their own is kept for when they come back. */

@@ -40,6 +40,7 @@ import { claimRestore, endRestore, noteRestore } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 import { changeTrash } from './trash.ts';
 import * as volumes from './volumes.ts';
+import { setWebhook } from './webhook.ts';
 
 /**
  * The registry. Equal commands in equal order give equal states on every replica. The caller owns
@@ -325,7 +326,7 @@ function isDead(token: TokenRecord, now: string): boolean {
   return token.revoked || (token.expiresAt !== '' && token.expiresAt < now);
 }
 
-/** Changes of what is known of backups, of repositories, and of work on them. */
+/** Changes of what is known of backups, of repositories, of work on them, and of who is told when that fails. */
 function changeBackups(
   records: RegistryRecords,
   change: RegistryChange,
@@ -348,6 +349,8 @@ function changeBackups(
       return releasePopulate(records, change);
     case 'note-verification':
       return noteVerification(records, change);
+    case 'set-webhook':
+      return setWebhook(records, change);
     case 'put-repository':
       return putRepository(records, change, time);
     case 'set-upkeep':

@@ -31,6 +31,8 @@ export const RPC = {
   disk: '/holdfast.v1.Shards/Disk',
   shards: '/holdfast.v1.Shards/Status',
   digests: '/holdfast.v1.Shards/Digests',
+  report: '/holdfast.v1.History/Report',
+  history: '/holdfast.v1.History/Ask',
 } as const;
 
 const FACTS = z.strictObject({
@@ -123,6 +125,7 @@ export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('trash') }),
   z.strictObject({ view: z.literal('copy-goals') }),
   z.strictObject({ view: z.literal('revision') }),
+  z.strictObject({ view: z.literal('webhook') }),
 ]);
 
 /** See {@link REGISTRY_VIEW}. */
@@ -140,6 +143,8 @@ export interface RegistryViewAnswers {
   'copy-goals': { readonly goals: readonly CopyGoal[] };
   /** What a change of volumes takes as `since`. */
   revision: { readonly revision: number };
+  /** A secret: only peers may ask for views. */
+  webhook: { readonly url?: string };
 }
 
 /** A change to be made by the leader of the system shard; answered by a RegistryAnswer, refusals travel as errors. */

@@ -1,6 +1,7 @@
 /** Asks the Docker Engine for its containers, and makes the driver known to it. */
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { ContainerUse } from '@holdfast/history/reports/report';
 import { HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { EngineApi } from './engine-api.ts';
@@ -13,6 +14,8 @@ const RETRY_MS_MAX = 2_000;
 const containersSchema = z.array(
   z.object({
     Id: z.string(),
+    Names: z.array(z.string()).nullish(),
+    Labels: z.record(z.string(), z.string()).nullish(),
     State: z.string().optional(),
     Mounts: z
       .array(
@@ -81,6 +84,19 @@ export class EngineClient {
         Mounts?.some(({ Name, Driver }) => Name === volume && isDriver(this.#driverName, Driver)),
       )
       .map(({ Id }) => Id);
+  }
+
+  /** The containers that run or are paused, once for each of their volumes of this driver. Throws as {@link view}. */
+  async containerUses(): Promise<ContainerUse[]> {
+    const containers = containersSchema.parse(await this.#api.activeContainers());
+    return containers.flatMap(({ Id, Names, Labels, Mounts }) => {
+      // A name with a second slash is that of a link from another container.
+      const name = (Names?.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id).slice(0, 256);
+      const service = Labels?.['com.docker.swarm.service.name']?.slice(0, 256);
+      const own = (Mounts ?? []).filter(({ Driver }) => isDriver(this.#driverName, Driver));
+      const volumes = new Set(own.flatMap(({ Name }) => Name ?? []));
+      return [...volumes].map((volume) => ({ volume, name, ...(service && { service }) }));
+    });
   }
 
   /** `isTask`: it belongs to a Swarm service. NOT_FOUND. */

@@ -34,6 +34,7 @@ export class Mounts {
   readonly #volumes: Map<string, Caller[]>;
   readonly #log: DriverLog;
   #engineChanges = 0;
+  #changes = 0;
 
   /**
    * Reads the counts back; all of them become suspect, and those of an earlier boot are gone.
@@ -58,6 +59,11 @@ export class Mounts {
   /** Volumes with a count. */
   get volumes(): string[] {
     return [...this.#volumes.keys()];
+  }
+
+  /** How often the counts have changed. */
+  get changes(): number {
+    return this.#changes;
   }
 
   /** Counts one Mount. DISK_FAILED, and it is not counted, when the count of a new caller cannot be kept. */
@@ -182,6 +188,7 @@ export class Mounts {
   }
 
   #save(): void {
+    this.#changes += 1;
     this.#file.write({ bootId: this.#bootId, volumes: Object.fromEntries(this.#volumes) });
   }
 }

@@ -1,12 +1,16 @@
 /** Puts the driver together and starts it. */
 import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { notingEvents } from '@holdfast/history/events/log-events';
+import { EventOutbox } from '@holdfast/history/events/outbox';
+import { Reporter, type ReportRoute } from '@holdfast/history/reports/reporter';
 import { HoldfastError } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 import { leaveAbsenceNote } from './absence-note.ts';
 import type { VolumeBackend } from './backend.ts';
 import { Catalogue } from './catalogue.ts';
 import { claimSocket } from './claim-socket.ts';
+import { ContainerUses } from './container-uses.ts';
 import { PATIENCE_MS, VolumeDriver } from './driver.ts';
 import { EngineClient, introduceToEngines } from './engine.ts';
 import { ENGINE_SOCKET, EngineApi } from './engine-api.ts';
@@ -45,6 +49,8 @@ export interface VolumeDriverOptions {
   readonly notesDirectory?: string;
   /** The volumes that the mount has fenced. Default: it fences none. */
   readonly fenced?: FencedContainersParts['fenced'];
+  /** How its containers and events get into the cluster's history. Default: they do not. */
+  readonly reports?: ReportRoute;
   /** Milliseconds that a container waits for the mount; default 20,000. */
   readonly patienceMs?: number;
 }
@@ -132,7 +138,9 @@ interface Assembly {
 }
 
 function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined): Assembly {
-  const { backend, host, stateDirectory, runtimeDirectory = stateDirectory, log } = options;
+  const { backend, host, stateDirectory, runtimeDirectory = stateDirectory } = options;
+  const outbox = new EventOutbox();
+  const log = notingEvents(options.log, outbox, host);
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
   const mounts = new Mounts(join(runtimeDirectory, 'mounts.json'), bootId, log);
   const quorum = new QuorumWatch(backend);
@@ -177,7 +185,21 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
   const stranded = local ? [new StrandedContainers({ engine: local.engine, mountRoot, log })] : [];
   server.addHook('onClose', async () => populating.close());
-  return { server, mounts, reconciliation, watches: [quorum, catalogue, containers, ...stranded] };
+  const reporters =
+    local && options.reports ? [reporterOf(options.reports, outbox, local, mounts)] : [];
+  const watches = [quorum, catalogue, containers, ...stranded, ...reporters];
+  return { server, mounts, reconciliation, watches };
+}
+
+function reporterOf(
+  route: ReportRoute,
+  outbox: EventOutbox,
+  { engine }: LocalEngine,
+  mounts: Mounts,
+): Reporter {
+  const uses = new ContainerUses(engine, mounts);
+  const measure = async () => ({ containers: await uses.list() });
+  return new Reporter({ ...route, source: 'volume-driver', outbox, measure });
 }
 
 async function listen(server: ReturnType<typeof pluginServer>, path: string): Promise<void> {

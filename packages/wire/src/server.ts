@@ -157,6 +157,11 @@ export class WireServer {
     return Array.from(this.#greetings, ([{ peer }, build]) => ({ peer, build }));
   }
 
+  /** Which part of a host a connection's greeting has named, such as 'mount'. */
+  partOf(connection: WireConnection): string | undefined {
+    return this.#greetings.get(connection)?.part;
+  }
+
   /** Connections made from now on see this certificate. */
   renew({ ca, cert, key }: TlsMaterial): void {
     this.#server.setSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });

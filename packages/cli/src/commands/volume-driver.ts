@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type ClientIdentity, ClusterClient, loadIdentity } from '@holdfast/client';
 import { staleFilesOf } from '@holdfast/fuse-mount/stale-files';
+import { routeOfClient } from '@holdfast/history/reports/reporter';
 import { requireMember } from '@holdfast/host/data-directory';
 import {
   DRIVER_RUNTIME,
@@ -67,6 +68,7 @@ export function addVolumeDriver(program: Command): void {
         host: client.cluster.identity.name,
         stateDirectory: driverStateDirectory(dataDirectory),
         log,
+        reports: routeOfClient(client.cluster),
         mountRoot: options.mountPath,
         fenced: fencedVolumes(options.mountPath, client),
         socketPath: options.socket,

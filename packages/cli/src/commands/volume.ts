@@ -23,6 +23,7 @@ import {
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { type Completeness, completenessOf, withCompleteness } from '../incomplete-volume.ts';
+import { activityFacts, type VolumeActivity, volumeActivities } from '../load-lines.ts';
 import { table } from '../output.ts';
 import { addPolicyOptions, policyAsked } from '../policy-options.ts';
 import { sinceRevision } from '../since.ts';
@@ -75,7 +76,9 @@ export function addVolume(program: Command): void {
         output.progress(
           "no quorum confirms this list, so it may be out of date; see 'holdfast status'",
         );
-      const all = await withCompleteness(admin, volumes);
+      const activityOf = output.json ? await volumeActivities(admin) : () => undefined;
+      const checked = await withCompleteness(admin, volumes);
+      const all = checked.map((one) => ({ ...one, ...activityOf(one.name) }));
       output.result(all, () =>
         table(
           ['NAME', 'SHARD', 'REPLICAS', 'USED', 'QUOTA', 'INODES', 'STATE', 'USED ON'],
@@ -119,8 +122,10 @@ function addInspect(volume: Command): void {
         completeness.unchecked === undefined
           ? (await admin<{ files: SharedMemoryUse[] }>('GET', `${path}/shared-memory`)).files
           : [];
+      const activity = (await volumeActivities(admin))(name);
       const all = {
         ...found,
+        ...activity,
         ...completeness,
         ...(copying && { copying }),
         snapshots,
@@ -128,7 +133,7 @@ function addInspect(volume: Command): void {
         sharedMemory,
       };
       output.result(all, () => [
-        ...describe(found, completeness),
+        ...describe(found, completeness, activity),
         ...(copying === undefined ? [] : [copyingText(copying)]),
         ...(voidFiles === 0
           ? []
@@ -257,7 +262,11 @@ function originText({ volumeName, snapshot, shard }: VolumeOrigin): string {
   return `${volumeName}@${snapshot}${where}`;
 }
 
-function describe(volume: UsedVolume, completeness: Completeness): string[] {
+function describe(
+  volume: UsedVolume,
+  completeness: Completeness,
+  activity: VolumeActivity | undefined,
+): string[] {
   const { name, number, shard, createdAt, attachedTo, policy, from, database } = volume;
   const facts = {
     name,
@@ -273,6 +282,7 @@ function describe(volume: UsedVolume, completeness: Completeness): string[] {
       advice: databaseAdvice(name, database, policy.access === 'single'),
     }),
     'used on': attachedTo.join(', ') || 'no host',
+    ...(activity && activityFacts(activity)),
     snapshots: scheduleText(volume),
     backups: backupText(volume),
     ...Object.fromEntries(

@@ -27,10 +27,10 @@ import { PendingRequest } from './pending-request.ts';
 /** Receives the events of a mount. */
 export interface MountObserver {
   /**
-   * A request was answered: its operation, the seconds since it was read, its errno (0: success), and how many bytes
-   * of a file it read or wrote.
+   * A request was answered: its operation, the seconds since it was read, its errno (0: success), how many bytes
+   * of a file it read or wrote, and the number of its volume.
    */
-  onRequest?(op: RequestName, seconds: number, errno: number, bytes: number): void;
+  onRequest?(op: RequestName, seconds: number, errno: number, bytes: number, volume: number): void;
   /** The set of stale open files has changed: see MountServer.staleFiles. */
   onStale?(): void;
   /** A program makes or looks up a file as a database server does: see `isMadeByServer` and `LOOKED_UP_BY_SERVER`. */
@@ -308,7 +308,7 @@ export class Dispatcher implements ChannelListener {
     request.markAnswered();
     this.#inFlight.delete(request.requestId);
     const seconds = (performance.now() - request.readAtMs) / 1000;
-    this.#observer.onRequest?.(request.op, seconds, errno, bytes);
+    this.#observer.onRequest?.(request.op, seconds, errno, bytes, request.node.volume);
   }
 
   /**

@@ -212,6 +212,13 @@ export class BackupJobs {
     else if (failure === undefined) this.#metrics.runs.inc(kind);
     else this.#metrics.failures.inc(kind);
     log.info({ event: 'backup.job.ended', job: jobKey(job), due, ...why });
+    if (waits || failure === undefined) return;
+    log.warn({
+      event: known?.runs.failures ? 'backup.failed-again' : 'backup.failed',
+      ...(job.kind === 'backup' ? { volume: registry.applied().volume(job.volume)?.name } : job),
+      host: claim?.host,
+      reason: failure,
+    });
   }
 
   /** The schedule of a volume's backups, where it is run. */

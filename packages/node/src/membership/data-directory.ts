@@ -26,6 +26,7 @@ export const DATA_NAMES = {
   state: 'state',
   chunks: 'chunks',
   discovery: 'discovery',
+  history: 'history',
   adminSocket: 'admin.sock',
 } as const;
 

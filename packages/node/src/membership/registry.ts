@@ -214,6 +214,10 @@ function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[Reg
       return { volumes: trashedVolumes(state.volumes) };
     case 'copy-goals':
       return { goals: copyGoals(state.volumes) };
+    case 'webhook': {
+      const url = state.cluster?.webhook;
+      return url === undefined ? {} : { url };
+    }
     case 'revision':
       return { revision: state.revision };
     default:

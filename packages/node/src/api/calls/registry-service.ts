@@ -142,7 +142,10 @@ const PAGE = z.object({ after: z.number().optional() });
 const SINCE = z.object({ sinceEpoch: z.number() });
 
 /** Adds the methods `registry.*`; also tells every connection of newer maps by the notice `map.epoch`. */
-export function serveRegistry(server: WireServer, options: RegistryServiceOptions): void {
+export function serveRegistry(
+  server: Pick<WireServer, 'handle' | 'connections'>,
+  options: RegistryServiceOptions,
+): void {
   const { registry, map, volumes } = options;
   const on: RegisterMethod = (method, schema, work) =>
     server.handle(method, EVERYONE, shapeOf(schema), answering(work));

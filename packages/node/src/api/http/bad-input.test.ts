@@ -118,7 +118,7 @@ describe('bad input over HTTP', () => {
     ['too much', `{"name":"${'x'.repeat(70_000)}"}`, 413, 'TOO_LARGE'],
   ] as const)('is refused by every route whose body is %s', async (_what, text, status, code) => {
     const withBody = routes().filter(({ operation }) => operation.requestBody !== undefined);
-    expect(withBody).toHaveLength(13);
+    expect(withBody.length).toBeGreaterThanOrEqual(14);
     for (const { method, path } of withBody) {
       expect(await call(method, path, text), `${method} ${path}`).toMatchObject({
         status,

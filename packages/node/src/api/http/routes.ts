@@ -1,5 +1,7 @@
 /** Routes of the admin API. */
 
+import type { EventOutbox } from '@holdfast/history/events/outbox';
+import type { AskHistory } from '@holdfast/history/questions';
 import {
   type ClusterMap,
   HoldfastError,
@@ -9,6 +11,7 @@ import {
 } from '@holdfast/protocol';
 import type { FindAbsentData } from '@holdfast/repair';
 import { isSerial } from '@holdfast/rpc/certificates';
+import type { ClusterWebhook } from '../../history/cluster-webhook.ts';
 import { type PeerDataSpace, withRisk } from '../../jobs/trash-space.ts';
 import type { QueryShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
@@ -23,18 +26,29 @@ import { addAttachments } from './attachment-routes.ts';
 import { addCompleteness } from './completeness-route.ts';
 import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
 import { addFsck, type RunFsck } from './fsck-route.ts';
+import { addHistory } from './history-routes.ts';
 import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRecovery } from './recovery-routes.ts';
 import { addRepositories } from './repository-routes.ts';
+import { noteChanges } from './route-events.ts';
 import * as schemas from './schemas.ts';
 import { addSharedMemory } from './shared-memory-route.ts';
 import { addSnapshots } from './snapshot-routes.ts';
 import { addSpace, type SpaceOperations } from './space-routes.ts';
 import { addTrash } from './trash-routes.ts';
+import { addWebhook } from './webhook-routes.ts';
+
+/** What the routes of history call, and what notes the changes of all others. */
+export interface HistoryOperations {
+  readonly hostName: string;
+  readonly outbox: EventOutbox;
+  readonly askHistory: AskHistory;
+  readonly webhook: ClusterWebhook;
+}
 
 /** What the routes call. */
-export interface AdminOperations extends ProbeOperations, SpaceOperations {
+export interface AdminOperations extends ProbeOperations, HistoryOperations, SpaceOperations {
   readonly registry: Registry;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
@@ -53,6 +67,7 @@ export interface AdminOperations extends ProbeOperations, SpaceOperations {
 const ADMINS = ['node', 'admin'] as const;
 /** Adds them all. */
 export async function addRoutes(api: Api, operations: AdminOperations): Promise<void> {
+  noteChanges(api, operations);
   addProbes(api, operations);
   addCluster(api, operations);
   addSpace(api, operations);
@@ -69,6 +84,8 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addTrash(api, operations);
   addRepositories(api, operations.registry);
   addTokens(api, operations);
+  addHistory(api, operations.askHistory);
+  addWebhook(api, operations.webhook);
 }
 
 function addCluster(api: Api, operations: AdminOperations): void {

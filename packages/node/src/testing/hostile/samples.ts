@@ -1,4 +1,5 @@
 /** Messages that are well-formed: of a method without one, nothing but refusals is seen. */
+import { LoadMeter } from '@holdfast/history/reports/load-meter';
 import { encode } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
 
@@ -92,6 +93,13 @@ const AT = '2026-01-01T00:00:00.000Z';
 const counted = { files: 1, bytes: 1 };
 const BACKUP = { id: 'ab'.repeat(32), at: AT, repository: 'r', ...counted };
 
+const REPORT = {
+  source: 'mount',
+  load: new LoadMeter().take(),
+  containers: [{ volume: VOLUME, name: 'c', service: 's' }],
+  events: [{ id: 'i', at: AT, count: 1, kind: 'mount.served', level: 'info', text: 't' }],
+};
+
 /** Of the framed protocol: method and header. */
 export interface Sample {
   readonly method: string;
@@ -128,6 +136,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('chunk.digest', { instance: '', version: 0 }),
     on('chunk.space', {}),
     on('registry.execute', { command: registryCommand({ op: 'attach', name: 'v', host: 'h' }) }),
+    on('history.report', REPORT),
     on('registry.map', { sinceEpoch: 0 }),
     on('registry.volumes', {}),
     on('registry.volume', { name: VOLUME }),
@@ -206,5 +215,9 @@ export function controlSamples(volume: number): readonly Sample[] {
     { method: RPC.shards, header: {} },
     { method: RPC.digests, header: {} },
     { method: RPC.survey, header: {} },
+    { method: RPC.report, header: REPORT },
+    { method: RPC.history, header: { ask: 'history', volume: VOLUME, sinceMs: 0, points: 10 } },
+    { method: RPC.history, header: { ask: 'events', sinceMs: 0, untilMs: 1, after: 0, limit: 10 } },
+    { method: RPC.history, header: { ask: 'slots', subject: 'host/n1', sinceMs: 0 } },
   ];
 }

@@ -1,0 +1,11 @@
+/** Which peers keep the history. */
+import { type ClusterMap, membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
+
+/**
+ * The voters of the system shard, in the order of their numbers. A cluster of two has one voter, so there both peers keep it:
+ * the one that survives must be able to tell of the other.
+ */
+export function historyPeers(map: ClusterMap | undefined): PeerNumber[] {
+  const all = map?.peers.map(({ number }) => number) ?? [];
+  return (all.length <= 2 ? all : membersOf(map, SYSTEM_SHARD)).toSorted((a, b) => a - b);
+}

@@ -1,0 +1,62 @@
+/** What a part of a host reports. It does not name the host: the receiver takes that from the certificate. */
+import { checkVolumeName } from '@holdfast/protocol';
+import { z } from 'zod';
+import { printableText, REPORTED_EVENT } from '../events/event.ts';
+import { BUCKETS, HISTORY_LIMITS } from '../limits.ts';
+
+/** The method of the framed protocol that takes a {@link HostReport}. */
+export const REPORT_METHOD = 'history.report';
+
+const AMOUNT = z.number().min(0).max(Number.MAX_SAFE_INTEGER);
+const VOLUME_NAME = z.string().refine((name) => checkVolumeName(name) === undefined);
+const HISTOGRAM = z.array(AMOUNT).length(BUCKETS);
+
+const TRAFFIC = z.object({
+  readBytes: AMOUNT,
+  writtenBytes: AMOUNT,
+  /** Requests of the kernel that were answered. */
+  operations: AMOUNT,
+  /** The sum of the times that they took. */
+  waitedSeconds: AMOUNT,
+});
+
+const MEASURED_LOAD = TRAFFIC.extend({
+  /** The time in which all this was counted. It ends when the report is sent. */
+  ms: z.number().min(1).max(HISTORY_LIMITS.measuredMsMax),
+  /** The share of that time in which the host's processors were busy. */
+  cpuShare: z.number().min(0).max(1),
+  /** Requests that failed with an outage, such as EIO. */
+  failures: AMOUNT,
+  /** Counts by BUCKET_SECONDS: of requests, and of flushes of the write-ahead log. */
+  requests: HISTOGRAM,
+  flushes: HISTOGRAM,
+  /** Of a peer's chunk store. */
+  disk: z.object({ totalBytes: AMOUNT, freeBytes: AMOUNT, usedBytes: AMOUNT }).optional(),
+  volumes: z.array(TRAFFIC.extend({ name: VOLUME_NAME })).max(HISTORY_LIMITS.reportedVolumesMax),
+});
+
+const CONTAINER_USE = z.object({
+  volume: VOLUME_NAME,
+  name: printableText(256),
+  /** The Swarm service whose task it is. */
+  service: printableText(256).optional(),
+});
+
+/** One report. */
+export const HOST_REPORT = z.object({
+  /** Which part of the host reports, such as 'peer'. It stays the same when that part restarts. */
+  source: z.string().max(256),
+  load: MEASURED_LOAD.optional(),
+  /** All containers that use volumes now, once for each volume. */
+  containers: z.array(CONTAINER_USE).max(HISTORY_LIMITS.reportedContainersMax).optional(),
+  events: z.array(REPORTED_EVENT).max(HISTORY_LIMITS.reportedEventsMax).optional(),
+});
+
+/** See {@link HOST_REPORT}. */
+export type HostReport = z.infer<typeof HOST_REPORT>;
+/** What was counted since the last report. */
+export type MeasuredLoad = z.infer<typeof MEASURED_LOAD>;
+/** What programs did in some time. */
+export type Traffic = z.infer<typeof TRAFFIC>;
+/** A container that uses a volume. */
+export type ContainerUse = z.infer<typeof CONTAINER_USE>;

@@ -1,0 +1,122 @@
+/** Sends the load and the events of one process to the peers that keep the history. */
+import { type ClusterMap, HoldfastError, type PeerNumber } from '@holdfast/protocol';
+import { pause, Rounds } from '@holdfast/waiting';
+import type { EventOutbox } from '../events/outbox.ts';
+import { HISTORY_LIMITS } from '../limits.ts';
+import { historyPeers } from './history-peers.ts';
+import { type HostReport, REPORT_METHOD } from './report.ts';
+
+/** Milliseconds that a peer has to take a report. */
+export const REPORT_MS_MAX = 2_000;
+/** Milliseconds in which a burst of events is gathered into one report. */
+const GATHER_MS = 100;
+
+/** How reports get to peers. */
+export interface ReportRoute {
+  /** Undefined while there is none. */
+  readonly map: () => ClusterMap | undefined;
+  /** Settles within {@link REPORT_MS_MAX}. */
+  readonly send: (peer: PeerNumber, report: HostReport, signal: AbortSignal) => Promise<unknown>;
+}
+
+/** Options of {@link Reporter}. */
+export interface ReporterOptions extends ReportRoute {
+  /** See {@link HostReport}. */
+  readonly source: string;
+  readonly outbox: EventOutbox;
+  /** Asked for each regular report. If it rejects, that report is left out. */
+  readonly measure: () => Promise<Pick<HostReport, 'load' | 'containers'>>;
+}
+
+/** Load is sent once, every five seconds. Events are sent at once, and again until each peer has them. */
+export class Reporter {
+  readonly #options: ReporterOptions;
+  readonly #load = new Rounds((signal) => this.#sendLoad(signal));
+  readonly #events = new Rounds((signal) => this.#sendEvents(signal));
+  /** For each peer the revision of the outbox that it has. */
+  readonly #delivered = new Map<PeerNumber, number>();
+
+  constructor(options: ReporterOptions) {
+    this.#options = options;
+    options.outbox.onEvent(() => this.#events.wake());
+  }
+
+  start(): void {
+    this.#load.start();
+    this.#events.start();
+  }
+
+  /** Gives up the reports under way. */
+  async close(): Promise<void> {
+    await Promise.all([this.#load.stop(), this.#events.stop()]);
+  }
+
+  async #sendLoad(signal: AbortSignal): Promise<number> {
+    const { source, measure, map, send } = this.#options;
+    const startedMs = performance.now();
+    const measured = await measure().catch(() => undefined);
+    if (measured !== undefined) {
+      const report = { source, ...measured };
+      await Promise.allSettled(historyPeers(map()).map(async (peer) => send(peer, report, signal)));
+    }
+    return Math.max(0, startedMs + HISTORY_LIMITS.reportMs - performance.now());
+  }
+
+  async #sendEvents(signal: AbortSignal): Promise<number> {
+    const { source, outbox, map, send } = this.#options;
+    const sent = await Promise.allSettled(
+      historyPeers(map()).map(async (peer) => {
+        const { events, revision } = outbox.after(this.#delivered.get(peer) ?? 0);
+        if (events.length === 0) return false;
+        await send(peer, { source, events }, signal);
+        this.#delivered.set(peer, revision);
+        return true;
+      }),
+    );
+    if (sent.every((one) => one.status === 'fulfilled' && !one.value))
+      return HISTORY_LIMITS.reportMs;
+    await pause(GATHER_MS, signal);
+    // There may be more than one report holds.
+    return sent.some((one) => one.status === 'fulfilled' && one.value)
+      ? 0
+      : HISTORY_LIMITS.reportMs;
+  }
+}
+
+/** What {@link routeOfClient} needs of a client's connection to the cluster. */
+export interface ClientConnections {
+  /** Throws while there is none. */
+  readonly map: ClusterMap;
+  readonly connections: {
+    to(
+      peer: PeerNumber,
+      lane: 'meta',
+    ):
+      | {
+          call(
+            method: string,
+            header: unknown,
+            options: { deadlineMs: number; signal: AbortSignal },
+          ): Promise<unknown>;
+        }
+      | undefined;
+  };
+}
+
+/** The route of a mount or a volume driver: the connections that it keeps to the voters anyway. */
+export function routeOfClient(cluster: ClientConnections): ReportRoute {
+  return {
+    map() {
+      try {
+        return cluster.map;
+      } catch {
+        return undefined;
+      }
+    },
+    async send(peer, report, signal) {
+      const connection = cluster.connections.to(peer, 'meta');
+      if (connection === undefined) throw new HoldfastError('UNREACHABLE');
+      return connection.call(REPORT_METHOD, report, { deadlineMs: REPORT_MS_MAX, signal });
+    },
+  };
+}
