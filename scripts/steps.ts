@@ -49,5 +49,5 @@ export const ALL_STEPS: readonly Step[] = [
   ...CHECKS,
   testRun('unit', 'unit tests', 40),
   testRun('cluster', 'cluster tests', 100),
-  testRun('docker', 'Docker tests', 25),
+  testRun('docker', 'Docker tests', 60),
 ];

@@ -35,7 +35,7 @@ export async function imageOf(lab: Lab, tree: string, name: string): Promise<voi
 }
 
 /** Gives all hosts the base. */
-async function baseImage(lab: Lab): Promise<void> {
+export async function baseImage(lab: Lab): Promise<void> {
   const tar = join(tmpdir(), `holdfast-rootfs-${process.pid}.tar`);
   try {
     await packRootfs(tar, { node: 'program' });
