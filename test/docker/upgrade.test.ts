@@ -47,7 +47,7 @@ describe('three hosts of an earlier commit', { tags: 'long', timeout: 1_500_000 
     const commands = {
       systemd: `holdfast upgrade ${archiveOf(build)}`,
       container: `docker run --rm -v /run/docker.sock:/run/docker.sock ${image} install`,
-      stack: `docker service update -q --no-resolve-image --image ${image} holdfast_keeper`,
+      stack: `docker service update --no-resolve-image --image ${image} holdfast_keeper`,
     };
     return host.exec(commands[way].split(' '), PATIENT);
   }
@@ -79,7 +79,7 @@ describe('three hosts of an earlier commit', { tags: 'long', timeout: 1_500_000 
     await step(first, 'new');
     await step(first, 'earlier');
     const { stdout, stderr } = await upgrade(way, first, 'broken');
-    expect(stdout + stderr).toMatch(way === 'stack' ? /roll/ : /the earlier one runs again/);
+    expect(stdout + stderr).toMatch(way === 'stack' ? /rollback/ : /the earlier one runs again/);
     for (const host of lab.hosts) await expectBuild(host, 'earlier');
     await goOn('a broken build, and back');
     for (const host of way === 'stack' ? [first] : lab.hosts) await step(host, 'new');

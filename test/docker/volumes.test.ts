@@ -13,7 +13,7 @@ import { expectOtherOptionsRefused } from './other-options.ts';
 import { expectDatabaseKeptToOneHost, expectReplicasFindAllFiles } from './replicas.ts';
 import { expectStartsAtBoot, expectStrandedFound } from './restarts.ts';
 import { expectTakeOver } from './take-over.ts';
-import { expectUpgradeInPlace } from './upgrade-in-place.ts';
+import { expectKilledUpgradeFinished, expectUpgradeInPlace } from './upgrade-in-place.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 const COMPOSE = ['docker-compose', '-p', 'holdfast', '-f', join(PROJECT, 'docker/compose.yaml')];
@@ -381,6 +381,12 @@ describe('Docker volumes on three hosts', () => {
 
   it('keeps open files through an upgrade, and through the way back from a broken build', () =>
     expectUpgradeInPlace([host(2), host(3)], { holdfast: IMAGE, base: BASE }));
+
+  it(
+    'finishes an upgrade that was killed, in a volume that another host uses',
+    { tags: 'long' },
+    () => expectKilledUpgradeFinished([host(1), host(3)], { holdfast: IMAGE, base: BASE }),
+  );
 
   it('serves no volumes on a host that lost its disk, until it has joined again', {
     tags: 'long',

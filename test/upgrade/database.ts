@@ -14,7 +14,7 @@ done | ${PSQL.join(' ')}`;
 async function startServer(host: Host): Promise<void> {
   const volume = ['--volume-driver', 'holdfast', '-v', 'db:/var/lib/postgresql/data'];
   await host.docker(['run', '-d', '--name', 'db', ...volume, 'postgres:15']);
-  const ask = ['exec', 'db', 'pg_isready', '-h', 'localhost'];
+  const ask = ['exec', 'db', 'pg_isready', '-U', 'postgres', '-h', 'localhost'];
   const answers = async (): Promise<unknown> => (await host.docker(ask, { check: false })).status;
   await expect.poll(answers, { interval: 500 }).toBe(0);
 }
@@ -42,7 +42,9 @@ export async function expectDatabaseWhole(host: Host, other: Host): Promise<numb
   expect(client.stderr).toBe('');
   const committed = client.stdout.trim().split('\n').length;
   const { stderr: log } = await host.docker(['logs', 'db']);
-  expect(log.slice(log.lastIndexOf('ready to accept'))).not.toMatch(/WARNING|ERROR|FATAL|PANIC/);
+  expect(
+    log.slice(log.indexOf('ready to accept')).match(/(WARNING|ERROR|FATAL|PANIC).*/g),
+  ).toBeNull();
   expect(log.match(/ready to accept/g)).toHaveLength(1);
   await host.docker(['stop', 'db']);
   await startServer(other);

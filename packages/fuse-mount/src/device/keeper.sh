@@ -12,7 +12,7 @@
 # COMMAND is the mount daemon; it finds /dev/fuse as descriptor 3. Its exit status means:
 #   0   the file system was unmounted: the keeper ends too
 #   74  the same, but changes could not be sent: the keeper ends with 74, and leaves the file 'unsent'
-#   78  it can never work like this (EX_CONFIG): unmount and end with 78
+#   78  it can never work like this (EX_CONFIG): unmount and end with 78, unless a holder lives
 #   *   start it again, at once at first, then at growing distances; after the unmount: as 74
 # HOLDFAST_BACKOFF_SECONDS tells it how long the keeper waited after the previous daemon. It has to keep other hosts waiting
 # until that one's answers have expired in the kernel. Without the backoff, daemons that keep dying would never get that far.
@@ -317,16 +317,12 @@ hand_over() {
 }
 
 # Ends this keeper, and leaves the mount and its state as they are.
-leave() {
-  say info mount.left "leaving $mountpoint with its open files to the next keeper"
-  rm -f "$state/daemon.pid" "$state/keeper.pid"
-  exit "$1"
-}
-
 leave_if_stopping() {
   [ -n "$stopping" ] && [ -z "$unmounting" ] && is_held || return 0
   if [ -n "$lingering" ] && is_killed "$lingering"; then return; fi
-  leave 0
+  say info mount.left "leaving $mountpoint with its open files to the next keeper"
+  rm -f "$state/daemon.pid" "$state/keeper.pid"
+  exit 0
 }
 
 on_term() {
@@ -413,9 +409,8 @@ while :; do
     exit 0
   fi
   leave_if_stopping
-  if [ "$status" -eq 78 ]; then
-    # The build before the upgrade can still serve it.
-    if is_held; then leave 78; fi
+  # During an upgrade, the earlier build can still serve it.
+  if [ "$status" -eq 78 ] && ! is_held; then
     hide_volumes
     umount -l "$mountpoint"
     clean_up

@@ -3,7 +3,12 @@ import { STEP_MS_MAX, type StartLook, StartVerdict } from './start-verdict.ts';
 
 const LATE_MS = STEP_MS_MAX + 1;
 const peer = { parts: [{ name: 'mount', state: 'up' }], isReady: true } as const;
-const WELL: StartLook = { areMountsServed: true, peerProcess: 'running', peer };
+const WELL: StartLook = {
+  areMountsServed: true,
+  hasMountDaemonEnded: false,
+  peerProcess: 'running',
+  peer,
+};
 
 /** The verdicts on a host that looks the same at the start and after a step's time. */
 function statesOf(look: Partial<StartLook>, needsCluster = true): string[] {
@@ -25,6 +30,7 @@ it.each<[string, Partial<StartLook>]>([
 
 it.each<[string, Partial<StartLook>]>([
   ['the peer', { peerProcess: 'ended', peer: undefined }],
+  ['the mount daemon', { hasMountDaemonEnded: true, peer: undefined }],
   ['a part', { peer: { ...peer, parts: [{ name: 'mount', state: 'down' }] } }],
 ])('gives up at once when %s has ended', (_, look) => {
   expect(statesOf(look)[0]).toBe('failed');

@@ -14,6 +14,8 @@ const PEER_MS_MAX = 300_000;
 export interface StartLook {
   /** Whether the daemon of each held mount answers. */
   readonly areMountsServed: boolean;
+  /** Whether a new keeper has had to start its daemon again. */
+  readonly hasMountDaemonEnded: boolean;
   /** The process that has locked the data directory. */
   readonly peerProcess: 'none' | 'running' | 'ended';
   /** What the peer says, once it answers. */
@@ -36,11 +38,13 @@ export class StartVerdict {
   }
 
   /** `sinceMs` is the time since the start. */
-  judge({ areMountsServed, peerProcess, peer }: StartLook, sinceMs: number): StartState {
+  judge(look: StartLook, sinceMs: number): StartState {
+    const { areMountsServed, peerProcess, peer } = look;
     if (peerProcess === 'ended') return failed('its peer has ended');
     const broken = peer?.parts.find(({ state }) => state === 'down' || state === 'restarting');
     if (broken !== undefined)
       return failed(`its ${broken.name} is ${broken.state}: ${broken.error}`);
+    if (look.hasMountDaemonEnded) return failed('its mount daemon has ended');
     const unless = (reason: string, endMs: number): StartState =>
       sinceMs > endMs
         ? failed(`${reason} after ${Math.round(sinceMs / 1000)} s`)

@@ -8,6 +8,7 @@ import { HoldfastError } from '@holdfast/protocol';
 import { sendCall } from '@holdfast/volume-driver/front/calls';
 import { isMember } from '@holdfast/volume-jobs/this-host';
 import { processUsing } from '../data-directory.ts';
+import { keeperPid } from '../mounts/mount-point.ts';
 import { heldStateDirectories } from './held-mounts.ts';
 import { type StartLook, StartVerdict } from './start-verdict.ts';
 
@@ -29,12 +30,24 @@ export async function untilStarted(dataDirectory: string, needsCluster: boolean)
       ...mounts.map((directory) => daemonAnswers(directory, signal)),
     ]);
     peerPid ??= processUsing(dataDirectory);
-    const look = { peer, peerProcess: stateOf(peerPid), areMountsServed: served.every(Boolean) };
+    const look = {
+      peer,
+      peerProcess: stateOf(peerPid),
+      areMountsServed: served.every(Boolean),
+      hasMountDaemonEnded: mounts.some(hasDaemonEnded),
+    };
     const now = verdict.judge(look, performance.now() - beganMs);
     if (now.state === 'up') return;
     if (now.state === 'failed') throw new HoldfastError('UNREACHABLE', now.reason);
     await sleep(LOOK_MS);
   }
+}
+
+/** A keeper removes the count of the one before it, and then notes its own number. */
+function hasDaemonEnded(stateDirectory: string): boolean {
+  return (
+    keeperPid({ stateDirectory }) !== undefined && existsSync(join(stateDirectory, 'restarts'))
+  );
 }
 
 function stateOf(pid: number | undefined): StartLook['peerProcess'] {
