@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run } from '../lab/processes.ts';
 
 /** A commit of main, in full. After a release, this becomes that release's commit. */
-export const EARLIER_COMMIT = 'a2eaa95ae97462a2ff2da7aab8b6aa4573c9cacd';
+export const EARLIER_COMMIT = '2cd0e43f794fd71ad603b240b0e906d956591436';
 
 const ROOT = join(import.meta.dirname, '../..');
 
