@@ -68,7 +68,8 @@ function copyPackage(folder: string): void {
 function isProduct(path: string): boolean {
   const name = basename(path);
   return !(
-    name.endsWith('.test.ts') || ['node_modules', '.build', 'testing', 'testdata'].includes(name)
+    /^test-|\.test\.ts$/.test(name) ||
+    ['node_modules', '.build', 'testing', 'testdata'].includes(name)
   );
 }
 
