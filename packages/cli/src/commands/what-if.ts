@@ -42,18 +42,26 @@ export function addWhatIf(program: Command): void {
 export function forecastLines(forecast: Forecast): string[] {
   const { without, alreadyAway, volumes, healing } = forecast;
   const when = without.length === 0 ? 'as things stand' : `without ${without.join(', ')}`;
-  const rows = volumes.map(({ name, fate, why, attachedTo }) => [
-    name,
-    FATE_TEXTS[fate],
-    attachedTo.join(',') || '-',
-    why,
-  ]);
+  const rows = volumes.map((one) => [one.name, FATE_TEXTS[one.fate], usersText(one), one.why]);
   return [
     `${when}: ${verdict(forecast)}`,
     ...(alreadyAway.length > 0 ? [`away already, and counted: ${alreadyAway.join(', ')}`] : []),
     healing.message,
-    ...(rows.length === 0 ? [] : ['', ...table(['VOLUME', 'THEN', 'USED ON', 'WHY'], rows)]),
+    ...(rows.length === 0 ? [] : ['', ...table(['VOLUME', 'THEN', 'USED BY', 'WHY'], rows)]),
   ];
+}
+
+/** A service stands for its containers. Hosts are named only if none of their containers is known. */
+function usersText({ services, containers, attachedTo }: VolumeFate): string {
+  return (
+    [
+      ...services.map((service) => `service ${service}`),
+      ...containers.flatMap(({ name, host, service }) => (service ? [] : `${name} on ${host}`)),
+      ...attachedTo
+        .filter((host) => !containers.some((container) => container.host === host))
+        .map((host) => `host ${host}`),
+    ].join(', ') || '-'
+  );
 }
 
 function verdict({ keepsWorking, volumes, stoppedShards }: Forecast): string {

@@ -71,6 +71,7 @@ function ask(without: string, setting: Setting = {}): Forecast {
     nodes,
     shards,
     volumes: [volume as unknown as VolumeRecord],
+    users: new Map(),
     config: { downAfterMs: 5_000, outAfterMs: 600_000, repairBytesPerSecond: GIB / 10 },
   });
 }

@@ -1,5 +1,6 @@
 /** Works out what would happen to each volume if some hosts died now. It is a pure function of what is known. */
 import { writeQuorum } from '@holdfast/chunks';
+import type { PresentLoad } from '@holdfast/history/questions';
 import {
   bytesText,
   type ClusterMap,
@@ -26,8 +27,14 @@ export const FATES = [
   'stands-still',
 ] as const;
 
+/** The containers that use a volume now, and their Swarm services. */
+interface Users {
+  readonly containers: Readonly<PresentLoad['volumes'][number]['containers']>;
+  readonly services: readonly string[];
+}
+
 /** What happens to a volume. The schema of GET /v1/what-if describes each field. */
-export interface VolumeFate {
+export interface VolumeFate extends Users {
   readonly name: string;
   readonly fate: (typeof FATES)[number];
   readonly why: string;
@@ -66,6 +73,8 @@ export interface WhatIfInput {
   readonly nodes: readonly PeerStatus[];
   readonly shards: readonly ShardStatus[];
   readonly volumes: readonly VolumeRecord[];
+  /** By the name of the volume. */
+  readonly users: ReadonlyMap<string, Users>;
   readonly config: {
     readonly downAfterMs: number;
     readonly outAfterMs: number;
@@ -205,7 +214,8 @@ function volumeFate(
   whyStill: string | undefined,
 ): VolumeFate {
   const { copies, copiesLeft, unreadableShare, canWrite } = chunks;
-  const facts = { name, ...chunks, attachedTo, heals: false };
+  const { containers = [], services = [] } = scene.users.get(name) ?? {};
+  const facts = { name, ...chunks, attachedTo, containers, services, heals: false };
   if (whyStill !== undefined)
     return { ...facts, fate: 'stands-still', why: whyStill, canWrite: false };
   if (copiesLeft === 0) {

@@ -1,4 +1,5 @@
 /** Routes of the admin API that tell where the space has gone, and what would happen without some hosts. */
+import type { AskHistory } from '@holdfast/history/questions';
 import type { ClusterMap } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { SpaceSurvey } from '../../space/space-survey.ts';
@@ -78,6 +79,11 @@ const FATE = z
     canWrite: z.boolean(),
     heals: z.boolean().describe('whether it has all its copies in the end, without those hosts'),
     attachedTo: NAMES.describe('hosts whose engine has it mounted'),
+    containers: z
+      .array(z.object({ name: z.string(), host: z.string(), service: z.string().optional() }))
+      .readonly()
+      .describe('that use it now, on hosts that report'),
+    services: NAMES.describe('of Swarm, whose tasks those containers are'),
   })
   .meta({ id: 'VolumeFate' });
 const FORECAST = z
@@ -107,10 +113,14 @@ export interface SpaceOperations {
   readonly config: WhatIfInput['config'];
   readonly status: () => Promise<ClusterStatus>;
   readonly map: () => ClusterMap;
+  readonly askHistory: AskHistory;
 }
 
 /** Adds them. Both answer without a quorum. */
-export function addSpace(api: Api, { space, config, status, map }: SpaceOperations): void {
+export function addSpace(
+  api: Api,
+  { space, config, status, map, askHistory }: SpaceOperations,
+): void {
   const tags = ['cluster'];
   const breakdown = {
     tags,
@@ -128,8 +138,14 @@ export function addSpace(api: Api, { space, config, status, map }: SpaceOperatio
   api.get('/v1/what-if', { schema: forecast }, async ({ query }) => {
     const asked = { names: namesIn(query.without), zones: namesIn(query.zone) };
     const without = peersNamed(map().peers, asked);
-    const [{ nodes, shards }, volumes] = await Promise.all([status(), space.knownVolumes()]);
-    return whatIf({ without, map: map(), nodes, shards, volumes, config });
+    const [{ nodes, shards }, volumes, load] = await Promise.all([
+      status(),
+      space.knownVolumes(),
+      // The fates are wanted also when nobody can name the containers.
+      askHistory({ ask: 'load' }).catch(() => undefined),
+    ]);
+    const users = new Map(load?.volumes.map((volume) => [volume.name, volume]));
+    return whatIf({ without, map: map(), nodes, shards, volumes, users, config });
   });
 }
 
