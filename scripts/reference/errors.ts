@@ -51,7 +51,7 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   SESSION_EXPIRED:
     'open files again; what was written and not yet synced is lost, as after a crash of the host',
   WRONG_CLUSTER: 'name the data directory or peer of this cluster',
-  NEWER_FORMAT: 'run the version that wrote the data, or a newer one',
+  NEWER_FORMAT: 'upgrade this host to the version that wrote the data, or a newer one',
   DIRECTORY_IN_USE: 'stop the other process, or name another directory with `--data`',
   PORT_IN_USE: 'stop what listens there, or choose other ports with `--port`',
   NOT_LEADER: 'nothing: callers go on to the leader; if it stays, see NO_QUORUM',
@@ -59,7 +59,7 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
     'start the members that are down: more than half must run; if they are gone for good, run `holdfast cluster recover`',
   NO_REPLICA: 'start the peers that are down',
   UNREACHABLE: "start it with 'holdfast run'; check address, ports and firewall",
-  OTHER_VERSION: 'install the same release of Holdfast on both hosts',
+  OTHER_VERSION: 'upgrade the host that has the older build',
   DEADLINE: RETRY,
   OVERLOADED: 'slow down; if it stays, the disk or the network is the limit',
   SHUTTING_DOWN: 'nothing: callers go on to another peer',

@@ -23,7 +23,7 @@
  * keep it now. Both undo the records of the chunk that lie before them.
  */
 import { crc32 } from 'node:zlib';
-import { type ChunkId, LIMITS } from '@holdfast/protocol';
+import { type ChunkId, LIMITS, newerFormat } from '@holdfast/protocol';
 
 /** Bytes of a record's head, and what records are aligned to. */
 export const RECORD_ALIGNMENT = 512;
@@ -100,6 +100,14 @@ export function decodeHead(bytes: Buffer): StoredHead | undefined {
     isFirst,
     ...(kind === 'tombstone' && { freedAt }),
   };
+}
+
+/** Throws NEWER_FORMAT for a sound head of a later version or kind. Taken for damage, its record would be dropped. */
+export function refuseNewerHead(bytes: Buffer): void {
+  if (bytes.readUInt32LE(0) !== MAGIC) return;
+  if (bytes.readUInt32LE(CRC_OFFSET) !== crc32(bytes.subarray(0, CRC_OFFSET))) return;
+  if (bytes.readUInt8(4) > VERSION || bytes.readUInt8(5) > GAP)
+    throw newerFormat('a record of the chunk store');
 }
 
 /** What makes so many bytes (a multiple of 512) count as empty, written at their beginning. */

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -38,6 +39,14 @@ describe('a scan of a segment on a disk with unreadable sectors', () => {
   afterEach(async () => {
     await file.close();
     rmSync(directory, { recursive: true });
+  });
+
+  it('refuses a sound record of a later version, and does not take it for damage', async () => {
+    const head = record(IDS[1]!, LENGTHS[1]!).subarray(0, RECORD_ALIGNMENT);
+    head.writeUInt8(2, 4);
+    head.writeUInt32LE(crc32(head.subarray(0, 508)), 508);
+    await file.write(head, 0, head.length, STARTS[1]);
+    await expect(scan(file)).rejects.toMatchObject({ code: 'NEWER_FORMAT' });
   });
 
   /** The file as a disk gives it that cannot read some bytes. A read ends in front of their sector, as in Linux. */

@@ -3,7 +3,14 @@ import type { FileHandle } from 'node:fs/promises';
 import { readAroundBadSectors } from '@holdfast/durable';
 import { matches } from '@holdfast/durable/checksummed-blocks';
 import { writtenEnd } from '@holdfast/durable/written-end';
-import { decodeGap, decodeHead, RECORD_ALIGNMENT, recordBytes, type StoredHead } from './record.ts';
+import {
+  decodeGap,
+  decodeHead,
+  RECORD_ALIGNMENT,
+  recordBytes,
+  refuseNewerHead,
+  type StoredHead,
+} from './record.ts';
 
 /** A record found in a segment. */
 export interface FoundRecord {
@@ -47,7 +54,7 @@ export interface ScanOptions {
  * Reads the records of a segment from an offset to its end. Damaged space in front of a whole record
  * is passed over and told; behind the last record it is the torn tail of a crash, unless it had been
  * flushed. In a segment that was growing, the last flush may be torn in the middle too: nobody was
- * told that it was durable, so that is no damage.
+ * told that it was durable, so that is no damage. Throws NEWER_FORMAT.
  */
 export async function scanSegment(
   file: FileHandle,
@@ -106,7 +113,10 @@ async function recordAt(
   const bytes = Buffer.alloc(RECORD_ALIGNMENT);
   await readAroundBadSectors(file, bytes, offset, witness);
   const head = decodeHead(bytes);
-  if (head === undefined) return decodeGap(bytes);
+  if (head === undefined) {
+    refuseNewerHead(bytes);
+    return decodeGap(bytes);
+  }
   if (head.kind === 'tombstone') return { head, offset, isWhole: true };
   if (offset + RECORD_ALIGNMENT + head.length > size) return { head, offset, isWhole: false };
   const payload = Buffer.alloc(head.length);

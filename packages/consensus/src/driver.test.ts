@@ -60,6 +60,34 @@ async function allShow(on: Cluster, count: number, shard = ONE): Promise<void> {
 }
 
 describe('consensus driver', () => {
+  it('halts a leader before an entry that it does not know: another leads, and it still votes', async () => {
+    const halts: ShardId[] = [];
+    const on = await start(3, { driver: { onHalted: (shard) => halts.push(shard) } });
+    await propose(on, 'known');
+    const old = await on.leader(ONE);
+    const machine = old.machines.get(ONE)!;
+    const apply = machine.apply.bind(machine);
+    vi.spyOn(machine, 'apply').mockImplementation((entries) => {
+      const at = entries.findIndex(({ data }) => Buffer.from(data).toString() === 'unknown');
+      return at === 0 ? [] : apply(at < 0 ? entries : entries.slice(0, at));
+    });
+    const outcomes = ['last', 'unknown'].map((text) =>
+      old.driver.propose(ONE, bytes(text)).then(
+        () => 'applied',
+        () => 'open',
+      ),
+    );
+    expect(await Promise.all(outcomes)).toEqual(['applied', 'open']);
+
+    const others = [1, 2, 3].filter((number) => number !== old.number);
+    await on.kill((await on.leader(ONE, others)).number);
+    await propose(on, 'later');
+    expect(texts(await on.leader(ONE))).toEqual(['known', 'last', 'unknown', 'later']);
+    expect(texts(old)).toEqual(['known', 'last']);
+    expect([halts, old.driver.halted(), old.driver.mayLead(ONE)]).toEqual([[ONE], [ONE], false]);
+    expect([old.driver.stateless(), on.fatal]).toEqual([[], []]);
+  });
+
   it('commits on its own with one voter and remembers after a kill', async () => {
     const on = await start(1);
     for (let i = 0; i < 10; i += 1) await propose(on, `entry ${i}`);

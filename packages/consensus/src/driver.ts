@@ -70,6 +70,8 @@ export interface DriverOptions {
   readonly onState?: (shard: ShardId, from: PeerNumber) => void;
   /** A message was dropped because it cannot be true. Told once a minute for a shard and sender; the observer counts all. */
   readonly onRefused?: (shard: ShardId, from: PeerNumber, reason: string) => void;
+  /** A replica has stopped applying before the entry with this index: see ShardHost.halted. */
+  readonly onHalted?: (shard: ShardId, index: number) => void;
   /** The timer of the ticks has fired, however late. */
   readonly onTick?: () => void;
   /** Milliseconds of one tick. 100. */
@@ -143,6 +145,7 @@ export class ConsensusDriver implements ShardHost {
       onSlowDisk: () => {},
       onState: () => {},
       onRefused: () => {},
+      onHalted: () => {},
       onTick: () => {},
       tickMs: 100,
       heartbeatTicks: 2,
@@ -254,7 +257,7 @@ export class ConsensusDriver implements ShardHost {
     const shard = begin.group as ShardId;
     const replica = this.#replicas.get(shard);
     const message = begin.message as InstallSnapshot;
-    if (replica === undefined || this.#incoming.has(shard) || this.#isStopped) {
+    if (replica === undefined || replica.isHalted || this.#incoming.has(shard) || this.#isStopped) {
       throw new HoldfastError('CONFLICT', 'the state cannot be taken now');
     }
     // Before it is spooled: after a crash, a spooled state can take the place of the log.
@@ -308,6 +311,10 @@ export class ConsensusDriver implements ShardHost {
     return [...this.#replicas.values()].filter((r) => r.isStateless).map(({ shard }) => shard);
   }
 
+  halted(): readonly ShardId[] {
+    return [...this.#replicas.values()].filter((r) => r.isHalted).map(({ shard }) => shard);
+  }
+
   async #openLog(shard: ShardId, machine: StateMachine, membership: Membership): Promise<GroupLog> {
     const { wal } = this.#options;
     const log = wal.groups.get(shard) ?? (await wal.create(shard, membership));
@@ -359,6 +366,7 @@ export class ConsensusDriver implements ShardHost {
       isReluctant: this.#options.isReluctant,
       needsFullFollower: this.#options.needsFullFollower,
       onSlowDisk: this.#options.onSlowDisk,
+      onHalted: this.#options.onHalted,
       onRefused: (from, reason) => this.#refused(shard, from, reason),
       wake: () => this.#wake(replica),
       onFatal: (error) => this.#fatal(error),

@@ -33,6 +33,8 @@ export interface ReplicaOptions {
   readonly needsFullFollower: (shard: ShardId) => boolean;
   /** See DriverOptions.onSlowDisk. */
   readonly onSlowDisk: (shard: ShardId, to: PeerNumber) => void;
+  /** See DriverOptions.onHalted. */
+  readonly onHalted: (shard: ShardId, index: number) => void;
   /** A message was dropped because it cannot be true. */
   readonly onRefused: (from: PeerNumber, reason: string) => void;
   /** There is something to do: `turn` should be called soon. */

@@ -49,6 +49,7 @@ export class ShardReplica {
   #spooled: SpooledState | undefined;
   #isClosed = false;
   #isStateless = false;
+  #isHalted = false;
   #leader: PeerNumber | 0 = 0;
   #isLeader = false;
 
@@ -123,6 +124,11 @@ export class ShardReplica {
     return this.#isStateless;
   }
 
+  /** See ShardHost.halted. */
+  get isHalted(): boolean {
+    return this.#isHalted;
+  }
+
   /** See ShardHost.behind. */
   get behind(): readonly PeerNumber[] {
     const status = this.group.status();
@@ -137,9 +143,9 @@ export class ShardReplica {
     return log.bytesAbove(this.#applied) - log.bytesAbove(log.hardState.commit);
   }
 
-  /** Whether there is a state, and {@link verify} has found it sound. */
+  /** Whether there is a state that follows the log, and {@link verify} has found it sound. */
   get isSound(): boolean {
-    return this.#isVerified && !this.#isStateless;
+    return this.#isVerified && !this.#isStateless && !this.#isHalted;
   }
 
   /** See ShardHost.loseState. */
@@ -162,7 +168,7 @@ export class ShardReplica {
       this.group.trustState(false);
       await machine.verify();
       if (this.#isClosed) return;
-      this.group.trustState(true);
+      this.group.trustState(!this.#isHalted);
     }
     this.#isVerified = true;
     // A group of one need not wait for a leader that cannot come.
@@ -183,6 +189,9 @@ export class ShardReplica {
     if (this.#proposals.count >= proposalsMax) {
       return Promise.reject(new HoldfastError('OVERLOADED'));
     }
+    const refusal = this.#options.machine.refusalOf?.(data);
+    if (refusal !== undefined)
+      return this.#isLeader ? Promise.resolve(refusal) : Promise.reject(this.notLeader());
     const proposed = this.group.propose(data);
     if ('code' in proposed) return Promise.reject(this.#refusal(proposed.code));
     const caller: Waiter<unknown> = waiter(signal);
@@ -274,8 +283,8 @@ export class ShardReplica {
    * it has been installed or is not needed.
    */
   offer(message: InstallSnapshot, spooled: SpooledState): Promise<void> {
-    if (this.#isClosed || this.#isInstalling) {
-      return Promise.reject(new HoldfastError('CONFLICT', 'another state is being installed'));
+    if (this.#isClosed || this.#isInstalling || this.#isHalted) {
+      return Promise.reject(new HoldfastError('CONFLICT', 'the state cannot be taken now'));
     }
     if (this.group.wantsState(spooled.meta)) return this.#adoptState(spooled);
     this.#spooled = spooled;
@@ -408,15 +417,19 @@ export class ShardReplica {
     this.#isInstalling = false;
   }
 
-  #apply(committed: readonly Entry[]): void {
-    const last = committed.at(-1);
-    if (last === undefined) return;
+  #apply(due: readonly Entry[]): void {
+    if (due.length === 0 || this.#isHalted) return;
     const began = performance.now();
-    const entries: AppliedEntry[] = committed.filter(
+    const entries: AppliedEntry[] = due.filter(
       ({ kind, data }) => kind === 'normal' && data.byteLength > 0,
     );
     const results = this.#resultsOf(entries);
     if (results === undefined) return;
+    const unknown = entries[results.length];
+    const committed = unknown ? due.filter(({ index }) => index < unknown.index) : due;
+    if (unknown) this.#halt(unknown.index);
+    const last = committed.at(-1);
+    if (last === undefined) return;
     this.#applied = last.index;
     let next = 0;
     for (const entry of committed) {
@@ -428,6 +441,12 @@ export class ShardReplica {
     this.#options.onApplied(committed.length, tookMs / 1000);
     this.#settle(last.index, this.#pace.after(tookMs));
     this.#compaction.applied(this.#applied, committed);
+  }
+
+  #halt(index: LogIndex): void {
+    this.#isHalted = true;
+    this.group.withdraw();
+    this.#options.onHalted(this.shard, index);
   }
 
   /** Undefined when the state turned out to be damaged: the entries wait for another one. */

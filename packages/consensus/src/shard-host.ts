@@ -22,8 +22,16 @@ export interface StateMachine {
   /**
    * Applies on the spot; result i belongs to entry i. It may not throw: a refusal is a result. Entries
    * without data (a new leader's, membership) are left out, so indices may skip.
+   *
+   * It stops before an entry that this build does not know, and returns fewer results. Refusing that entry would make the replica
+   * diverge from those that know it. See ShardHost.halted.
    */
   apply(entries: readonly AppliedEntry[]): readonly unknown[];
+  /**
+   * Validates the bytes of an entry before the leader appends them. Returns undefined if every replica knows that entry, and
+   * else the result for its proposer. Absent: all entries are valid.
+   */
+  refusalOf?(data: Uint8Array): unknown;
   /** Resolves when the machine can take more; rejects when its disk failed (fatal). */
   settled(): Promise<void>;
   /** Makes all applied so far durable; answers the index up to which the log is no longer needed. */
@@ -111,6 +119,11 @@ export interface ShardHost {
   loseState(shard: ShardId): void;
   /** Shards whose state here is invalid, until another member's has come. */
   stateless(): readonly ShardId[];
+  /**
+   * Shards whose replica here has met an entry that this build does not know. Until the process ends, such a replica applies
+   * nothing, takes no state and does not lead. It votes and keeps the log.
+   */
+  halted(): readonly ShardId[];
   /**
    * Members of a shard that have much to catch up on, as far as this peer knows. A leader names the followers that get the
    * whole state or have not kept up for 5 s. Any member names itself while it gets the whole state, or while it has over

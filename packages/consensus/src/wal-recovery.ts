@@ -1,6 +1,6 @@
 /** Reads the segments of the log at a start. */
 
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, newerFormat } from '@holdfast/protocol';
 import { decodeMembership, type Entry, type SnapshotMeta } from '@holdfast/raft';
 import { GroupLog, type ReadBack } from './group-log.ts';
 import type { LogDisk, LogFile } from './log-disk.ts';
@@ -142,7 +142,7 @@ async function openCandidates(disk: LogDisk): Promise<Segment[]> {
     const head = await file.read(0, Math.min(size, SEGMENT_HEADER_BYTES));
     const header = decodeSegmentHeader(head);
     if (header === 'newer') {
-      throw new HoldfastError('NEWER_FORMAT', `write-ahead log: a newer version wrote ${name}`);
+      throw newerFormat(`${name} of the write-ahead log`);
     }
     const isWhole = header !== undefined && header.length === size;
     if (isWhole && segmentName(header.number) === name) {

@@ -52,6 +52,8 @@ const FAILURES_EVERY_MS = 10_000;
 const STALE_PAUSE_MS = 100;
 /** Milliseconds after which the port for metrics is tried again. */
 const PORT_AGAIN_MS = 2_000;
+/** Milliseconds that a new mount on a host without a peer waits to hear whether the cluster accepts its build. */
+const FIRST_ANSWER_MS_MAX = 2_000;
 
 const DAMAGED = "what was not synced is lost, and open files are stale; test this host's memory";
 
@@ -133,6 +135,7 @@ async function run(options: DaemonOptions): Promise<number> {
     listAccess: options.listAccess,
     ...(options.operationWaitMs !== undefined && { operationWaitMs: options.operationWaitMs }),
   });
+  if (!isSuccessor) await refuseOldBuild(client);
   watchCertificate(client, options);
   const reports = startReports(client, options.mountpoint, log);
   const metrics = new MountMetrics(() => ({
@@ -364,6 +367,18 @@ class StaleVolumes {
       log.warn({ event: 'volume.stale-not-noted', error });
     }
   }
+}
+
+/** Throws NEWER_FORMAT if this build is below the cluster's feature level. Beside a peer, the data directory has told that already. */
+async function refuseOldBuild({ cluster }: ClusterClient): Promise<void> {
+  if (cluster.identity.number !== undefined) return;
+  // A mount also starts while no peer answers.
+  await withDeadline('the map', FIRST_ANSWER_MS_MAX, () => cluster.ready()).catch(
+    (cause: Error) => {
+      if (codeOf(cause) === 'OTHER_VERSION')
+        throw new HoldfastError('NEWER_FORMAT', cause.message, { cause });
+    },
+  );
 }
 
 function watchCertificate(client: ClusterClient, options: DaemonOptions): void {

@@ -26,6 +26,7 @@ import { checkReachable } from './gc/trash.ts';
 import { attributesOf, inodeOf } from './namespace/inodes.ts';
 import { isLeftToOthers } from './namespace/orphan-inodes.ts';
 import { answerWithCaching } from './no-cache/subtrees.ts';
+import { shardLevel } from './operations/levels.ts';
 import { checkReplayed, openSessionOf } from './operations/sessions.ts';
 import { checkDelegation, exclusiveHolder } from './operations/volumes.ts';
 import { perform } from './perform.ts';
@@ -91,7 +92,7 @@ export function outcomeOf(state: StateWriter, command: Command): Outcome {
 export function applyDelegated(state: StateWriter, command: Command): CommandResult {
   try {
     const { operation, volume: home } = command;
-    checkOperation(operation);
+    checkOperation(operation, () => shardLevel(state));
     const transaction = new Transaction(state);
     const session = openSessionOf(transaction, command.session);
     const { ordinal, origin } = session;
@@ -345,6 +346,8 @@ export const OF_SHARD: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'chunks-collected',
   'raise-gc-watermark',
   'enter-incarnation',
+  'prepare-level',
+  'raise-level',
   'adopt-base-records',
 ]);
 
@@ -357,6 +360,9 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'chunks-collected',
   'raise-gc-watermark',
   'enter-incarnation',
+  'prepare-level',
+  'recall-delegations',
+  'raise-level',
   'hold-snapshot',
   'release-snapshot',
   'clone-remote',

@@ -10,7 +10,13 @@ export {
   type QueryBase,
   viewWithBase,
 } from './clones/partial-clones.ts';
-export { checkCommand, checkOperation, checkView, parseIntent } from './commands/validate.ts';
+export {
+  checkCommand,
+  checkOperation,
+  checkView,
+  parseIntent,
+  shardForms,
+} from './commands/validate.ts';
 export {
   type ChunkUse,
   chunkUses,
@@ -65,6 +71,7 @@ export {
 export { ReclaimPlaces } from './gc/reclaim-places.ts';
 export { reclaimSteps } from './gc/reclaim-steps.ts';
 export { incarnationOf, volumesIn } from './operations/incarnation.ts';
+export { shardLevel } from './operations/levels.ts';
 export type { LockHolder } from './operations/locks.ts';
 export {
   hasEnded,

@@ -14,6 +14,12 @@ import { cloneVolume } from './operations/clones.ts';
 import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
 import { raiseGcWatermark } from './operations/gc-watermark.ts';
 import { enterIncarnation } from './operations/incarnation.ts';
+import {
+  acquireUnlessRaising,
+  prepareLevel,
+  raiseLevel,
+  recallDelegations,
+} from './operations/levels.ts';
 import { releaseLocks, setLock } from './operations/locks.ts';
 import { create, link, removeDirectory, unlink } from './operations/names.ts';
 import { resumeCaching, stopCaching } from './operations/no-cache.ts';
@@ -38,7 +44,6 @@ import {
 import { createSnapshot, removeSnapshot } from './operations/snapshots.ts';
 import { trashVolume, untrashVolume } from './operations/trash.ts';
 import {
-  acquireDelegation,
   destroyVolume,
   downgradeDelegation,
   initVolume,
@@ -96,7 +101,7 @@ const OPERATIONS: {
   'replay-intents': () => {
     throw new HoldfastError('INTERNAL', 'intents are replayed in the name of their session');
   },
-  'acquire-delegation': acquireDelegation,
+  'acquire-delegation': acquireUnlessRaising,
   'downgrade-delegation': downgradeDelegation,
   'return-delegation': returnDelegation,
   'stop-caching': stopCaching,
@@ -106,6 +111,9 @@ const OPERATIONS: {
   },
   reclaim,
   'chunks-collected': chunksCollected,
+  'prepare-level': prepareLevel,
+  'recall-delegations': recallDelegations,
+  'raise-level': raiseLevel,
   'raise-gc-watermark': raiseGcWatermark,
   'enter-incarnation': enterIncarnation,
 };

@@ -14,7 +14,13 @@ import {
 import { diskReserve } from '@holdfast/durable';
 import type { EventOutbox } from '@holdfast/history/events/outbox';
 import type { LoadMeter } from '@holdfast/history/reports/load-meter';
-import { type ClusterMap, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
+import {
+  type ClusterMap,
+  levelOf,
+  type PeerNumber,
+  type ShardId,
+  SYSTEM_SHARD,
+} from '@holdfast/protocol';
 import { ChunkPeers, chunkPeersOf } from '@holdfast/repair';
 import { allAddressesFor, Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
 import { WireServer } from '@holdfast/wire';
@@ -102,6 +108,7 @@ export interface Core extends CoreInput {
   readonly replicaState: VolumeShards['replicaState'];
   readonly intentPeers: VolumeShards['intentPeers'];
   readonly blockedVolumes: VolumeShards['blockedVolumes'];
+  readonly shardLevel: VolumeShards['levelOf'];
   /** The system shard on this peer, if it is a member or has been one. */
   readonly systemShard: () => SystemShard | undefined;
   readonly stateGuard: StateGuard;
@@ -176,7 +183,8 @@ async function openNetwork(input: CoreInput): Promise<Network> {
   const { clusterId, tls } = identity;
   const peers = new Peers({ clusterId, tls, addressOf: (peer) => book.of(peer, 'grpcAddress') });
   teardown.add('peers', () => peers.close());
-  const access = { tls, clusterId, isRevoked: incarnation.isRevoked, host: bindOf(input) };
+  const level = (): number => levelOf(map.current);
+  const access = { tls, clusterId, isRevoked: incarnation.isRevoked, level, host: bindOf(input) };
   const rpc = new RpcServer({
     ...access,
     port: ports.grpc,
@@ -213,11 +221,12 @@ function watchState(
 
 function statusOf(
   shards: VolumeShards,
-): Pick<Core, 'replicaState' | 'intentPeers' | 'blockedVolumes'> {
+): Pick<Core, 'replicaState' | 'intentPeers' | 'blockedVolumes' | 'shardLevel'> {
   return {
     replicaState: (shard) => shards.replicaState(shard),
     intentPeers: (shard) => shards.intentPeers(shard),
     blockedVolumes: () => shards.blockedVolumes(),
+    shardLevel: (shard) => shards.levelOf(shard),
   };
 }
 
@@ -328,6 +337,9 @@ function logBeginsOf(wal: Wal): (readonly [ShardId, number])[] {
   return shardLogs(wal).map(([shard, log]) => [shard, log.firstIndex() - 1]);
 }
 
+const HALTED =
+  'this build does not know an entry of the log, and applies no more; upgrade this host';
+
 type Consensus = Pick<Core, 'wal' | 'transport' | 'host' | 'leadership' | 'leaderDiskSpace'>;
 
 async function openConsensus(
@@ -377,6 +389,7 @@ async function openConsensus(
     onTick: () => holder.leadership?.standstills.tick(),
     onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
+    onHalted: (shard, index) => log.error({ event: 'shard.halted', shard, index, message: HALTED }),
     onRefused: (shard, from, reason) => log.warn({ event: 'raft.refused', shard, from, reason }),
     isReluctant: () => holder.leadership?.reach.isUnreachable ?? false,
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,

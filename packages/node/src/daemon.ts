@@ -35,6 +35,7 @@ import { SnapshotSchedules } from './jobs/snapshot-schedules.ts';
 import { TrashKeeper } from './jobs/trash-keeper.ts';
 import { spacesOf } from './jobs/trash-space.ts';
 import { serveShards } from './leaders/shard-calls.ts';
+import { ShardLevels } from './leaders/shard-levels.ts';
 import { DATA_NAMES, inspectDirectory, lockDirectory } from './membership/data-directory.ts';
 import { type Discovery, EventualDiscovery, LAST_KNOWN_ADDRESSES } from './membership/discovery.ts';
 import { refuseDuplicateIdentity, serveTwinSearch } from './membership/duplicate-identity.ts';
@@ -148,6 +149,7 @@ export async function startPeer(
     const recovery = new Recovery(core, survivor);
     const renewAdmin = await serve(core, recovery, o.hostParts ?? (() => []));
     await foundCluster(core);
+    await keepLevels(core);
     await keepAddress(config.dataDirectory, settings);
     await copyIdentity(config.dataDirectory);
     // Not sooner: a renewal writes the same files.
@@ -330,6 +332,13 @@ function startAll(
     work.start();
     teardown.add(name, () => work.close());
   }
+}
+
+/** The shards of a new cluster have its feature level before the peer has started. */
+async function keepLevels(core: Core): Promise<void> {
+  const levels = new ShardLevels(core);
+  if (core.identity.founding !== undefined) await levels.raise(core.stopping);
+  startAll(core.teardown, { levels });
 }
 
 async function foundCluster({

@@ -10,6 +10,7 @@ export type { CopyOnDisk } from './cluster/copy-on-disk.ts';
 export * from './cluster/peer-holdings.ts';
 export * from './cluster/recovery.ts';
 export { decode, decodeRequest, encode, encodeBriefly } from './encoding/codec.ts';
+export * from './encoding/field-checks.ts';
 export { ownBytes } from './encoding/own-bytes.ts';
 export { askAnew } from './errors/ask-anew.ts';
 export * from './errors/errors.ts';

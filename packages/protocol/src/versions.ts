@@ -1,48 +1,52 @@
-/** The versions of the wire protocol and of the on-disk format. */
+/** Feature levels: what the hosts of a cluster may write and send. CONTRIBUTING.md says how to add one. */
 import { HoldfastError } from './errors/errors.ts';
 
-/** The highest feature level that this build supports. */
-export const FEATURE_LEVEL = 1;
-
 /**
- * Version of the protocol between hosts: frames, gRPC calls, and the fields of both. Raise it with each
- * change that an older release would misunderstand: hosts of different versions refuse each other.
+ * The highest feature level that this build supports. It supports all lower ones too, and uses nothing above the level that the
+ * cluster has committed.
+ *
+ * 1. The formats of the first release.
  */
-export const PROTOCOL_VERSION = 1;
+export const FEATURE_LEVEL: number = 1;
 
-/**
- * Version of all that lies in a data directory. Raise it with each change that an older release would
- * misread: it then refuses the directory. A newer release has to read older ones.
- */
-export const DATA_VERSION = 1;
+/** The feature level of a cluster, by its map. It is 1 while there is no map. */
+export function levelOf(map: { readonly level?: number } | undefined): number {
+  return map?.level ?? 1;
+}
 
-/** The error for a peer with another protocol version, worded for the host with version `here`. */
-export function otherProtocol(version: {
-  readonly here: number;
-  readonly there: number;
-}): HoldfastError {
-  const { here, there } = version;
-  const older = here < there ? 'this host' : 'the other host';
-  return new HoldfastError(
+/** Throws OTHER_VERSION, in words for the caller, if its build supports less than the cluster's level. */
+export function checkCallerLevel(supported: number, level: number): void {
+  if (supported >= level) return;
+  throw new HoldfastError(
     'OTHER_VERSION',
-    `this host speaks version ${here} of Holdfast's protocol, the other host version ${there}; upgrade ${older}`,
-    { detail: { here, there } },
+    `the cluster is at feature level ${level}, and this build of Holdfast supports only level ${supported}; upgrade this host`,
+    { detail: { supported, level } },
   );
 }
 
-/** Checks what the file VERSION of a data directory says. Throws NEWER_FORMAT, CORRUPT. */
-export function checkDataVersion(dataDirectory: string, text: string): void {
-  const version = Number(text.trim());
-  if (!Number.isInteger(version) || version < 1) {
+/** The refusal of something that a later build has stored. It is not damage: nothing may be repaired or discarded. */
+export function newerFormat(what: string): HoldfastError {
+  return new HoldfastError(
+    'NEWER_FORMAT',
+    `${what} was written by a newer version of Holdfast; upgrade this host`,
+  );
+}
+
+/** Throws NEWER_FORMAT if `what` is at a feature level that this build does not support. */
+export function checkStoredLevel(what: string, level: number): void {
+  if (level <= FEATURE_LEVEL) return;
+  throw newerFormat(`${what} (feature level ${level}, this build supports ${FEATURE_LEVEL})`);
+}
+
+/** Checks what the file VERSION of a data directory says, and returns that feature level. Throws NEWER_FORMAT, CORRUPT. */
+export function checkDataVersion(dataDirectory: string, text: string): number {
+  const level = Number(text.trim());
+  if (!Number.isInteger(level) || level < 1) {
     throw new HoldfastError(
       'CORRUPT',
       `${dataDirectory}/VERSION is damaged: it should hold a number`,
     );
   }
-  if (version > DATA_VERSION) {
-    throw new HoldfastError(
-      'NEWER_FORMAT',
-      `${dataDirectory} was written by a newer version of Holdfast (data format ${version}, this one knows ${DATA_VERSION}); install that version or a newer one on this host`,
-    );
-  }
+  checkStoredLevel(dataDirectory, level);
+  return level;
 }

@@ -358,6 +358,18 @@ export class RaftGroup {
     this.#replica.isStateTrusted = isTrusted;
   }
 
+  /** The state machine cannot go on. The replica hands over if it leads, and is not elected again. It still votes and keeps the log. */
+  withdraw(): void {
+    this.trustState(false);
+    this.#stepDown();
+  }
+
+  #stepDown(): void {
+    const replica = this.#replica;
+    if (replica.role === 'leader') resign(replica);
+    else if (replica.role !== 'follower') replica.becomeFollower(replica.term, 0);
+  }
+
   /**
    * The state machine lost its state; the log is whole. The replica goes on voting and keeping the log. It
    * applies nothing until it was given another's state, which it asks its leader for: see `adoptState`. It
@@ -367,8 +379,7 @@ export class RaftGroup {
     const replica = this.#replica;
     if (replica.isStateLost) return;
     replica.isStateLost = true;
-    if (replica.role === 'leader') resign(replica);
-    else if (replica.role !== 'follower') replica.becomeFollower(replica.term, 0);
+    this.#stepDown();
   }
 
   /**

@@ -4,7 +4,7 @@
  * need a majority of the new and a majority of the old voters. A membership takes effect when its entry
  * is appended, not when it is committed, and is rolled back when the entry is truncated.
  */
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, newerFormat } from '@holdfast/protocol';
 import { assert } from './assert.ts';
 import type { LogIndex, ReplicaId } from './numbers.ts';
 
@@ -132,7 +132,7 @@ export function encodeMembership(membership: Membership): Uint8Array {
 export function decodeMembership(data: Uint8Array): Membership {
   const [version, ...lists] = parseLists(data);
   if (version !== 1) {
-    throw new HoldfastError('NEWER_FORMAT', `membership entry of version ${String(version)}`);
+    throw newerFormat(`a membership entry of version ${String(version)}`);
   }
   const valid = lists.length === 4 && lists.every(isIdList);
   if (!valid) throw new HoldfastError('CORRUPT', 'membership entry: wrong lists');

@@ -72,9 +72,13 @@ export type RegistryChange =
       readonly volumeShards: number;
       /** See TABLE_VERSION; absent: 1. */
       readonly tableVersion?: number;
+      /** The feature level at which the cluster begins; absent: 1. */
+      readonly level?: number;
       readonly peer: PeerFacts;
       readonly serial: string;
     }
+  /** Raises the feature level, which `peers` were found to support. CONFLICT when there is another peer. A lower level: no change. */
+  | { readonly op: 'raise-level'; readonly level: number; readonly peers: readonly PeerNumber[] }
   /**
    * Gives a peer its number. The same incarnation again: the same number. The name of a peer that is
    * not up, with another incarnation: a new number, the old peer is removed and its certificates are

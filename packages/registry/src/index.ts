@@ -17,3 +17,4 @@ export { RegistryState } from './registry.ts';
 export type { Removal } from './removal.ts';
 export { chooseMembers, type MembersInput, votersFor } from './shard-members.ts';
 export { trashedVolumes } from './trash.ts';
+export { checkRegistryCommand, registryForms } from './validate.ts';

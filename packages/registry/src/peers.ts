@@ -3,6 +3,7 @@
 import { BALANCED_WIDTH } from '@holdfast/placement';
 import {
   isDead,
+  levelOf,
   type PeerNumber,
   type PeerRecord,
   type PeerState,
@@ -47,6 +48,7 @@ export function initCluster(
     nextVolume: 1 as never,
     tableWidth: BALANCED_WIDTH,
     ...(change.tableVersion !== undefined && { tableVersion: change.tableVersion }),
+    ...(change.level !== undefined && { level: change.level }),
     answered: 0,
   };
   const record = addPeer(records, change.peer, change.serial, 'up');
@@ -62,6 +64,20 @@ function initAgain(records: RegistryRecords, change: ChangeOf<'init-cluster'>): 
   }
   const first = records.peers.get(1 as PeerNumber)?.record;
   return unchanged(first === undefined ? {} : { peer: first });
+}
+
+export function raiseLevel(
+  records: RegistryRecords,
+  change: ChangeOf<'raise-level'>,
+): RegistryResult {
+  if (change.level <= levelOf(records.cluster)) return unchanged();
+  const unasked = records.peers
+    .values()
+    .find(({ record }) => !change.peers.includes(record.number));
+  if (unasked !== undefined)
+    return refuse('CONFLICT', `peer '${unasked.record.name}' has joined meanwhile; try again`);
+  records.setCluster({ level: change.level });
+  return changed();
 }
 
 export function registerPeer(

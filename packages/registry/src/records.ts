@@ -2,9 +2,12 @@
 import {
   type ClusterMap,
   type ClusterRecovery,
+  checkStoredLevel,
   decode,
   type Epoch,
   encode,
+  levelOf,
+  newerFormat,
   type PartitionPlacement,
   type PeerNumber,
   type PeerRecord,
@@ -32,6 +35,8 @@ export interface ClusterRecord {
   readonly tableWidth: number;
   /** See TABLE_VERSION; absent: 1. */
   readonly tableVersion?: number;
+  /** The feature level in force; absent: 1. */
+  readonly level?: number;
   /** Commands answered so far; the answer of command i lies in slot i mod answersMax. */
   readonly answered: number;
   /** Absent if the cluster never had one. */
@@ -242,6 +247,7 @@ export class RegistryRecords {
     this.#map ??= {
       clusterId: this.cluster.clusterId,
       epoch: this.cluster.epoch,
+      ...(this.cluster.level !== undefined && { level: this.cluster.level }),
       peers: [...this.#peers.values()].map(asSeen).sort((a, b) => a.number - b.number),
       shards: [...this.#shards.values()].sort((a, b) => a.shard - b.shard),
       partitions: this.partitions.map(({ replicas, previous }) =>
@@ -340,12 +346,13 @@ export class RegistryRecords {
     }
   }
 
-  /** Takes one record from disk or a snapshot. Throws RangeError on a kind of a newer version. */
+  /** Takes one record from disk or a snapshot. Throws NEWER_FORMAT for an unknown kind or feature level. */
   load(key: string, bytes: Uint8Array): void {
     const [kind, id = ''] = splitKey(key);
     switch (kind) {
       case 'cluster':
         this.cluster = decode<ClusterRecord>(bytes);
+        checkStoredLevel('the registry', levelOf(this.cluster));
         break;
       case 'revoked':
         this.revoked = decode<string[]>(bytes);
@@ -383,7 +390,7 @@ export class RegistryRecords {
         break;
       }
       default:
-        throw new RangeError(`no such record '${key}'`);
+        throw newerFormat(`the record '${key}' of the registry`);
     }
     this.#map = undefined;
   }

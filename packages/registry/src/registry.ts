@@ -195,6 +195,17 @@ export class RegistryState {
         return policyTold(records, change);
       case 'note-snapshot-run':
         return volumes.noteSnapshotRun(records, change, time);
+      default:
+        return this.#changeAdmission(change, time);
+    }
+  }
+
+  /** Changes of who is let in: tokens, certificates, and the feature level that builds must support. */
+  #changeAdmission(change: RegistryChange, time: string): RegistryResult {
+    const records = this.#records;
+    switch (change.op) {
+      case 'raise-level':
+        return this.#newEpoch(peers.raiseLevel(records, change));
       case 'create-token':
         return this.#createToken(change.token, time);
       case 'revoke-token':
@@ -366,7 +377,7 @@ function changeBackups(
     case 'remove-repository':
       return removeRepository(records, change);
     default:
-      // Of a newer version: refused alike by every replica that does not know it.
+      // A replica stops before it gets here: see checkRegistryCommand.
       return refuse('ENOSYS', `unknown registry change '${(change as { op: string }).op}'`);
   }
 }

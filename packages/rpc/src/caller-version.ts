@@ -1,18 +1,20 @@
-/** Refuses gRPC callers that speak another version of the protocol. */
+/** Each gRPC call carries the highest feature level that its caller supports. */
 import { Metadata } from '@grpc/grpc-js';
-import { otherProtocol, PROTOCOL_VERSION } from '@holdfast/protocol';
+import { checkCallerLevel, FEATURE_LEVEL } from '@holdfast/protocol';
 
-const VERSION_KEY = 'holdfast-protocol';
+const LEVEL_KEY = 'holdfast-level';
 
 /** To be sent with each call. */
-export function callerVersion(version = PROTOCOL_VERSION): Metadata {
+export function callerVersion(supported = FEATURE_LEVEL): Metadata {
   const metadata = new Metadata();
-  metadata.set(VERSION_KEY, String(version));
+  metadata.set(LEVEL_KEY, String(supported));
   return metadata;
 }
 
-/** Throws OTHER_VERSION, in words for the caller. */
-export function checkCallerVersion({ metadata }: { readonly metadata: Metadata }): void {
-  const here = Number(metadata.get(VERSION_KEY)[0] ?? 0);
-  if (here !== PROTOCOL_VERSION) throw otherProtocol({ here, there: PROTOCOL_VERSION });
+/** Throws OTHER_VERSION, in words for the caller, if it does not support the cluster's feature level. */
+export function checkCallerVersion(
+  { metadata }: { readonly metadata: Metadata },
+  level: number,
+): void {
+  checkCallerLevel(Number(metadata.get(LEVEL_KEY)[0] ?? 0), level);
 }

@@ -20,13 +20,15 @@ describe('control calls', () => {
   let member: TlsMaterial;
   let authority: KeyPair;
   let port: number;
+  let level: number;
   const clients: RpcClient[] = [];
 
   beforeEach(async () => {
     authority = await createAuthority(CLUSTER_ID, Date.now());
     const tls = await certificateFor(authority, 1);
     member = await certificateFor(authority, 2);
-    const at = { host: '127.0.0.1', port: 0 };
+    level = 1;
+    const at = { host: '127.0.0.1', port: 0, level: () => level };
     server = new RpcServer({ tls, clusterId: CLUSTER_ID, isRevoked: () => false, ...at });
     server.handle(JOIN, 'anyone', any, async ({ request }) => ({ request }));
     server.handle(MEMBERS, ['node'], any, async ({ peer }) => ({ number: peer?.number }));
@@ -80,7 +82,8 @@ describe('control calls', () => {
     expect(server.isClockInDoubt).toBe(true);
   });
 
-  it('refuse hosts of another protocol version, members and those that join, and tell them both', async () => {
+  it("refuse builds below the cluster's feature level, members and those that join", async () => {
+    level = 9;
     const [ca, key, cert] = [member.ca, member.key, member.cert].map((pem) => Buffer.from(pem));
     const names = { 'grpc.ssl_target_name_override': 'holdfast' };
     const noCheck = { checkServerIdentity: () => undefined };
@@ -89,18 +92,18 @@ describe('control calls', () => {
       [JOIN, credentials.createSsl(ca, null, null, noCheck)],
       [MEMBERS, credentials.createSsl(ca, key, cert, noCheck)],
     ] as const) {
-      const newer = new Client(`127.0.0.1:${port}`, tls, names);
+      const older = new Client(`127.0.0.1:${port}`, tls, names);
       const failure = await new Promise<ServiceError | null>((resolve) => {
         const request = Buffer.from(encode({}));
-        newer.makeUnaryRequest(path, same, same, request, callerVersion(9), (error) =>
+        older.makeUnaryRequest(path, same, same, request, callerVersion(8), (error) =>
           resolve(error),
         );
       });
-      newer.close();
+      older.close();
       const [told] = failure?.metadata.get(ERROR_KEY) ?? [];
       expect(decode(told as Buffer)).toMatchObject({
         code: 'OTHER_VERSION',
-        message: expect.stringMatching(/version 9 .* version 1; upgrade the other host/),
+        message: expect.stringMatching(/level 9, .* level 8; upgrade this host/),
       });
     }
   });

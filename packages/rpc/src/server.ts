@@ -49,6 +49,8 @@ export interface RpcServerOptions {
   readonly isRevoked: (serial: string) => boolean;
   /** Sees each verified caller first, and throws the refusal of one that no longer belongs. */
   readonly admit?: (peer: PeerIdentity) => void;
+  /** The cluster's feature level. Callers that do not support it are refused. Default: 1. */
+  readonly level?: () => number;
   readonly host: string;
   readonly port: number;
 }
@@ -152,7 +154,7 @@ export class RpcServer {
     handler: (call: RpcCall<Request>) => Promise<unknown>,
   ): void {
     const answer = async (call: Unary): Promise<Buffer> => {
-      if (roles === 'anyone') checkCallerVersion(call);
+      if (roles === 'anyone') checkCallerVersion(call, this.#level);
       const peer = roles === 'anyone' ? undefined : this.peerOf(call, roles);
       return Buffer.from(encode(await handler({ request: shape(decode(call.request)), peer })));
     };
@@ -173,7 +175,7 @@ export class RpcServer {
    * one, or in another role.
    */
   peerOf(call: MemberCall, roles: readonly TokenRole[]): PeerIdentity {
-    checkCallerVersion(call);
+    checkCallerVersion(call, this.#level);
     const certificate = call.getAuthContext().sslPeerCertificate;
     if (certificate === undefined) {
       if (this.#refusedByDate.has(call.getPeer())) throw refusalByDate();
@@ -194,6 +196,10 @@ export class RpcServer {
       );
     }
     return peer;
+  }
+
+  get #level(): number {
+    return this.#options.level?.() ?? 1;
   }
 
   /** Whether this host's clock is outside the dates of its own certificate. It then refuses those of the others too, most likely. */

@@ -30,7 +30,7 @@ import {
   setAside,
 } from '@holdfast/durable';
 import { keyFromText } from '@holdfast/metadata';
-import { encode, HoldfastError, type ShardId } from '@holdfast/protocol';
+import { encode, HoldfastError, newerFormat, type ShardId } from '@holdfast/protocol';
 import { EnospcRetry, hadNoSpace } from './enospc-retry.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
@@ -239,7 +239,7 @@ export class LevelStore {
     await this.#renewed;
     const head = await this.#soundHead(shard);
     if (head.v !== HEAD_VERSION) {
-      throw new HoldfastError('NEWER_FORMAT', `another version wrote the state of shard ${shard}`);
+      throw newerFormat(`the state of shard ${shard}`);
     }
     const { incarnation } = head;
     // Clean up after a crash during a snapshot's installation, or before the old state was deleted.

@@ -163,7 +163,7 @@ async function checkFront(portions: Portions): Promise<Buffer> {
   if (version !== WHOLE && version !== RESUMED)
     throw new HoldfastError(
       'NEWER_FORMAT',
-      `the stream has version ${version} of the format, and this holdfast reads ${RESUMED}: update it`,
+      `the stream has version ${version} of the format, and this holdfast reads ${RESUMED}: upgrade this host`,
     );
   return front;
 }

@@ -37,7 +37,7 @@ export class StateFile {
     if (document === undefined) return undefined;
     if (document.version > this.#version) {
       const found = `${this.#path} has format ${document.version}, this program knows ${this.#version}`;
-      throw new HoldfastError('NEWER_FORMAT', `${found}: start the newer version again`);
+      throw new HoldfastError('NEWER_FORMAT', `${found}: upgrade this host`);
     }
     return document.content;
   }

@@ -1,5 +1,10 @@
 /** What a backup says of its volume, `.holdfast/volume.json` in the root of the snapshot. */
-import { HoldfastError, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  newerFormat,
+  type VolumePolicy,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import { readablePolicy } from '@holdfast/volume-options';
 
 /** Where it lies. */
@@ -67,7 +72,7 @@ export function policyElsewhere(fields: Readonly<Record<string, unknown>>): Part
   return rest;
 }
 
-/** The reverse of {@link encodeRecord}; fields that are missing or odd are left out. CORRUPT when it is no JSON. */
+/** The reverse of {@link encodeRecord}; fields that are missing or odd are left out. CORRUPT when it is no JSON, NEWER_FORMAT. */
 export function decodeRecord(bytes: Uint8Array): VolumeInBackup {
   let document: unknown;
   try {
@@ -76,6 +81,7 @@ export function decodeRecord(bytes: Uint8Array): VolumeInBackup {
     throw new HoldfastError('CORRUPT', `${RECORD_PATH} of the backup is damaged`, { cause });
   }
   const fields = fieldsIn(document);
+  if ((countIn(fields, 'version') ?? 1) > 1) throw newerFormat(`${RECORD_PATH} of the backup`);
   const policy = fieldsIn(fields['policy']);
   const [usedBytes, usedInodes] = [countIn(fields, 'usedBytes'), countIn(fields, 'usedInodes')];
   return {

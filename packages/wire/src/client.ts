@@ -2,7 +2,7 @@
 
 import { networkInterfaces } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
-import { HoldfastError, type PartBuild, type PeerNumber } from '@holdfast/protocol';
+import { FEATURE_LEVEL, HoldfastError, type PartBuild, type PeerNumber } from '@holdfast/protocol';
 import { WireConnection } from './connection.ts';
 import { GREETING } from './greeting.ts';
 import { hostAndPortOf, lookUpPeer } from './host-names.ts';
@@ -29,7 +29,7 @@ export interface WireClientOptions {
    */
   readonly connectTimeoutMs: number;
   readonly onNotice?: (method: string, header: unknown) => void;
-  /** Sent first on each connection: see WireServer.callers. */
+  /** Sent first on each connection: see WireServer.callers. Default: only the feature level of this build. */
   readonly greeting?: PartBuild | undefined;
 }
 
@@ -132,8 +132,7 @@ export class WireClient {
       await connection.close();
       throw new HoldfastError('SHUTTING_DOWN', 'the connection was closed');
     }
-    const { greeting } = this.#options;
-    if (greeting !== undefined) connection.notify(GREETING, greeting);
+    connection.notify(GREETING, this.#options.greeting ?? { level: FEATURE_LEVEL });
     this.#state = 'open';
     this.#open = connection;
     this.#lastFailure = undefined;

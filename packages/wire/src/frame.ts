@@ -3,7 +3,7 @@
  *
  * | offset | bytes | what                                                            |
  * | 0      | 2     | magic 0x4846 ("HF")                                             |
- * | 2      | 1     | PROTOCOL_VERSION                                                |
+ * | 2      | 1     | version of this layout, 1                                       |
  * | 3      | 1     | type                                                            |
  * | 4      | 4     | request id; 0 for notices and heartbeats                     |
  * | 8      | 4     | bytes of payload that follow                                    |
@@ -17,11 +17,13 @@
  * The payload of request, response, failure and notice is MessagePack; of a segment, raw bytes.
  */
 import { crc32 } from 'node:zlib';
-import { HoldfastError, otherProtocol, PROTOCOL_VERSION } from '@holdfast/protocol';
+import { HoldfastError } from '@holdfast/protocol';
 import { WIRE_LIMITS } from './limits.ts';
 
 export const FRAME_BYTES = 24;
 const MAGIC = 0x4846;
+/** Builds that differ only in their feature levels share it: they tell those in the greeting. */
+const FRAME_VERSION = 1;
 
 /** Types of frames, as on the wire. */
 export const FRAME = {
@@ -56,7 +58,7 @@ export function encodeHead(
 ): Buffer {
   const head = Buffer.allocUnsafe(FRAME_BYTES);
   head.writeUInt16BE(MAGIC, 0);
-  head.writeUInt8(PROTOCOL_VERSION, 2);
+  head.writeUInt8(FRAME_VERSION, 2);
   head.writeUInt8(type, 3);
   head.writeUInt32BE(id, 4);
   head.writeUInt32BE(payload.length, 8);
@@ -71,7 +73,7 @@ export function decodeHead(head: Buffer): FrameHead {
   if (head.readUInt16BE(0) !== MAGIC)
     throw new HoldfastError('CORRUPT', 'what came is not a frame of Holdfast');
   const there = head.readUInt8(2);
-  if (there !== PROTOCOL_VERSION) throw otherProtocol({ here: PROTOCOL_VERSION, there });
+  if (there !== FRAME_VERSION) throw otherFrames(there);
   if (head.readUInt32BE(20) !== crc32(head.subarray(0, 20)))
     throw new HoldfastError('CORRUPT', 'a frame on the wire is damaged');
   const type = head.readUInt8(3);
@@ -94,6 +96,14 @@ export function decodeHead(head: Buffer): FrameHead {
     bodyBytes,
     payloadCrc: head.readUInt32BE(16),
   };
+}
+
+function otherFrames(there: number): HoldfastError {
+  const older = FRAME_VERSION < there ? 'this host' : 'the other host';
+  return new HoldfastError(
+    'OTHER_VERSION',
+    `this host speaks version ${FRAME_VERSION} of Holdfast's protocol, the other host version ${there}; upgrade ${older}`,
+  );
 }
 
 /** Throws CORRUPT when a payload's checksum is not the one of its head. */

@@ -3,9 +3,14 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { createServer as createPlainServer, type Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { HoldfastError, type PartBuild, type PeerNumber } from '@holdfast/protocol';
+import {
+  checkCallerLevel,
+  HoldfastError,
+  type PartBuild,
+  type PeerNumber,
+} from '@holdfast/protocol';
 import { type WireAnswer, WireConnection, type WireRequest } from './connection.ts';
-import { GREETING, parseGreeting } from './greeting.ts';
+import { GREETING, type Greeting, parseGreeting } from './greeting.ts';
 import { type PeerIdentity, type PeerRole, peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import type { LocalSocket } from './local-socket.ts';
@@ -32,6 +37,8 @@ export interface WireServerOptions {
   readonly clusterId: string;
   /** `peer` is the number in a peer's certificate. */
   readonly isRevoked: (serial: string, peer?: PeerNumber) => boolean;
+  /** The cluster's feature level. Each call of a build that does not support it is refused. Default: 1. */
+  readonly level?: () => number;
   /** Told of peers that were turned away and of connections that broke the protocol. */
   readonly onProblem?: (event: string, fields: Readonly<Record<string, unknown>>) => void;
 }
@@ -41,7 +48,7 @@ export class WireServer {
   readonly #options: WireServerOptions;
   readonly #methods = new Map<string, Method>();
   readonly #connections = new Set<WireConnection>();
-  readonly #greetings = new Map<WireConnection, PartBuild>();
+  readonly #greetings = new Map<WireConnection, Greeting>();
   /** All that was accepted, also while it shakes hands. */
   readonly #sockets = new Set<Socket>();
   readonly #strangers = new Strangers({
@@ -154,12 +161,15 @@ export class WireServer {
 
   /** Who is connected now and has told its build, once for each connection. */
   get callers(): readonly { readonly peer: PeerIdentity; readonly build: PartBuild }[] {
-    return Array.from(this.#greetings, ([{ peer }, build]) => ({ peer, build }));
+    return [...this.#greetings].flatMap(([{ peer }, build]) =>
+      'part' in build ? [{ peer, build }] : [],
+    );
   }
 
   /** Which part of a host a connection's greeting has named, such as 'mount'. */
   partOf(connection: WireConnection): string | undefined {
-    return this.#greetings.get(connection)?.part;
+    const greeting = this.#greetings.get(connection);
+    return greeting !== undefined && 'part' in greeting ? greeting.part : undefined;
   }
 
   /** Connections made from now on see this certificate. */
@@ -232,6 +242,8 @@ export class WireServer {
   }
 
   async #serve(request: WireRequest): Promise<WireAnswer> {
+    const supported = this.#greetings.get(request.connection)?.level ?? 1;
+    checkCallerLevel(supported, this.#options.level?.() ?? 1);
     const method = this.#methods.get(request.method);
     if (method === undefined)
       throw new HoldfastError('ENOSYS', `no method '${String(request.method).slice(0, 64)}' here`);

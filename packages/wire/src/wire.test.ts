@@ -24,13 +24,16 @@ describe('calls over mutual TLS', () => {
   let authority: TestAuthority;
   let server: WireServer;
   let address: string;
+  let level: number;
   const revoked = new Set<string>();
   const clients: WireClient[] = [];
   const problems: string[] = [];
 
   beforeEach(async () => {
     authority = new TestAuthority(CLUSTER);
+    level = 1;
     server = new WireServer({
+      level: () => level,
       tls: authority.issue('node', '1'),
       host: '127.0.0.1',
       port: 0,
@@ -438,6 +441,20 @@ describe('calls over mutual TLS', () => {
     await knock('GET / HTTP/1.0\r\n\r\n');
     await client().call('echo', {});
     expect(problems).toEqual(['wire.refused']);
+  });
+
+  it('knows the builds of its callers while they are connected, and refuses those below the level', async () => {
+    const greeting = { part: 'mount', version: '1.0.0', commit: 'abcdef1', level: 8 };
+    const [older, newer] = [client({ greeting }), client({ greeting: { ...greeting, level: 9 } })];
+    await older.call('echo', {});
+    expect(server.callers).toMatchObject([{ peer: { name: 'h1' }, build: greeting }]);
+    level = 9;
+    await expect(older.call('echo', {})).rejects.toThrow(/level 9, .* level 8; upgrade this host/);
+    await newer.call('echo', {});
+    await older.close();
+    await vi.waitUntil(() => server.callers.length === 1);
+    const garbled = client({ greeting: { ...greeting, level: 9, part: '\u001b[2J' } });
+    await expect(garbled.call('echo', {})).rejects.toMatchObject({ code: 'UNREACHABLE' });
   });
 
   it('tells its user when the called host speaks another protocol version', async () => {

@@ -38,6 +38,7 @@ const status: ClusterStatus = {
   work: [],
   reminders: [],
   builds: [],
+  level: { current: 1, highest: 1, obstacles: [], pendingShards: [] },
   epoch: 7 as Epoch,
   answeredBy: 1 as PeerNumber,
   nodes: [told, silent],

@@ -17,7 +17,7 @@ describe('the data directory as a mount or command reads it', () => {
     writeFileSync(join(directory, 'VERSION'), '99\n');
     await expect(loadIdentity(directory)).rejects.toMatchObject({
       code: 'NEWER_FORMAT',
-      message: expect.stringMatching(/format 99, this one knows 1\); install that version/),
+      message: expect.stringMatching(/level 99, this build supports \d+\).* upgrade this host/),
     });
   });
 

@@ -1,9 +1,10 @@
 /** Keeps map.json up to date on a host without a peer. The peers that it knew when it joined may all go away. */
 
 import { join } from 'node:path';
+import { noteLevel } from '@holdfast/durable/data-version';
 import { writeDurably } from '@holdfast/durable/files';
 import { sealedJson } from '@holdfast/durable/sealed-json';
-import type { ClusterMap } from '@holdfast/protocol';
+import { type ClusterMap, levelOf } from '@holdfast/protocol';
 import { addressesIn, type ClientIdentity, loadMember } from './identity.ts';
 
 /** Saves the map. Several processes may do so at once, since any of their maps is a good start. */
@@ -11,6 +12,7 @@ export class SavedMap {
   readonly #dataDirectory: string;
   readonly #clusterId: string;
   #addresses: readonly string[];
+  #level = 1;
   #saving = Promise.resolve();
 
   constructor(dataDirectory: string, { clusterId, addresses }: ClientIdentity) {
@@ -20,7 +22,7 @@ export class SavedMap {
   }
 
   /**
-   * Saves the map if its addresses or their order have changed. Never rejects: after a failure, the
+   * Saves the map if its addresses, their order or its feature level have changed. Never rejects: after a failure, the
    * next map is tried.
    */
   offer(map: ClusterMap): Promise<void> {
@@ -30,11 +32,14 @@ export class SavedMap {
 
   async #save(map: ClusterMap): Promise<void> {
     const addresses = addressesIn(map);
-    if (addresses.every((address, at) => address === this.#addresses[at])) return;
+    const isSame = addresses.every((address, at) => address === this.#addresses[at]);
+    if (isSame && levelOf(map) === this.#level) return;
     // The host may have joined anew meanwhile.
     const { clusterId, number } = await loadMember(this.#dataDirectory);
     if (clusterId !== this.#clusterId || number !== undefined) return;
+    await noteLevel(this.#dataDirectory, levelOf(map));
     await writeDurably(join(this.#dataDirectory, 'map.json'), sealedJson(map));
     this.#addresses = addresses;
+    this.#level = levelOf(map);
   }
 }

@@ -13,6 +13,7 @@ import {
   HoldfastError,
   isSessionId,
   LIMITS,
+  newerFormat,
   type SessionId,
   type ShardId,
 } from '@holdfast/protocol';
@@ -186,7 +187,7 @@ export class FileJournal implements RequestJournal {
   readonly #successorsPath: string;
   #reservedUpTo = 0;
 
-  /** Opens or creates `<directory>/requests`. Throws CORRUPT if that is not a journal. */
+  /** Opens or creates `<directory>/requests`. Throws CORRUPT if that is not a journal, and NEWER_FORMAT. */
   constructor(directory: string) {
     const path = join(directory, 'requests');
     this.#successorsPath = join(directory, 'successors');
@@ -293,7 +294,9 @@ export class FileJournal implements RequestJournal {
     const length = readSync(this.#descriptor, bytes, 0, bytes.length, 0);
     if (length === 0) return;
     const session = bytes.toString('latin1', 8, 24);
-    if (bytes.toString('latin1', 0, 8) !== MAGIC || !isSessionId(session)) {
+    const magic = bytes.toString('latin1', 0, 8);
+    if (/^HFJRNL\d\d$/.test(magic) && magic > MAGIC) throw newerFormat(path);
+    if (magic !== MAGIC || !isSessionId(session)) {
       throw new HoldfastError(
         'CORRUPT',
         `${path} is not a request journal; remove it while nothing is mounted`,

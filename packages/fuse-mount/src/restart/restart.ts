@@ -24,6 +24,7 @@ export interface SavedInit {
   readonly agreement: Agreement;
 }
 
+/** The version of all files in the state directory, with those on the keeper's tmpfs. It is checked before any of them is read. */
 const VERSION = 1;
 
 /** Files of a state directory. */
@@ -90,7 +91,7 @@ function parseInit(text: string, path: string): SavedInit {
   if (typeof fields['version'] === 'number' && fields['version'] > VERSION) {
     throw new HoldfastError(
       'NEWER_FORMAT',
-      `${path} was written by a newer version; unmount first`,
+      `${path} was written by a newer version of Holdfast; upgrade this host, or unmount first`,
     );
   }
   const { requestId, minor, flags, maxReadaheadBytes } = fields;

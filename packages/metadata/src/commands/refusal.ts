@@ -17,6 +17,8 @@ export function refusalOf(error: unknown): Extract<CommandResult, { ok: false }>
   if (!(error instanceof HoldfastError)) throw error;
   const { kind, meaning } = ERROR_TABLE[error.code];
   if (kind === 'bug' || kind === 'damage') throw error;
+  // Replicas with a later build can read that record, and refuse nothing.
+  if (error.code === 'NEWER_FORMAT') throw error;
   return {
     ok: false,
     code: error.code,

@@ -83,7 +83,7 @@ describe('malformed input', () => {
       expect(result).toMatchObject({ ok: false, code: 'BAD_REQUEST' });
     }
     const newer = { ...command, v: 2 } as unknown as Command;
-    expect(apply(shard.state, newer)).toMatchObject({ code: 'NEWER_FORMAT' });
+    expect(apply(shard.state, newer)).toMatchObject({ code: 'BAD_REQUEST' });
   });
 
   it('is refused in the steps of a batch, a batch itself included', () => {

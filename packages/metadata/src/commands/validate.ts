@@ -3,25 +3,36 @@
  * contain, every replica must give the same refusal and none may stop. Only shape is checked here
  * (types, and ranges that later code relies on); the operations check meaning. Offsets and sizes
  * may be any whole numbers: beyond LIMITS.fileBytesMax the answer is EFBIG, not BAD_REQUEST.
+ *
+ * What a feature level accepts never changes: add operations, fields and values with FIELD_CHECKS.since.
  */
 import {
   type BatchStep,
   CHUNK_NUMBERS_MAX,
+  type Check,
+  type ChecksOf,
   type Command,
   decodeRequest,
+  FIELD_CHECKS,
+  formOf,
+  formsOf,
+  HIGHEST_LEVEL,
   HoldfastError,
   type Intent,
   isChunkId,
   isSessionId,
+  type LevelInForce,
   LIMITS,
   mayBeSentLater,
   type Operation,
+  type Shape,
   type View,
+  wrongField,
 } from '@holdfast/protocol';
-import { type Check, FIELD_CHECKS, type Shape, wrongField } from './field-checks.ts';
 
 const { whole, offset, flag, latin1, oneOf, bytes, time, timeOrNow, optional, list, object } =
   FIELD_CHECKS;
+const { described, being, any, knownLevel } = FIELD_CHECKS;
 
 const MODE_MAX = 0o7777;
 const UINT32_MAX = 2 ** 32 - 1;
@@ -36,8 +47,7 @@ const BATCHES_MAX = 4_096;
 /** The highest tree number that fits in a key. Trees of rollbacks are numbered above volumes. */
 const TREES_MAX = 2 ** 24 - 1;
 
-const session: Check = (value) =>
-  typeof value === 'string' && isSessionId(value) ? undefined : 'must be 16 hex digits';
+const session = being('16 hex digits', (value) => typeof value === 'string' && isSessionId(value));
 
 const ino = whole(LIMITS.inodesMax, 1);
 // Accepts names that are too long, so that the operation can refuse them with their proper errno.
@@ -56,13 +66,9 @@ const lock = object({
   pid: whole(UINT32_MAX, -UINT32_MAX),
 });
 
-const chunk: Check = (value) =>
-  typeof value === 'string' && isChunkId(value) ? undefined : 'must be a chunk id';
-
-const chunkOrNone: Check = (value) => (value === '' ? undefined : chunk(value));
-
-/** For a field that is checked elsewhere, because the shape depends on its value. */
-const any: Check = () => undefined;
+const isChunk = (value: unknown): boolean => typeof value === 'string' && isChunkId(value);
+const chunk = being('a chunk id', isChunk);
+const chunkOrNone = being("a chunk id or ''", (value) => value === '' || isChunk(value));
 
 const chunkSource: Shape = {
   kind: any,
@@ -73,22 +79,26 @@ const chunkSource: Shape = {
 const inlineSource: Shape = { kind: any, bytes: bytes(LIMITS.inlineBytesMax) };
 const zeroSource: Shape = { kind: any, allocated: flag };
 
-function wrongSource(source: Record<string, unknown>, length: number): string | undefined {
+function wrongSource(
+  source: Record<string, unknown>,
+  length: number,
+  level: LevelInForce,
+): string | undefined {
   if (typeof source !== 'object' || source === null) return 'must be an object';
   switch (source['kind']) {
     case 'inline':
       return (
-        wrongField(source, inlineSource) ??
+        wrongField(source, inlineSource, level) ??
         ((source['bytes'] as Uint8Array).length === length ? undefined : 'must fit its length')
       );
     case 'chunk': {
-      const wrong = wrongField(source, chunkSource);
+      const wrong = wrongField(source, chunkSource, level);
       if (wrong !== undefined) return wrong;
       const end = (source['chunkOffset'] as number) + length;
       return end <= (source['chunkLength'] as number) ? undefined : 'must lie inside its chunk';
     }
     case 'zero':
-      return wrongField(source, zeroSource);
+      return wrongField(source, zeroSource, level);
     default:
       return "has a kind of 'inline', 'chunk' or 'zero'";
   }
@@ -96,13 +106,18 @@ function wrongSource(source: Record<string, unknown>, length: number): string | 
 
 const extentShape: Shape = { offset, length: whole(LIMITS.allocateBytesMax, 1), source: any };
 
-const extent: Check = (value) => {
-  const wrong = wrongField(value, extentShape);
+const extentForm = (level: number): unknown => ({
+  ...formOf(extentShape, level),
+  source: formsOf({ inline: inlineSource, chunk: chunkSource, zero: zeroSource }, 'kind', level),
+});
+
+const extent = described(extentForm, (value, level) => {
+  const wrong = wrongField(value, extentShape, level);
   if (wrong !== undefined) return `extent: ${wrong}`;
   const { length, source } = value as { length: number; source: Record<string, unknown> };
-  const wrongly = wrongSource(source, length);
+  const wrongly = wrongSource(source, length, level);
   return wrongly === undefined ? undefined : `source of an extent: ${wrongly}`;
-};
+});
 
 const extents = list(extent, LIMITS.writeExtentsMax);
 const asOwner = optional(uint32);
@@ -121,28 +136,31 @@ const batch = {
 const intended = { sequence: count, ...batch };
 
 /** Checks a list of fixed length, with one check per position. */
-const tuple =
-  (...checks: readonly Check[]): Check =>
-  (value) => {
-    if (!Array.isArray(value) || value.length !== checks.length) {
-      return `must be a list of ${checks.length}`;
-    }
-    return checks.map((check, index) => check(value[index])).find((wrong) => wrong !== undefined);
-  };
+const tuple = (...checks: readonly Check[]): Check =>
+  described(
+    (level) => checks.map((check) => check.form(level)),
+    (value, level) => {
+      if (!Array.isArray(value) || value.length !== checks.length) {
+        return `must be a list of ${checks.length}`;
+      }
+      const wrongs = checks.map((check, index) => check(value[index], level));
+      return wrongs.find((wrong) => wrong !== undefined);
+    },
+  );
 
-const nullOr =
-  (check: Check): Check =>
-  (value) =>
-    value === null ? undefined : check(value);
+const nullOr = (check: Check): Check =>
+  described(
+    (level) => ({ nullOr: check.form(level) }),
+    (value, level) => (value === null ? undefined : check(value, level)),
+  );
 
 const baseEntry = tuple(bytes(KEY_BYTES_MAX), nullOr(bytes(LIMITS.entryBytesMax)));
 const borrowedChunk = tuple(chunk, whole(LIMITS.chunkBytesMax, 1));
 
-/** Exactly one check for each field of a type, so that the compiler reports a forgotten one. */
-type ChecksOf<T> = { readonly [Field in keyof T]-?: Check };
-
 const OPERATIONS: {
-  readonly [Name in Operation['op']]: ChecksOf<Omit<Extract<Operation, { op: Name }>, 'op'>>;
+  readonly [Name in Operation['op']]: ChecksOf<Omit<Extract<Operation, { op: Name }>, 'op'>> & {
+    readonly op?: Check;
+  };
 } = {
   'init-volume': { name: latin1(LIMITS.volumeNameBytesMax), ...owner, ...quotas },
   'set-quota': { ...quotas, revision: optional(quota) },
@@ -307,6 +325,9 @@ const OPERATIONS: {
   },
   reclaim: { keys: list(bytes(KEY_BYTES_MAX), KEYS_MAX) },
   'chunks-collected': { places: list(whole(Number.MAX_SAFE_INTEGER), KEYS_MAX) },
+  'prepare-level': { level: knownLevel },
+  'recall-delegations': {},
+  'raise-level': { level: knownLevel },
   'raise-gc-watermark': { before: whole(CHUNK_NUMBERS_MAX) },
   'enter-incarnation': {
     incarnation: count,
@@ -317,7 +338,9 @@ const OPERATIONS: {
 const range = { offset, length: whole(LIMITS.extentsViewBytesMax) };
 
 const VIEWS: {
-  readonly [Name in View['view']]: ChecksOf<Omit<Extract<View, { view: Name }>, 'view' | 'at'>>;
+  readonly [Name in View['view']]: ChecksOf<Omit<Extract<View, { view: Name }>, 'view' | 'at'>> & {
+    readonly view?: Check;
+  };
 } = {
   lookup: place,
   attributes: { ino, volumeName: optional(latin1(LIMITS.volumeNameBytesMax)) },
@@ -381,7 +404,7 @@ const OF_SNAPSHOTS: ReadonlySet<View['view']> = new Set<View['view']>([
 ]);
 
 const COMMAND: ChecksOf<Command> = {
-  v: any,
+  v: whole(1, 1),
   session,
   sequence: whole(Number.MAX_SAFE_INTEGER, 1),
   answeredBelow: whole(Number.MAX_SAFE_INTEGER),
@@ -397,16 +420,14 @@ function refuse(what: string, wrong: string | undefined): void {
 
 /**
  * Checks the shape of a command and its operation. This runs before the command is proposed, so
- * that a bad one costs only its sender, and again when it is applied. Throws BAD_REQUEST, or
- * NEWER_FORMAT for another version.
+ * that a bad one costs only its sender, and again when it is applied. Throws BAD_REQUEST.
  */
-export function checkCommand(command: Command): void {
-  refuse('command', wrongField(command, COMMAND));
-  if (command.v !== 1) throw new HoldfastError('NEWER_FORMAT', 'a command of another version');
+export function checkCommand(command: Command, level = HIGHEST_LEVEL): void {
+  refuse('command', wrongField(command, COMMAND, level));
   if (command.answeredBelow > command.sequence) {
     throw new HoldfastError('BAD_REQUEST', 'command: its own answer cannot have been received');
   }
-  checkOperation(command.operation);
+  checkOperation(command.operation, level);
 }
 
 /** The shape for a name in a table; undefined for any other value. */
@@ -419,21 +440,21 @@ function isObject(value: unknown): boolean {
 }
 
 /** Checks the fields of an operation. BAD_REQUEST. */
-export function checkOperation(operation: Operation): void {
+export function checkOperation(operation: Operation, level = HIGHEST_LEVEL): void {
   const shape = shapeOf(OPERATION_SHAPES, (operation as Operation | null | undefined)?.op);
   if (shape === undefined) {
     throw new HoldfastError('BAD_REQUEST', 'there is no such operation');
   }
-  refuse(operation.op, wrongField(operation, shape));
-  checkSteps(stepsOf(operation));
+  refuse(operation.op, wrongField(operation, shape, level));
+  checkSteps(stepsOf(operation), level);
 }
 
-function checkSteps(steps: readonly BatchStep[]): void {
+function checkSteps(steps: readonly BatchStep[], level: LevelInForce): void {
   for (const step of steps) {
     // Check this before recursing: nested batches could go as deep as the message is long.
     if (!isObject(step.operation) || !mayBeSentLater(step.operation))
       throw new HoldfastError('BAD_REQUEST', 'batch: there is no such step');
-    checkOperation(step.operation);
+    checkOperation(step.operation, level);
   }
 }
 
@@ -454,16 +475,28 @@ const INTENT: ChecksOf<Intent> = {
  */
 export function parseIntent(bytes: Uint8Array): Intent {
   const intent = decodeRequest<Intent>(bytes, 'the intent');
-  refuse('intent', wrongField(intent, INTENT));
-  checkSteps(intent.steps);
+  refuse('intent', wrongField(intent, INTENT, HIGHEST_LEVEL));
+  checkSteps(intent.steps, HIGHEST_LEVEL);
   return intent;
+}
+
+/** Describes all that a shard's log, the intent logs and queries may contain at a feature level. */
+export function shardForms(level: number): Record<string, unknown> {
+  const operations = formsOf(OPERATION_SHAPES, 'op', level);
+  return {
+    command: formOf(COMMAND, level),
+    intent: formOf(INTENT, level),
+    operations,
+    steps: Object.keys(operations).filter((op) => mayBeSentLater({ op } as Operation)),
+    views: formsOf(VIEW_SHAPES, 'view', level),
+  };
 }
 
 /** Checks the fields of a view. BAD_REQUEST. */
 export function checkView(view: View): void {
   const shape = shapeOf(VIEW_SHAPES, (view as View | null | undefined)?.view);
   if (shape === undefined) throw new HoldfastError('BAD_REQUEST', 'there is no such view');
-  refuse(view.view, wrongField(view, shape));
+  refuse(view.view, wrongField(view, shape, HIGHEST_LEVEL));
   if (OF_SNAPSHOTS.has(view.view) && view.at === undefined)
     throw new HoldfastError('BAD_REQUEST', `${view.view}: 'at' names a snapshot`);
 }

@@ -1,5 +1,5 @@
 /** Encodes and decodes records by a table of their fields. */
-import { decode, encode, encodeBriefly, HoldfastError } from '@holdfast/protocol';
+import { decode, encode, encodeBriefly, HoldfastError, newerFormat } from '@holdfast/protocol';
 
 /** How one field of a record is stored. */
 export interface Field<V> {
@@ -57,7 +57,7 @@ function parse(name: string, bytes: Uint8Array): Record<string, unknown> {
     throw new HoldfastError('CORRUPT', `a record of type ${name} has no version`);
   }
   if (map['v'] === VERSION) return map;
-  throw new HoldfastError('NEWER_FORMAT', `a record of type ${name} has version ${map['v']}`);
+  throw newerFormat(`a record of type ${name} with version ${map['v']}`);
 }
 
 /** Makes a record type of its table of fields. */

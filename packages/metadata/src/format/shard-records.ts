@@ -28,6 +28,9 @@ export interface CountersRecord {
   readonly gcWatermark: number;
   /** The incarnation of the cluster that the shard has entered; 0 if it was never recovered. */
   readonly incarnation: number;
+  /** The feature level in force, and the one that is prepared. They differ only while it is being raised. */
+  readonly level: number;
+  readonly nextLevel: number;
 }
 
 /** The first number of a tree that is no volume. */
@@ -41,6 +44,8 @@ export const COUNTERS = recordType<CountersRecord>('counters', {
   nextTree: { short: 't', absent: FIRST_TREE },
   gcWatermark: { short: 'b', absent: 0 },
   incarnation: { short: 'i', absent: 0 },
+  level: { short: 'l', absent: 1 },
+  nextLevel: { short: 'n', absent: 1 },
 });
 
 /** The open sessions. */

@@ -12,6 +12,8 @@ export function countersOf(transaction: Transaction): CountersRecord {
     nextTree: FIRST_TREE,
     gcWatermark: 0,
     incarnation: 0,
+    level: 1,
+    nextLevel: 1,
   };
   return transaction.read(COUNTERS, countersKey()) ?? first;
 }

@@ -10,7 +10,7 @@ import {
   readIfPresent,
   writeDurably,
 } from '@holdfast/durable';
-import { checkDataVersion, DATA_VERSION, HoldfastError, LIMITS } from '@holdfast/protocol';
+import { checkDataVersion, HoldfastError, LIMITS } from '@holdfast/protocol';
 import { Level } from 'level';
 
 /** Names of what lies in a data directory. */
@@ -91,11 +91,11 @@ export async function ensureDirectory(path: string): Promise<void> {
   });
 }
 
-/** Notes our version in a directory that the caller has locked. Throws EACCES, ENOSPC. */
+/** Marks a directory that the caller has locked as ours, at feature level 1 until it has a map. Throws EACCES, ENOSPC. */
 export async function markDirectory(path: string): Promise<void> {
   await writing(path, async () => {
     const version = join(path, DATA_NAMES.version);
-    if (!existsSync(version)) await writeDurably(version, `${DATA_VERSION}\n`);
+    if (!existsSync(version)) await writeDurably(version, '1\n');
   });
 }
 

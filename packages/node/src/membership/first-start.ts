@@ -1,6 +1,6 @@
 /** The first start of the first peer: it tells its new system shard what init decided. */
 
-import { HoldfastError } from '@holdfast/protocol';
+import { FEATURE_LEVEL, HoldfastError } from '@holdfast/protocol';
 import { type PeerFacts, TABLE_VERSION } from '@holdfast/registry';
 import { describeCertificate } from '@holdfast/rpc/certificates';
 import { forgetFounding, type Identity } from './identity.ts';
@@ -23,6 +23,7 @@ export async function found(
     name: clusterName,
     volumeShards,
     tableVersion: TABLE_VERSION,
+    level: FEATURE_LEVEL,
     peer: facts,
     serial,
   });

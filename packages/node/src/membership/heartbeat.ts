@@ -163,8 +163,9 @@ export class HeartbeatSender {
 
   #failed(error: unknown, leader: PeerNumber | undefined): void {
     this.#failures += 1;
-    const isRefused = error instanceof HoldfastError && error.kind === 'refusal';
-    if (isRefused && error.code === 'FORBIDDEN') this.#refusal = error;
+    const isTooOld = error instanceof HoldfastError && error.code === 'OTHER_VERSION';
+    const isRefused = isTooOld || (error instanceof HoldfastError && error.kind === 'refusal');
+    if (isRefused && (isTooOld || error.code === 'FORBIDDEN')) this.#refusal = error;
     const fields = { event: 'heartbeat.failed', leader, failures: this.#failures, error };
     // A refusal will not change by itself: said at once, then once a minute.
     if (isRefused && this.#failures % REFUSALS_PER_LINE === 1) this.#options.log.error(fields);

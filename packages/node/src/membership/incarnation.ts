@@ -5,6 +5,7 @@ import {
   type ClusterIncarnation,
   HoldfastError,
   isLeftBehind,
+  newerFormat,
   type PeerNumber,
   type ShardRecord,
 } from '@holdfast/protocol';
@@ -102,8 +103,7 @@ export async function readRecoveryNote(dataDirectory: string): Promise<RecoveryN
     const message = `${path} is damaged; delete it and start Holdfast, then run 'holdfast cluster recover' if the cluster has no quorum`;
     throw new HoldfastError('CORRUPT', message, { cause });
   }
-  const message = `${path} was written by a newer version of Holdfast; install that version or a newer one on this host`;
-  throw new HoldfastError('NEWER_FORMAT', message);
+  throw newerFormat(path);
 }
 
 /** See {@link Incarnation.store}; this is for a peer that does not run yet. */

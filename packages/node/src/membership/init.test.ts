@@ -83,7 +83,7 @@ describe('init', () => {
     for (const [directory, code, message] of [
       [member, 'CONFLICT', /belongs to cluster [0-9a-f]{32} already/],
       [foreign, 'CONFLICT', /photo\.jpg/],
-      [newer, 'NEWER_FORMAT', /format 99.*install that version/],
+      [newer, 'NEWER_FORMAT', /level 99.*upgrade this host/],
       [used, 'DIRECTORY_IN_USE', /another process uses/],
     ] as const) {
       const before = everything(directory).filter((line) => !line.includes('/LOCK/'));

@@ -1,7 +1,8 @@
 /** The newest cluster map that this peer has heard of, from whichever side. */
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
-import type { ClusterMap, PeerNumber, PeerRecord } from '@holdfast/protocol';
+import { noteLevel } from '@holdfast/durable/data-version';
+import { type ClusterMap, levelOf, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
 import { DATA_NAMES } from './data-directory.ts';
 
 /** Milliseconds until a write that failed is tried again: the next map may be months away. */
@@ -120,5 +121,6 @@ export async function saveMap(dataDirectory: string, map: ClusterMap): Promise<v
 }
 
 async function writeMap(path: string, map: ClusterMap): Promise<void> {
+  await noteLevel(dirname(path), levelOf(map));
   await writeDurably(path, sealedJson(map));
 }

@@ -196,7 +196,14 @@ export function planOf(found: Findings, at: string): RecoveryPlan {
 /** The change by which the registry enters the incarnation. */
 export function registryChangeOf(cluster: ClusterIncarnation, plan: RecoveryPlan): RegistryChange {
   const shards = plan.shards.map(({ shard, members }) => ({ shard, members }));
-  return { op: 'recover-cluster', cluster, peers: plan.peers, shards };
+  // The entry goes into a log unchecked, and a replica halts at a field that it does not know.
+  const { incarnation, survivors, firstPeer } = cluster;
+  return {
+    op: 'recover-cluster',
+    cluster: { incarnation, survivors, firstPeer },
+    peers: plan.peers,
+    shards,
+  };
 }
 
 /** Throws CONFLICT or ENOSPC unless a new recovery can begin with these survivors. */

@@ -1,9 +1,10 @@
 /** A volume shard on this peer: `packages/metadata` over the state on disk. */
 import type { AppliedEntry, StateMachine } from '@holdfast/consensus';
-import { outcomeOf } from '@holdfast/metadata';
+import { checkCommand, outcomeOf, shardLevel } from '@holdfast/metadata';
 import {
   type Command,
   type CommandResult,
+  checkStoredLevel,
   decode,
   HoldfastError,
   type OperationAnswer,
@@ -11,6 +12,7 @@ import {
 } from '@holdfast/protocol';
 import type { LevelState } from '@holdfast/state-store';
 import { type DigestMark, DigestMarks } from './integrity/state-comparison.ts';
+import { whyInvalid } from './invalid-entries.ts';
 
 /**
  * Called right after each command that changed something was applied here. Each step of a batch is
@@ -56,15 +58,37 @@ export class VolumeShard implements StateMachine {
   }
 
   apply(entries: readonly AppliedEntry[]): readonly CommandResult[] {
-    const results = entries.map(({ data, index }) => {
+    const results: CommandResult[] = [];
+    let bytes = 0;
+    for (const { data, index } of entries) {
       const result = this.#applyOne(data);
+      if (result === undefined) break;
       this.#marks.applied(index, () => this.state.digest);
-      return result;
-    });
-    const last = entries.at(-1);
-    const bytes = entries.reduce((sum, { data }) => sum + data.byteLength, 0);
+      results.push(result);
+      bytes += data.byteLength;
+    }
+    const last = entries[results.length - 1];
     if (last !== undefined) this.state.setApplied(last.index, bytes);
     return results;
+  }
+
+  refusalOf(data: Uint8Array): CommandResult | undefined {
+    return whyInvalid(data, (command) => checkCommand(command, () => shardLevel(this.state)));
+  }
+
+  /** The feature level in force; undefined while the state is damaged. */
+  get level(): number | undefined {
+    try {
+      return this.state.isInvalid ? undefined : shardLevel(this.state);
+    } catch (error) {
+      if (error instanceof HoldfastError && error.code === 'CORRUPT') return undefined;
+      throw error;
+    }
+  }
+
+  /** Throws NEWER_FORMAT if the state is at a feature level that this build does not support. */
+  checkLevel(): void {
+    checkStoredLevel(`the state of shard ${this.shard}`, this.level ?? 1);
   }
 
   /** Grows whenever the state is replaced. Anything that was read across such a change is stale. */
@@ -72,14 +96,18 @@ export class VolumeShard implements StateMachine {
     return this.#installs;
   }
 
-  #applyOne(data: Uint8Array): CommandResult {
+  /** Returns undefined, and changes nothing, if this build does not know the entry. Its leader has found it valid. */
+  #applyOne(data: Uint8Array): CommandResult | undefined {
     let command: Command;
     try {
       command = decode<Command>(data);
     } catch {
-      return { ok: false, code: 'BAD_REQUEST', message: 'the command is malformed' };
+      return undefined;
     }
     const { result, isRepeated, steps } = this.#outcomeOf(command);
+    // The shape is checked first, so it need be checked again only after this refusal.
+    if (!result.ok && result.code === 'BAD_REQUEST' && whyInvalid(data, checkCommand))
+      return undefined;
     if (!result.ok || isRepeated) return result;
     for (const { timeNs, operation, answer } of steps ?? [])
       this.#notify({ ...command, timeNs, operation }, answer);
@@ -139,6 +167,7 @@ export class VolumeShard implements StateMachine {
     this.#installs++;
     await this.state.install(meta.index, stream);
     this.#installs++;
+    this.checkLevel();
     for (const listener of this.#installListeners) listener();
   }
 }

@@ -46,15 +46,46 @@ async function* streamOf(parts: readonly Uint8Array[]): AsyncGenerator<Uint8Arra
 }
 
 describe('the system shard', () => {
+  it.each([
+    ['operation', { op: 'unheard-of' }],
+    ['field', { op: 'create-volume', name: 'w', policy: { unheardOf: 1 } }],
+    ['value', { op: 'create-volume', name: 'w', policy: { access: 'unheard-of' } }],
+    ['level', { op: 'raise-level', level: 1_000, peers: [1] }],
+  ])(
+    'refuses an unknown %s as the leader, and stops before it as a follower',
+    async (_, change) => {
+      const shard = await SystemShard.open(freshPath());
+      const unknown = entry(3, change as RegistryChange);
+      expect(shard.refusalOf(volume(2).data)).toBeUndefined();
+      expect(shard.refusalOf(unknown.data)).toMatchObject({ code: 'BAD_REQUEST' });
+      expect(shard.apply([begin, volume(2), unknown, volume(4)])).toHaveLength(2);
+      expect([shard.applied, shard.state.revision]).toEqual([2, 2]);
+      await shard.close();
+    },
+  );
+
+  it('refuses to open a state of a higher level, and does not set it aside as damaged', async () => {
+    const path = freshPath();
+    const shard = await SystemShard.open(path);
+    shard.apply([begin]);
+    const change = { op: 'raise-level', level: 1_000, peers: [1] } as unknown as RegistryChange;
+    shard.state.apply({ v: 1, id: 'later', time: '', change });
+    shard.apply([volume(2)]);
+    await shard.close();
+    const onDamage = vi.fn<() => void>();
+    await expect(SystemShard.open(path, { onDamage })).rejects.toThrow(/level 1000.* upgrade/);
+    expect(onDamage).not.toHaveBeenCalled();
+  });
+
   it('answers each entry and goes on after a restart where it was', async () => {
     const path = freshPath();
     const shard = await SystemShard.open(path);
     expect(shard.applied).toBe(0);
-    const results = shard.apply([begin, volume(2), { index: 5, data: encode(null) }]);
+    const results = shard.apply([begin, volume(2), entry(5, { op: 'revoke-token', id: 'x' })]);
     expect(results.map((result) => (result.ok ? 'ok' : result.code))).toEqual([
       'ok',
       'ok',
-      'BAD_REQUEST',
+      'NOT_FOUND',
     ]);
     await shard.close();
     const again = await SystemShard.open(path);

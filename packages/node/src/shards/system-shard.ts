@@ -10,8 +10,9 @@ import {
   sealOf,
   unseal,
 } from '@holdfast/durable';
-import { decode, encode, HoldfastError } from '@holdfast/protocol';
+import { codeOf, decode, encode, HoldfastError, levelOf } from '@holdfast/protocol';
 import {
+  checkRegistryCommand,
   type RecordChange,
   type RegistryCommand,
   type RegistryResult,
@@ -28,6 +29,7 @@ import {
   unpackFrames,
 } from '@holdfast/state-store';
 import type { Level } from 'level';
+import { whyInvalid } from './invalid-entries.ts';
 
 /** The key of the record that stores the applied index and the digest of all other records. */
 const HEAD_KEY = 'head';
@@ -140,7 +142,7 @@ export class SystemShard {
     this.#onDamage = onDamage;
   }
 
-  /** Opens or makes the state at `path`; a damaged one is set aside. Throws DISK_FAILED. */
+  /** Opens or makes the state at `path`; a damaged one is set aside. Throws DISK_FAILED, NEWER_FORMAT. */
   static async open(path: string, options: SystemShardOptions = {}): Promise<SystemShard> {
     const all = { ...DEFAULTS, ...options };
     try {
@@ -153,6 +155,7 @@ export class SystemShard {
       void shard.#renewSecondCopy();
       return shard;
     } catch (cause) {
+      if (codeOf(cause) === 'NEWER_FORMAT') throw cause;
       const message = `the state of the system shard in ${path} cannot be opened: ${failureText(cause)}`;
       throw new HoldfastError('DISK_FAILED', message, { cause });
     }
@@ -194,19 +197,27 @@ export class SystemShard {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Applies entries in order; result i belongs to entry i. */
+  /** Applies entries in order; result i belongs to entry i. It stops before one that this build does not know. */
   apply(
     entries: readonly { readonly index: number; readonly data: Uint8Array }[],
   ): readonly RegistryResult[] {
-    const results = entries.map(({ data }) => this.#applyOne(data));
-    this.#applied = entries.at(-1)?.index ?? this.#applied;
+    const unknown = entries.findIndex(({ data }) => whyInvalid(data, checkRegistryCommand));
+    const known = unknown < 0 ? entries : entries.slice(0, unknown);
+    const results = known.map(({ data }) => this.#applyOne(data));
+    this.#applied = known.at(-1)?.index ?? this.#applied;
     this.#stage(this.#state.takeChanges());
     for (const listener of this.#listeners) listener(this.#state);
     return results;
   }
 
+  /** See StateMachine.refusalOf. */
+  refusalOf(data: Uint8Array): RegistryResult | undefined {
+    const level = (): number => levelOf(this.#state.cluster);
+    return whyInvalid(data, (command) => checkRegistryCommand(command, level));
+  }
+
   #applyOne(data: Uint8Array): RegistryResult {
-    // Every replica refuses a malformed entry in the same way. None may crash on it.
+    // A value of the right type may still be senseless. Every replica refuses it in the same way. None may crash on it.
     try {
       return this.#state.apply(decode<RegistryCommand>(data));
     } catch {
@@ -307,6 +318,7 @@ export class SystemShard {
         state.load(key, Uint8Array.from(value));
       }
     } catch (cause) {
+      if (codeOf(cause) === 'NEWER_FORMAT') throw cause;
       throw new HoldfastError(
         'CORRUPT',
         'the state of the system shard that the leader sent is malformed',

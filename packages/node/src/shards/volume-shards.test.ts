@@ -37,6 +37,23 @@ const LOCK = { family: 'flock', type: 'write', start: 0, end: 1, owner: 'o', pid
 afterEach(stop);
 
 describe('volume shards', () => {
+  it('appends no entry that a replica would not know, whoever proposes it', async () => {
+    const world = await start(1);
+    const { driver } = await world.cluster.leader(SHARD);
+    const operation = { op: 'set-quota', quotaBytes: 0, quotaInodes: 0 } as const;
+    const good = commandOf(INTERNAL_SESSION, 1, { operation, volume: VOLUME });
+    const commands = [
+      { ...good, v: 2 },
+      { ...good, operation: { op: 'unheard-of' } },
+      { ...good, operation: { ...operation, more: true } },
+      { ...good, operation: { op: 'prepare-level', level: 1_000 } },
+    ];
+    for (const data of [Uint8Array.of(0x92), ...commands.map(encode)])
+      expect(await driver.propose(SHARD, data)).toMatchObject({ ok: false, code: 'BAD_REQUEST' });
+    expect(await driver.propose(SHARD, encode(good))).toMatchObject({ ok: true });
+    expect(driver.halted()).toEqual([]);
+  });
+
   it('shows every session at once what another has done, staged or not', async () => {
     const on = await start(3);
     const [a, b] = [

@@ -95,6 +95,9 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'release-snapshot',
   'adopt-base-records',
   'raise-gc-watermark',
+  'prepare-level',
+  'recall-delegations',
+  'raise-level',
   'rollback-volume',
   'destroy-volume',
   'trash-volume',
@@ -181,9 +184,10 @@ export class VolumeShards {
     for (const { machine } of this.#open.values()) yield (rest) => machine.state.inspect(rest);
   }
 
-  /** The state machine of a shard, for ShardHost.openShard. */
+  /** The state machine of a shard, for ShardHost.openShard. Throws NEWER_FORMAT. */
   async openShard(shard: ShardId): Promise<StateMachine> {
     const machine = new VolumeShard(await LevelState.open(this.#store, shard));
+    machine.checkLevel();
     const recovery = new ShardRecovery(machine, this.#options);
     const service = new VolumeService(machine, { ...this.#options, takeIntents: recovery.take });
     this.#open.set(shard, { machine, service, recovery });
@@ -296,6 +300,11 @@ export class VolumeShards {
   /** The number of sessions with a lease in each shard; 0 where this peer does not lead. */
   *sessions(): Generator<readonly [ShardId, number]> {
     for (const [shard, { service }] of this.#open) yield [shard, service.leases.count];
+  }
+
+  /** The feature level of a shard, as far as the replica here has applied its log; undefined without a state. */
+  levelOf(shard: ShardId): number | undefined {
+    return this.#open.get(shard)?.machine.level;
   }
 
   /** The blocked volumes in the shards that this peer leads. */

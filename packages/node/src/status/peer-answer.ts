@@ -30,6 +30,7 @@ import type { SystemShard } from '../shards/system-shard.ts';
 import { buildsHere } from './builds.ts';
 import type { HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
+import type { HaltedReplica, ReplicaLevel } from './levels.ts';
 import { lostVolumes } from './recovery-reasons.ts';
 import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
@@ -40,7 +41,7 @@ import type { StatusReason } from './volume-reasons.ts';
 export interface StatusParts {
   readonly self: PeerNumber;
   readonly identity: Pick<Identity, 'clusterName'>;
-  readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'behind'>;
+  readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'behind' | 'halted'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly registry: Pick<Registry, 'isLeader' | 'applied'>;
   readonly systemShard: () => SystemShard | undefined;
@@ -49,6 +50,8 @@ export interface StatusParts {
   /** See VolumeShards.intentPeers. */
   readonly intentPeers: (shard: ShardId) => Promise<(readonly PeerNumber[])[]>;
   readonly blockedVolumes: () => readonly BlockedVolume[];
+  /** See VolumeShards.levelOf. */
+  readonly shardLevel: (shard: ShardId) => number | undefined;
   readonly peers: Peers;
   readonly wire: Pick<WireServer, 'callers'>;
 }
@@ -141,6 +144,10 @@ export interface PeerAnswer {
   readonly shards: readonly ShardStatus[];
   /** See ShardHost.behind. */
   readonly behind?: readonly LateMember[];
+  /** See ShardHost.halted. */
+  readonly halted?: readonly HaltedReplica[];
+  /** Of its volume shards. */
+  readonly levels?: readonly ReplicaLevel[];
   /** Volumes in the registry; absent where the system shard is not. */
   readonly volumes?: number;
   readonly condition?: PeerCondition;
@@ -195,6 +202,19 @@ export interface ConditionSource {
   readonly copies: () => readonly CopyProgress[];
 }
 
+function levelsHere(
+  { host, self, shardLevel }: StatusParts,
+  shards: readonly ShardStatus[],
+): Pick<PeerAnswer, 'halted' | 'levels'> {
+  return {
+    halted: host.halted().map((shard) => ({ shard, peer: self })),
+    levels: shards.flatMap(({ shard }) => {
+      const level = shardLevel(shard);
+      return level === undefined ? [] : [{ shard, level }];
+    }),
+  };
+}
+
 /** Schedules, backups, and restores, told in one answer. */
 const TOLD_MAX = 256;
 
@@ -222,6 +242,7 @@ export async function answerHere(
     behind: shards.flatMap(({ shard }) =>
       parts.host.behind(shard).map((peer) => ({ shard, peer })),
     ),
+    ...levelsHere(parts, here),
     blockedVolumes: parts.blockedVolumes().slice(0, TOLD_MAX),
     absentData: source.absentData().slice(0, TOLD_MAX),
     leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),

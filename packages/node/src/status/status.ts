@@ -7,6 +7,7 @@ import {
   holdingsText,
   isEmpty,
   isLeftVoting,
+  levelOf,
   type PeerHoldings,
   type PeerNumber,
   type PeerRecord,
@@ -26,6 +27,16 @@ import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
 import { failingParts, type HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
+import {
+  type HaltedReplica,
+  haltedPeers,
+  haltedReason,
+  type LevelStatus,
+  levelReminders,
+  levelStatus,
+  type ReplicaLevel,
+  refusedBuilds,
+} from './levels.ts';
 import {
   askAll,
   type ConditionSource,
@@ -82,6 +93,7 @@ export interface ClusterStatus {
   /** Of all peers that answer, and of all clients that are connected to them. */
   readonly builds: readonly RunningBuild[];
   readonly work: readonly RunningWork[];
+  readonly level: LevelStatus;
   readonly epoch: number;
   /** The peer that answers. */
   readonly answeredBy: PeerNumber;
@@ -125,13 +137,15 @@ interface StatusInput extends Silences {
   readonly lostVolumes?: readonly StatusReason[];
   readonly closedPorts?: readonly ClosedPort[];
   readonly builds?: readonly RunningBuild[];
+  readonly levels?: readonly ReplicaLevel[];
+  readonly halted?: readonly HaltedReplica[];
   /** What the others say who refuse this peer. */
   readonly refusal?: HoldfastError | undefined;
 }
 
 /** Makes the answer. `nowMs`: since the epoch. */
 export function describeCluster(input: StatusInput, nowMs = Date.now()): ClusterStatus {
-  const { map, peers, shards, trash, builds = [] } = input;
+  const { map, peers, shards, trash, halted = [] } = input;
   const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
   const missed = unreadable(input.absentData ?? [], peers);
   const stuck = blocked(input.blockedVolumes ?? []);
@@ -153,6 +167,8 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
         ]
       : [refused(input.refusal)];
   const warnings = [
+    ...haltedPeers(peers, halted),
+    ...refusedBuilds(input.builds ?? [], levelOf(map)),
     ...unanswering(input),
     ...closed.filter((port) => !leads(port)).map(closedPortReason),
     ...absent(input, missed.length > 0),
@@ -165,11 +181,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     ...thin(map),
     ...failedDisks(peers),
     ...(lost.length === 0 ? fetchedMetadata(peers) : []),
-    ...peers.flatMap((peer) => [
-      ...unrepaired(peer),
-      ...crowded(peer),
-      ...catchingUp(peer, input.behind ?? []),
-    ]),
+    ...peers.flatMap((peer) => [...unrepaired(peer), ...crowded(peer), ...catchingUp(peer, input)]),
     ...late(input.schedules),
     ...unbacked(input.backups),
     ...failing(input.backups, input.repositories),
@@ -184,9 +196,8 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     health: errors.length > 0 ? 'error' : warnings.length > 0 ? 'warning' : 'ok',
     // All else that a refused peer knows is of the past.
     reasons: [...rated('error', errors), ...rated('warning', input.refusal ? [] : warnings)],
-    reminders: rated('info', mixedBuilds(builds)),
     work: runningWork(input, moving, nowMs),
-    builds,
+    ...upgradeOf(input),
     epoch: map.epoch,
     answeredBy: input.self,
     nodes: peers,
@@ -203,7 +214,21 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
   };
 }
 
+function upgradeOf(input: StatusInput): Pick<ClusterStatus, 'reminders' | 'builds' | 'level'> {
+  const { map, builds = [], levels: replicas = [] } = input;
+  const level = levelStatus({ current: levelOf(map), peers: map.peers, builds, replicas });
+  return {
+    reminders: rated('info', [...mixedBuilds(builds), ...levelReminders(level)]),
+    builds,
+    level,
+  };
+}
+
 function refused(refusal: HoldfastError): StatusReason {
+  if (refusal.code === 'OTHER_VERSION') {
+    const message = `the other peers refuse this host: ${refusal.message}`;
+    return { code: 'host.refused', message, fix: 'upgrade this host; its data is sound' };
+  }
   if (refusal.detail['isByDate'] === true) {
     return {
       code: 'host.refused',
@@ -373,8 +398,9 @@ function unrepaired({ number, name, repair }: PeerStatus): StatusReason[] {
 /** A peer that is up, and yet could not stand in for another member of its shards. */
 function catchingUp(
   { number, name, state }: PeerStatus,
-  behind: readonly LateMember[],
+  { behind = [], halted = [] }: StatusInput,
 ): StatusReason[] {
+  if (halted.some(({ peer }) => peer === number)) return [];
   const shards = new Set(behind.filter(({ peer }) => peer === number).map(({ shard }) => shard));
   if (shards.size === 0 || state === 'down' || state === 'out') return [];
   return [
@@ -452,6 +478,8 @@ export async function clusterStatus(
     lostVolumes: told.find((answer) => answer.lostVolumes)?.lostVolumes ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
     builds: distinctBuilds(told.flatMap((answer) => answer.builds ?? [])),
+    levels: told.flatMap((answer) => answer.levels ?? []),
+    halted: told.flatMap((answer) => answer.halted ?? []),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
     closedPorts: await findClosedPorts(others),
     missedBy: await missedBy,
@@ -518,6 +546,8 @@ export function notReady(
       message: `the metadata of ${lost.length} shards was damaged here and is being fetched from other peers`,
       fix: 'nothing: it ends by itself while other members of the shards run',
     });
+  const halted = parts.host.halted();
+  if (halted.length > 0) reasons.push(haltedReason('this peer', halted));
   if (parts.map.current === undefined)
     reasons.push({
       code: 'map.absent',

@@ -208,6 +208,8 @@ export interface PartitionPlacement {
 export interface ClusterMap {
   readonly clusterId: string;
   readonly epoch: Epoch;
+  /** The feature level in force; absent: 1. See levelOf. */
+  readonly level?: number;
   readonly peers: readonly PeerRecord[];
   readonly shards: readonly ShardRecord[];
   /**

@@ -178,7 +178,7 @@ export const ERROR_TABLE = {
     503,
     14,
     'elsewhere',
-    'the other host speaks another version of the protocol',
+    'the build of a host is too old for the cluster',
   ),
   DEADLINE: row('outage', 'ETIMEDOUT', 504, 4, 'same', 'no answer within the bounded wait'),
   OVERLOADED: row('outage', 'EBUSY', 429, 8, 'same', 'a queue is full; slow down'),

@@ -331,6 +331,12 @@ export type Operation =
    * freed chunks.
    */
   | { readonly op: 'chunks-collected'; readonly places: readonly number[] }
+  /** Internal: the first step to a higher feature level. No write delegation is granted until 'raise-level'. */
+  | { readonly op: 'prepare-level'; readonly level: number }
+  /** Internal: changes nothing, but is refused with DELEGATED until the volume has no delegations. */
+  | { readonly op: 'recall-delegations' }
+  /** Internal: later entries are applied at this feature level. A lower one has no effect. CONFLICT if it was not prepared. */
+  | { readonly op: 'raise-level'; readonly level: number }
   /**
    * Internal: raises the GC watermark. From now on, unknown chunks that were made before this
    * second (see madeAtOf) are refused with CHUNK_FREED. A lower value has no effect.

@@ -4,6 +4,7 @@ import {
   type BatchStep,
   decode,
   encodeBriefly,
+  newerFormat,
   type OperationAnswer,
   type ShardId,
   type VolumeNumber,
@@ -41,6 +42,15 @@ export type LogRecord =
   | readonly ['lost', VolumeNumber]
   | readonly ['answer', request: number, OperationAnswer];
 
+const KINDS: Readonly<Record<LogRecord[0], true>> = {
+  step: true,
+  intended: true,
+  sending: true,
+  sent: true,
+  lost: true,
+  answer: true,
+};
+
 type StepRecord = readonly ['step', ShardId, VolumeNumber, Omit<LoggedStep, 'bytes'>];
 
 /**
@@ -67,6 +77,7 @@ export function framed(record: LogRecord): Uint8Array {
 
 /**
  * The record at an offset, and its size. 'end' if there is none, or the process died writing it.
+ * Throws NEWER_FORMAT for a sound record of an unknown kind.
  */
 export function recordAt(
   file: Buffer,
@@ -80,5 +91,7 @@ export function recordAt(
   if (at + bytes > file.length) return 'end';
   const body = file.subarray(at + HEAD_BYTES, at + bytes);
   if (crc32(body) !== file.readUInt32LE(at + 8)) return 'damaged';
-  return { record: decode<LogRecord>(Uint8Array.from(body)), bytes };
+  const record = decode<LogRecord>(Uint8Array.from(body));
+  if (!Object.hasOwn(KINDS, record[0])) throw newerFormat('the journal of unsent changes');
+  return { record, bytes };
 }

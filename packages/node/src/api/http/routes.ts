@@ -27,6 +27,7 @@ import { addCompleteness } from './completeness-route.ts';
 import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
 import { addFsck, type RunFsck } from './fsck-route.ts';
 import { addHistory } from './history-routes.ts';
+import { addLevel } from './level-route.ts';
 import { longCall } from './long-call.ts';
 import { addProbes, type ProbeOperations } from './probes.ts';
 import { addRecovery } from './recovery-routes.ts';
@@ -71,6 +72,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addProbes(api, operations);
   addCluster(api, operations);
   addSpace(api, operations);
+  addLevel(api, operations);
   addNodes(api, operations);
   addDrains(api, operations);
   addRecovery(api, operations.recovery);

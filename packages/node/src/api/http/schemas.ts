@@ -261,6 +261,19 @@ const BUILD = z
   })
   .meta({ id: 'Build' });
 
+/** Answer: LevelStatus. */
+export const LEVEL = z
+  .object({
+    current: z.int().describe('the feature level that the cluster has committed'),
+    highest: z.int().describe('the highest that any running build supports'),
+    obstacles: z.array(z.string()).readonly().describe('who keeps the cluster from that level'),
+    pendingShards: z
+      .array(COUNT)
+      .readonly()
+      .describe('shards that are not at the current level yet'),
+  })
+  .meta({ id: 'FeatureLevel' });
+
 /** Answer: ClusterStatus. */
 export const STATUS = z
   .object({
@@ -274,6 +287,7 @@ export const STATUS = z
       .describe('what is left to do of an upgrade; it does not count for the health'),
     builds: z.array(BUILD).readonly().describe('of all processes that run, on all hosts'),
     work: z.array(WORK).readonly().describe('what is under way'),
+    level: LEVEL,
     epoch: COUNT,
     answeredBy: z.int(),
     nodes: z.array(NODE_STATUS).readonly(),
