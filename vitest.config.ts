@@ -23,7 +23,7 @@ export default defineConfig({
           include: [
             'packages/**/src/**/*.test.ts',
             'scripts/**/*.test.ts',
-            'test/{bench,demo,model,simulation,contracts,tidy}/**/*.test.ts',
+            'test/{bench,demo,model,simulation,contracts,formats,tidy}/**/*.test.ts',
           ],
           // Only what hangs waits for so long: a busy machine is no failure.
           testTimeout: 300_000,
