@@ -170,11 +170,8 @@ async function run(options: DaemonOptions): Promise<number> {
   const failed = (error: Error): void => log.error({ event: 'metrics.failed', error });
   if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
-  reports.log.info({
-    event: 'mount.served',
-    mountpoint: options.mountpoint,
-    openFiles: server.openFiles,
-  });
+  const { mountpoint } = options;
+  reports.log.info({ event: 'mount.served', mountpoint, openFiles: server.openFiles });
   const status = await end(server, client);
   if (status === 0) noteSent(stateDirectory);
   return status;
