@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run } from '../lab/processes.ts';
 
 /** A commit of main, in full. After a release, this becomes that release's commit. */
-export const EARLIER_COMMIT = '2cd0e43f794fd71ad603b240b0e906d956591436';
+export const EARLIER_COMMIT = 'e97add1c4517448341d2c146ebc8764956528c7b';
 
 const ROOT = join(import.meta.dirname, '../..');
 
