@@ -4,7 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 /** Test files that take about a minute or more on two cores, and are too small for vitest to start them early. */
 const SLOW_FILES: ReadonlySet<string> = new Set([
   'test/model/hosts/hosts.test.ts',
-  'test/model/held.test.ts',
+  'test/model/delegated.test.ts',
   'test/model/metadata.test.ts',
   'test/applications/postgres.test.ts',
   'test/applications/trees.test.ts',

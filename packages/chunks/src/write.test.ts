@@ -118,7 +118,7 @@ it('gives the memory back when all peers have the bytes, and not when one of the
 });
 
 it.each([
-  ['has much room', true],
+  ['has much space', true],
   ['is full', false],
   ['has not answered', false],
 ])(
@@ -135,7 +135,7 @@ it.each([
     await new Promise(setImmediate);
     answers[0]?.resolve(answer(true));
     answers[1]?.resolve(answer(false));
-    if (third === 'has much room') answers[2]?.resolve(answer(true));
+    if (third === 'has much space') answers[2]?.resolve(answer(true));
     if (third === 'is full') answers[2]?.reject(new HoldfastError('ENOSPC'));
     await stored;
     await new Promise(setImmediate);

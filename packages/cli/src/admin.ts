@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { dirname, join } from 'node:path';
-import { processUsing, refuseStranger } from '@holdfast/host/data-directory';
+import { processUsing, refuseNonMember } from '@holdfast/host/data-directory';
 import {
   fromWireError,
   HoldfastError,
@@ -119,7 +119,7 @@ async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Pr
       (await refusalAfterRecovery(dataDirectory)) ??
       error
     );
-  return refuseStranger(dataDirectory).catch(({ message }: Error) => {
+  return refuseNonMember(dataDirectory).catch(({ message }: Error) => {
     throw new NoPeer('UNREACHABLE', message, { cause: error });
   });
 }

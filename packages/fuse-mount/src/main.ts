@@ -154,7 +154,7 @@ async function run(options: DaemonOptions): Promise<number> {
       stateDirectory,
       backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
       fences,
-      wishes: { clusterLocks: true },
+      features: { clusterLocks: true },
       observer: new LoggingObserver(metrics, reports, client, () => staleVolumes.changed()),
     }),
   );

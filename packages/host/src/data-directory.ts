@@ -59,14 +59,14 @@ function hex(value: number): string {
 }
 
 /** Throws what a host that is no member is told: CONFLICT when it has lost its data, UNREACHABLE when it is new. */
-export async function refuseStranger(dataDirectory: string): Promise<never> {
+export async function refuseNonMember(dataDirectory: string): Promise<never> {
   const { refuseLostMember } = await import('@holdfast/node');
   await refuseLostMember(dataDirectory);
   // Not NOT_FOUND: scripts take that for a volume or a snapshot that is not there.
   throw new HoldfastError('UNREACHABLE', noClusterIn(dataDirectory));
 }
 
-/** Resolves on a host that belongs to a cluster. On any other, it throws like {@link refuseStranger}. */
+/** Resolves on a host that belongs to a cluster. On any other, it throws like {@link refuseNonMember}. */
 export async function requireMember(dataDirectory: string): Promise<void> {
-  if (!isMember(dataDirectory)) await refuseStranger(dataDirectory);
+  if (!isMember(dataDirectory)) await refuseNonMember(dataDirectory);
 }

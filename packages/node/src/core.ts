@@ -386,7 +386,7 @@ async function openConsensus(
     spoolDirectory,
     onFatal,
     observer: consensusMetrics,
-    onTick: () => holder.leadership?.standstills.tick(),
+    onTick: () => holder.leadership?.stalls.tick(),
     onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
     onHalted: (shard, index) => log.error({ event: 'shard.halted', shard, index, message: HALTED }),

@@ -73,9 +73,9 @@ describe('a job', () => {
   it('that fails, or whose worker falls silent, is free for another, and says why', () => {
     const bench = new Bench();
     bench.begin(1);
-    bench.end(1, 'w1', `no room${'!'.repeat(1_000)}`);
+    bench.end(1, 'w1', `no space${'!'.repeat(1_000)}`);
     expect(bench.runs).toMatchObject({ failures: 1, failedAt: at(0) });
-    expect(bench.runs?.failure).toMatch(/^no room!{493}$/);
+    expect(bench.runs?.failure).toMatch(/^no space!{492}$/);
     bench.begin(1, 'w2');
     expect(bench.silence(1, 'w1')).toMatchObject(isChanged(false));
     expect(bench.silence(1, 'w2')).toMatchObject(isChanged(true));

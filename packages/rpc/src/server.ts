@@ -22,8 +22,8 @@ import {
 import {
   type PeerIdentity,
   type ShapeOf,
-  Strangers,
   type TlsMaterial,
+  UnauthenticatedConnections,
   WIRE_LIMITS,
 } from '@holdfast/wire';
 import { listenFailure } from './addresses.ts';
@@ -33,10 +33,10 @@ import { describeCertificate, verifyCertificate } from './certificates.ts';
 /** Metadata key under which an error travels whole. */
 export const ERROR_KEY = 'holdfast-error-bin';
 /** Connections that have shown no certificate: such a host joins, or asks what it needs to, and goes. */
-const STRANGERS = { connectionsMax: 64, lifeMsMax: 30_000 } as const;
+const UNAUTHENTICATED = { connectionsMax: 64, lifeMsMax: 30_000 } as const;
 /** Bytes of the one message that a stranger may send, a request to join, and how many at a time. */
-const STRANGER_MESSAGE_BYTES_MAX = 16 * 1024;
-const STRANGER_CALLS_MAX = 2;
+const UNAUTHENTICATED_MESSAGE_BYTES_MAX = 16 * 1024;
+const UNAUTHENTICATED_CALLS_MAX = 2;
 /** What OpenSSL says of a certificate whose dates do not include the present. */
 const DATE_FAULTS = new Set(['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED']);
 /** Milliseconds that calls in flight get when the server stops. */
@@ -79,11 +79,11 @@ export class RpcServer {
   readonly #options: RpcServerOptions;
   readonly #tls: TlsServer;
   readonly #sockets = new Set<TLSSocket>();
-  readonly #shakingHands = new Strangers({
-    connectionsMax: WIRE_LIMITS.strangersMax,
+  readonly #shakingHands = new UnauthenticatedConnections({
+    connectionsMax: WIRE_LIMITS.unauthenticatedMax,
     lifeMsMax: WIRE_LIMITS.handshakeMsMax,
   });
-  readonly #strangers = new Strangers(STRANGERS);
+  readonly #unauthenticated = new UnauthenticatedConnections(UNAUTHENTICATED);
   /** address:port of the strangers whose certificate TLS has refused for its dates. */
   readonly #refusedByDate = new Set<string>();
   #dates: { readonly notBefore: Date; readonly notAfter: Date };
@@ -97,9 +97,9 @@ export class RpcServer {
       'grpc.keepalive_timeout_ms': 3_000,
     });
     this.#joining = new Server({
-      'grpc.max_receive_message_length': STRANGER_MESSAGE_BYTES_MAX,
+      'grpc.max_receive_message_length': UNAUTHENTICATED_MESSAGE_BYTES_MAX,
       'grpc.max_send_message_length': 2 * LIMITS.frameBytesMax,
-      'grpc.max_concurrent_streams': STRANGER_CALLS_MAX,
+      'grpc.max_concurrent_streams': UNAUTHENTICATED_CALLS_MAX,
       'grpc-node.max_session_memory': 1,
     });
     const { ca, cert, key } = options.tls;
@@ -119,13 +119,13 @@ export class RpcServer {
     // TLS is done with by then: what the library is handed is a connection in the clear.
     const inTheClear = ServerCredentials.createInsecure();
     const members = this.server.createConnectionInjector(inTheClear);
-    const strangers = this.#joining.createConnectionInjector(inTheClear);
-    this.#tls.on('secureConnection', (socket) => this.#accept(socket, { members, strangers }));
+    const joining = this.#joining.createConnectionInjector(inTheClear);
+    this.#tls.on('secureConnection', (socket) => this.#accept(socket, { members, joining }));
   }
 
   #accept(
     socket: TLSSocket,
-    to: { readonly members: ConnectionInjector; readonly strangers: ConnectionInjector },
+    to: { readonly members: ConnectionInjector; readonly joining: ConnectionInjector },
   ): void {
     this.#shakingHands.met(socket);
     this.#sockets.add(socket);
@@ -133,13 +133,13 @@ export class RpcServer {
     socket.on('error', () => {}); // calls under way learn of it by themselves
     if (socket.authorized) to.members.injectConnection(socket);
     else {
-      this.#strangers.add(socket);
+      this.#unauthenticated.add(socket);
       if (DATE_FAULTS.has(String(socket.authorizationError))) {
         const caller = `${socket.remoteAddress}:${socket.remotePort}`;
         this.#refusedByDate.add(caller);
         socket.once('close', () => this.#refusedByDate.delete(caller));
       }
-      to.strangers.injectConnection(socket);
+      to.joining.injectConnection(socket);
     }
   }
 

@@ -20,7 +20,7 @@ export const WIRE_LIMITS = {
   /** Connections of one server: every mount and every peer has two. */
   connectionsMax: 16_384,
   /** Connections that shake hands at a time, and milliseconds for it: nobody knows yet who they are. */
-  strangersMax: 128,
+  unauthenticatedMax: 128,
   handshakeMsMax: 10_000,
   /** Bytes handed to the socket and not yet sent; beyond it segments wait. */
   unsentBytesMax: 2 * 2 ** 20,

@@ -14,7 +14,7 @@ import { GREETING, type Greeting, parseGreeting } from './greeting.ts';
 import { type PeerIdentity, type PeerRole, peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import type { LocalSocket } from './local-socket.ts';
-import { Strangers } from './strangers.ts';
+import { UnauthenticatedConnections } from './unauthenticated.ts';
 
 /**
  * Checks the whole shape of a foreign value and answers it as what it then is: every field, its type and
@@ -51,8 +51,8 @@ export class WireServer {
   readonly #greetings = new Map<WireConnection, Greeting>();
   /** All that was accepted, also while it shakes hands. */
   readonly #sockets = new Set<Socket>();
-  readonly #strangers = new Strangers({
-    connectionsMax: WIRE_LIMITS.strangersMax,
+  readonly #unauthenticated = new UnauthenticatedConnections({
+    connectionsMax: WIRE_LIMITS.unauthenticatedMax,
     lifeMsMax: WIRE_LIMITS.handshakeMsMax,
   });
   readonly #server: Server;
@@ -77,7 +77,7 @@ export class WireServer {
     this.#server.maxConnections = WIRE_LIMITS.connectionsMax;
     this.#server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
-      this.#strangers.add(socket);
+      this.#unauthenticated.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
     });
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
@@ -197,7 +197,7 @@ export class WireServer {
   }
 
   #accept(socket: TLSSocket): void {
-    this.#strangers.met(socket);
+    this.#unauthenticated.met(socket);
     if (this.#isClosing) {
       socket.destroy();
       return;

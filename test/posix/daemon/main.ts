@@ -10,7 +10,7 @@ const server = MountServer.start({
   descriptor: 3,
   fileSystem: connectFileSystem(socketPath),
   stateDirectory,
-  wishes: { clusterLocks: true },
+  features: { clusterLocks: true },
   observer: {
     onProblem: (event, fields) => console.error(`${event} ${JSON.stringify(fields)}`),
   },

@@ -31,7 +31,7 @@ export class Mounted {
     this.server = MountServer.start({
       descriptor: this.#descriptor,
       fileSystem: this.fileSystem,
-      wishes: { clusterLocks: true },
+      features: { clusterLocks: true },
       observer: {
         onRequest: (op, _seconds, errno) => this.answered.push({ op, errno }),
         onProblem: (event, fields) => this.problems.push({ event, fields }),

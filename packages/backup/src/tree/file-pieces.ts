@@ -63,11 +63,11 @@ async function* cutStretch(
         filled = rest.length;
         from = 0;
       }
-      const room = arena.subarray(
+      const target = arena.subarray(
         filled,
         Math.min(arena.length, filled + readBytes, filled + end - at),
       );
-      const count = room.length === 0 ? 0 : await file.read(room, at);
+      const count = target.length === 0 ? 0 : await file.read(target, at);
       filled += count;
       at += count;
       isAtEnd = count === 0 || at >= end;

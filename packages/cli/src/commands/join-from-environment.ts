@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { refuseStranger } from '@holdfast/host/data-directory';
+import { refuseNonMember } from '@holdfast/host/data-directory';
 import type { Log } from '@holdfast/node';
 import { HoldfastError } from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
@@ -27,11 +27,11 @@ export async function joinFromEnvironment(
     while (!isMember(dataDirectory)) await sleep(MEMBER_LOOK_MS);
   };
   try {
-    await (token === '' ? refuseStranger : refuseLostMember)(dataDirectory);
+    await (token === '' ? refuseNonMember : refuseLostMember)(dataDirectory);
   } catch (error) {
-    const isStranger =
+    const isNonMember =
       error instanceof HoldfastError && ['CONFLICT', 'UNREACHABLE'].includes(error.code);
-    if (wait !== true || !isStranger) throw error;
+    if (wait !== true || !isNonMember) throw error;
     return awaitMembership(error.message);
   }
   const peer = process.env['HOLDFAST_JOIN_PEER'] ?? '';

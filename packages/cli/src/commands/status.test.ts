@@ -68,7 +68,7 @@ describe('holdfast status', () => {
     const progress = { files: 1, bytes: 2_048, bytesExpected: 4_096 };
     const running = { host: 'h2', since: '2026-11-23T20:00:00.000Z', progress };
     const backups = [
-      { volume: 'a', isOverdue: true, job: { ...due, failures: 4, failure: 'no room' } },
+      { volume: 'a', isOverdue: true, job: { ...due, failures: 4, failure: 'no space' } },
       { volume: 'b', isOverdue: false, job: { ...due, running } },
       { volume: 'c', isOverdue: false, job: { ...due, waits: 'it is being filled' } },
     ];

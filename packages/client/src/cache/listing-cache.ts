@@ -33,7 +33,7 @@ interface Entry {
   readonly cookie: number;
   readonly ino: InodeNumber;
   /** The shard's entry, if it was under a write delegation. Its attributes are then not cached. */
-  readonly held?: DirectoryEntry | undefined;
+  readonly delegated?: DirectoryEntry | undefined;
 }
 
 /** `count` entries after a cookie. See the view 'read-directory' for `leavesDelegations`. */
@@ -72,10 +72,10 @@ export class ListingCache {
     const left = run.entries.length - first;
     if (left < count && !run.end) return undefined;
     const entries: DirectoryEntry[] = [];
-    for (const { name, cookie, ino, held } of run.entries.slice(first, first + count)) {
+    for (const { name, cookie, ino, delegated } of run.entries.slice(first, first + count)) {
       const attributes = attributesOf(ino);
       if (attributes !== undefined) entries.push({ name, cookie, attributes });
-      else if (held !== undefined && leavesDelegations === true) entries.push(held);
+      else if (delegated !== undefined && leavesDelegations === true) entries.push(delegated);
       else return undefined;
     }
     if (run.end && left <= count) return { entries, end: true };
@@ -92,7 +92,7 @@ export class ListingCache {
     for (const entry of page.entries) {
       const { name, cookie, attributes, isDelegated } = entry;
       if (cookie > last)
-        run.entries.push({ name, cookie, ino: attributes.ino, held: isDelegated && entry });
+        run.entries.push({ name, cookie, ino: attributes.ino, delegated: isDelegated && entry });
     }
     const nextCookie = page.nextCookie ?? lastCookie(run) + 1;
     // Store a new object, or lru-cache would not recompute its size.

@@ -44,7 +44,7 @@ describe('the peers that are missing for a decision', () => {
 
 describe('a majority that is silent for 3 s', () => {
   /** The leader, h1, is gone. `port`: where the host of h2 is asked whether it is there. */
-  async function look(port: number, isPatient: boolean, knocked?: Promise<unknown>) {
+  async function look(port: number, isPatient: boolean, probed?: Promise<unknown>) {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
     const { map, connections } = cluster(3, [1]);
@@ -56,7 +56,7 @@ describe('a majority that is silent for 3 s', () => {
       peer === 2 ? { call: () => answer.promise } : connections.to(peer);
     const missing = missingPeers({ map: { ...map, peers }, connections: { to } }, isPatient);
     await vi.advanceTimersByTimeAsync(1_000);
-    await knocked;
+    await probed;
     await vi.advanceTimersByTimeAsync(2_000);
     await turn();
     answer.resolve();
@@ -64,11 +64,11 @@ describe('a majority that is silent for 3 s', () => {
   }
 
   it('is waited for when its hosts take connections, unless it was missing before', async () => {
-    const knocked = Promise.withResolvers<void>();
-    await using host = createServer((socket) => socket.on('close', knocked.resolve).resume());
+    const probed = Promise.withResolvers<void>();
+    await using host = createServer((socket) => socket.on('close', probed.resolve).resume());
     await once(host.listen(0, '127.0.0.1'), 'listening');
     const { port } = host.address() as AddressInfo;
-    expect(await look(port, true, knocked.promise)).toBeUndefined();
+    expect(await look(port, true, probed.promise)).toBeUndefined();
     expect(await look(port, false)).toMatch(/h1, h2 cannot be reached/);
   });
 

@@ -1,6 +1,6 @@
 /** Finds the unreachable hosts that leave the cluster without a quorum. */
 import { type ClusterMap, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
-import { knock } from '@holdfast/wire';
+import { probePort } from '@holdfast/wire';
 
 /**
  * A running peer replies within this many ticks. We count ticks, since this process may stall too.
@@ -10,7 +10,7 @@ const TICK_MS = 100;
 /**
  * Ticks until silent peers get a TCP probe, and the total ticks they get if their hosts accept it.
  */
-const KNOCK_TICKS = 7;
+const PROBE_TICKS = 7;
 const BUSY_TICKS = 40;
 /** Milliseconds until a call times out. */
 const CALL_MS = 5_000;
@@ -56,12 +56,12 @@ export async function missingPeers(
   const over = new AbortController();
   const noteIfListening = async (peer: PeerNumber): Promise<void> => {
     const address = recordOf(peer)?.wireAddress;
-    if (address !== undefined && (await knock(address, over.signal)) === undefined)
+    if (address !== undefined && (await probePort(address, over.signal)) === undefined)
       listening.add(peer);
   };
   let ticks = 0;
   const timer = setInterval(() => {
-    if (++ticks === KNOCK_TICKS && isPatient)
+    if (++ticks === PROBE_TICKS && isPatient)
       for (const peer of silent()) void noteIfListening(peer); // it never rejects
     if (ticks >= (answered.union(listening).size >= needed ? BUSY_TICKS : ANSWER_TICKS))
       known.resolve();

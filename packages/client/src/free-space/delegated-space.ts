@@ -25,12 +25,12 @@ export class DelegatedSpace {
     this.#nowMs = nowMs;
   }
 
-  /** `held` is the volume, if all of it is delegated. `ask` flushes and queries the shard. */
+  /** `local` is the volume, if all of it is delegated. `ask` flushes and queries the shard. */
   async of(
-    held: Pick<DelegatedVolume, 'use'> | undefined,
+    local: Pick<DelegatedVolume, 'use'> | undefined,
     ask: () => Promise<VolumeSpace>,
   ): Promise<VolumeSpace> {
-    const own = held?.use;
+    const own = local?.use;
     const told = this.#told;
     const atMs = this.#nowMs();
     if (own !== undefined && told?.own.basis === own.basis && atMs - told.atMs < TOLD_MS) {

@@ -328,7 +328,7 @@ describe('changes of a volume', () => {
 
   it('are sent before anybody is told while there is no space to write them down', async () => {
     const daemon = await holding((...[, bytes]) => {
-      if (isFull) throw new RangeError('no room');
+      if (isFull) throw new RangeError('no space');
       return bytes.byteLength;
     });
     await daemon.changes.execute(create('f'), request(4));

@@ -125,15 +125,15 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
 
   read: async ({ handle, offset, length, isForCache, openFlags }, request, state) => {
     const { fileSystem, mappedPages } = state;
-    const room = Math.min(length, LIMITS.ioBytesMax, LIMITS.fileBytesMax - offset);
-    if (!(room > 0)) return EMPTY;
+    const wanted = Math.min(length, LIMITS.ioBytesMax, LIMITS.fileBytesMax - offset);
+    if (!(wanted > 0)) return EMPTY;
     if (isForCache && isForWriting(openFlags)) state.handles.refuseUnknown(handle);
     if (!isForCache) state.slowDrops.called(request.node);
     // The buffers of a direct read can be reused after the reply. Those of mapped pages are kept for comparison.
     if (!isForCache) request.doneReading = request.answered();
-    const read = () => fileSystem.read(request.node, offset, room, request);
+    const read = () => fileSystem.read(request.node, offset, wanted, request);
     const inOrder = () =>
-      state.writeOrder.readPages(request.node, { start: offset, end: offset + room }, read);
+      state.writeOrder.readPages(request.node, { start: offset, end: offset + wanted }, read);
     const data = isForCache ? mappedPages.pageIn(request.node, offset, inOrder) : read();
     const reply = { data: await data };
     if ((openFlags & OPEN_FLAG.noAccessTime) === 0) fileSystem.accessed(request.node);

@@ -30,7 +30,7 @@ export interface Agreement {
 }
 
 /** What the mount wants beyond what it always takes. */
-export interface MountWishes {
+export interface WantedFeatures {
   /** Locks are asked of the daemon and so hold across hosts; otherwise the kernel keeps them to itself. */
   readonly clusterLocks: boolean;
 }
@@ -65,14 +65,14 @@ const ACLS = INIT_FLAG.posixAcls | INIT_FLAG.setxattrExtended | INIT_FLAG.dontMa
 const NEEDED = INIT_FLAG.bigWrites | INIT_FLAG.maxPages | INIT_FLAG.atomicTruncate;
 
 /** Decides on an offer. Throws ENOTSUP when the kernel is older than Linux 5.10 or speaks another major version. */
-export function negotiate(offer: InitRequest, wishes: MountWishes): Agreement {
+export function negotiate(offer: InitRequest, features: WantedFeatures): Agreement {
   const version = `${offer.major}.${offer.minor}`;
   if (offer.major !== PROTOCOL_MAJOR || offer.minor < PROTOCOL_MINOR_MIN) {
     const message = `this kernel speaks FUSE ${version}; at least 7.${PROTOCOL_MINOR_MIN} (Linux 5.10) is needed`;
     throw new HoldfastError('ENOTSUP', message);
   }
   const acls = (offer.flags & ACLS) === ACLS ? ACLS : 0n;
-  const flags = offer.flags & (WANTED | acls | (wishes.clusterLocks ? CLUSTER_LOCKS : 0n));
+  const flags = offer.flags & (WANTED | acls | (features.clusterLocks ? CLUSTER_LOCKS : 0n));
   if ((flags & NEEDED) !== NEEDED) {
     const message = `this kernel offers FUSE ${version} without large writes or O_TRUNC in open`;
     throw new HoldfastError('ENOTSUP', message);

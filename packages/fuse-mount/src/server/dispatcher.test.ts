@@ -144,7 +144,7 @@ describe.each([
       ...state,
       descriptor: kernel.daemonEnd,
       fileSystem,
-      wishes: { clusterLocks: true },
+      features: { clusterLocks: true },
       observer: { onProblem: (event) => problems.push(event) },
       readiness,
     });

@@ -32,8 +32,8 @@ import {
   hasExtendedXattrs,
   hasPrune,
   hasResend,
-  type MountWishes,
   negotiate,
+  type WantedFeatures,
 } from '../kernel/negotiate.ts';
 import { encodeDropEntry, encodeResend } from '../kernel/notify.ts';
 import type { InitRequest, RequestHeader } from '../kernel/requests.ts';
@@ -76,7 +76,7 @@ export interface MountServerOptions {
   readonly stateDirectory?: string;
   /** Milliseconds that the keeper waited between the end of the previous daemon and the start of this one. Default: 0. */
   readonly backoffMs?: number;
-  readonly wishes: MountWishes;
+  readonly features: WantedFeatures;
   readonly observer: MountObserver;
   /** Of a mount that serves containers. */
   readonly fences?: VolumeFences | undefined;
@@ -280,7 +280,7 @@ export class MountServer {
 
   #init(body: InitRequest, header: RequestHeader): Reply {
     const offer = { ...body, flags: body.flags & ~(this.#options.withoutFlags ?? 0n) };
-    const agreement = negotiate(offer, this.#options.wishes);
+    const agreement = negotiate(offer, this.#options.features);
     const directory = this.#options.stateDirectory;
     // Save before replying: the next daemon can cope with a saved INIT that has no reply, but not with the reverse.
     if (directory !== undefined) saveInit(directory, { requestId: header.requestId, agreement });

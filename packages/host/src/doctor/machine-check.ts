@@ -3,7 +3,7 @@ import { accessSync, constants, existsSync, statfsSync } from 'node:fs';
 import { release } from 'node:os';
 import { bytesText, describeFailure } from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
-import { refuseStranger } from '../data-directory.ts';
+import { refuseNonMember } from '../data-directory.ts';
 import { type Finding, finding } from './finding.ts';
 
 /** Bytes that a data directory should have free. */
@@ -48,14 +48,14 @@ export function checkKernel(version: string): Finding {
 /** Whether the data directory belongs to a cluster and has space. */
 export async function checkData(directory: string): Promise<Finding[]> {
   const member = isMember(directory);
-  const why = member ? '' : await refuseStranger(directory).catch(describeFailure);
+  const why = member ? '' : await refuseNonMember(directory).catch(describeFailure);
   const findings = [finding('membership', member, `identity in ${directory}`, why)];
   if (existsSync(directory)) {
     const { bavail, bsize } = statfsSync(directory);
     const free = bavail * bsize;
     findings.push(
       finding(
-        'room',
+        'free space',
         free >= FREE_BYTES_MIN,
         `${bytesText(free)} free`,
         `only ${bytesText(free)} free in ${directory}; give it ${bytesText(FREE_BYTES_MIN)} or more`,

@@ -30,7 +30,7 @@ import { isOpen } from '../sessions/open-sessions.ts';
 import type { DelegatedDirectories } from './delegation-record.ts';
 import { ownDelegation, type Visitor } from './own-delegation.ts';
 
-/** A delegated directory and the session that holds the delegation. */
+/** A delegated directory and the session that has the delegation. */
 export interface SubtreeDelegation {
   readonly session: SessionId;
   readonly directory: InodeNumber;
@@ -39,7 +39,7 @@ export interface SubtreeDelegation {
 const REMOVES_NAME: ReadonlySet<Operation['op']> = new Set(['rename', 'rmdir', 'unlink']);
 
 /** The subtree delegations of open sessions in a volume. */
-export function openHolds(context: InVolume): readonly DelegatedDirectories[] {
+export function subtreeDelegations(context: InVolume): readonly DelegatedDirectories[] {
   const { delegatedDirectories } = volumeOf(context);
   return delegatedDirectories.filter(({ holder }) => isOpen(context, holder));
 }
@@ -66,29 +66,31 @@ function oneAround(
 }
 
 /**
- * The delegation among `holds` that covers an inode. None covers a removed file that the holder has
+ * The delegation among `subtrees` that covers an inode. None covers a removed file that the holder has
  * closed: it may be gone when the shard applies a batch, and others who still use it should not
  * disturb the holder.
  */
-function holdWith(
+function delegationWith(
   { transaction, volume }: InVolume,
   ino: InodeNumber,
-  holds: readonly DelegatedDirectories[],
+  subtrees: readonly DelegatedDirectories[],
 ): DelegatedPlace | undefined {
-  const hold = delegationAround({ transaction, volume }, ino, holds);
-  if (hold === undefined) return undefined;
-  return isLeftToOthers({ transaction, volume, ordinal: hold.holder }, ino) ? undefined : hold;
+  const delegation = delegationAround({ transaction, volume }, ino, subtrees);
+  if (delegation === undefined) return undefined;
+  return isLeftToOthers({ transaction, volume, ordinal: delegation.holder }, ino)
+    ? undefined
+    : delegation;
 }
 
 /** The delegation whose top is the inode itself or an ancestor of it. */
 function delegationAround(
   context: InVolume,
   ino: InodeNumber,
-  holds: readonly DelegatedDirectories[],
+  subtrees: readonly DelegatedDirectories[],
 ): DelegatedPlace | undefined {
   for (const directory of wayUp(context, ino)) {
-    const hold = holds.find(({ directories }) => directories.includes(directory));
-    if (hold !== undefined) return { holder: hold.holder, directory };
+    const delegation = subtrees.find(({ directories }) => directories.includes(directory));
+    if (delegation !== undefined) return { holder: delegation.holder, directory };
   }
   return undefined;
 }
@@ -142,24 +144,26 @@ function* inodesAt(context: InVolume, places: readonly Place[]): Generator<Inode
 
 /**
  * Whether an operation lies entirely within the session's own subtree delegations. Throws
- * DELEGATED, with the conflicting `holds`, if it touches those of other sessions.
+ * DELEGATED, with the conflicting `subtrees`, if it touches those of other sessions.
  */
 export function isInOwnDelegation(context: Visitor, operation: Operation): boolean {
-  const holds = openHolds(context);
-  if (holds.length === 0) return false;
+  const subtrees = subtreeDelegations(context);
+  if (subtrees.length === 0) return false;
   const about = aboutOf(operation);
   if (about === undefined) {
     checkDelegatedDirectories(context);
     return false;
   }
-  const around = [...inodesOf(context, about)].map((ino) => holdWith(context, ino, holds));
-  const touched = around.filter((hold) => hold !== undefined);
-  const moved = movedBy(context, operation, holds);
+  const around = [...inodesOf(context, about)].map((ino) => delegationWith(context, ino, subtrees));
+  const touched = around.filter((delegation) => delegation !== undefined);
+  const moved = movedBy(context, operation, subtrees);
   refuse(context, [...touched, ...moved].filter(isOfOthers(context)));
   // Clients return a delegated directory before they rename or remove it. Revoke any that is left,
   // so that delegations never nest.
   for (const { holder, directory } of moved) returnDirectories(context, holder, [directory]);
-  return around.every((hold) => hold !== undefined) && !setsRightsOfPart(context, operation);
+  return (
+    around.every((delegation) => delegation !== undefined) && !setsRightsOfPart(context, operation)
+  );
 }
 
 /** Whether an operation changes files, and only those in no-cache subtrees. */
@@ -196,10 +200,10 @@ function setsRightsOfPart(context: InVolume, operation: Operation): boolean {
 function movedBy(
   context: InVolume,
   operation: Operation,
-  holds: readonly DelegatedDirectories[],
+  subtrees: readonly DelegatedDirectories[],
 ): readonly DelegatedPlace[] {
   if (operation.op === 'link')
-    return placesAmong(holds, (directory) => directory === operation.ino);
+    return placesAmong(subtrees, (directory) => directory === operation.ino);
   if (!REMOVES_NAME.has(operation.op)) return [];
   const named = (aboutOf(operation)?.places ?? []).flatMap(
     (place) => findEntry(context, place)?.ino ?? [],
@@ -207,11 +211,11 @@ function movedBy(
   // Delegations never nest, so most changes need not check all of them.
   const mayBeAbove = (ino: InodeNumber): boolean =>
     inodeRecordOf(context, ino)?.kind === 'directory' &&
-    delegationAround(context, ino, holds) === undefined;
+    delegationAround(context, ino, subtrees) === undefined;
   const directories = named.filter(mayBeAbove);
   const isAround = (directory: InodeNumber): boolean =>
     directories.length > 0 && oneAround(context, directory, directories) !== undefined;
-  return placesAmong(holds, (directory) => named.includes(directory) || isAround(directory));
+  return placesAmong(subtrees, (directory) => named.includes(directory) || isAround(directory));
 }
 
 interface DelegatedPlace {
@@ -220,10 +224,10 @@ interface DelegatedPlace {
 }
 
 function placesAmong(
-  holds: readonly DelegatedDirectories[],
+  subtrees: readonly DelegatedDirectories[],
   isWanted: (directory: InodeNumber) => boolean = () => true,
 ): readonly DelegatedPlace[] {
-  return holds.flatMap(({ holder, directories }) =>
+  return subtrees.flatMap(({ holder, directories }) =>
     directories.filter(isWanted).map((directory) => ({ holder, directory })),
   );
 }
@@ -236,7 +240,7 @@ const isOfOthers =
 function refuse(context: InVolume, places: readonly DelegatedPlace[]): void {
   if (places.length === 0) return;
   throw new HoldfastError('DELEGATED', undefined, {
-    detail: { holds: delegationsAt(context, places) },
+    detail: { subtrees: delegationsAt(context, places) },
   });
 }
 
@@ -258,52 +262,54 @@ export function delegationsBelow(
 ): readonly SubtreeDelegation[] {
   const isBelow = (directory: InodeNumber): boolean =>
     top === ROOT_INODE || oneAround(context, directory, [top]) !== undefined;
-  return delegationsAt(context, placesAmong(openHolds(context), isBelow));
+  return delegationsAt(context, placesAmong(subtreeDelegations(context), isBelow));
 }
 
 /** Whether other sessions have subtree delegations in the volume. */
 export function isDelegatedToOthers(context: Visitor): boolean {
-  return openHolds(context).some(({ holder }) => holder !== context.ordinal);
+  return subtreeDelegations(context).some(({ holder }) => holder !== context.ordinal);
 }
 
 /** Throws DELEGATED while another session has a subtree delegation in the volume. */
 export function checkDelegatedDirectories(context: Visitor): void {
-  refuse(context, placesAmong(openHolds(context).filter(isOfOthers(context))));
+  refuse(context, placesAmong(subtreeDelegations(context).filter(isOfOthers(context))));
 }
 
 /**
  * Throws DELEGATED while any session, including this one, has a subtree delegation in the volume.
  */
 export function checkNothingDelegated(context: InVolume): void {
-  refuse(context, placesAmong(openHolds(context)));
+  refuse(context, placesAmong(subtreeDelegations(context)));
 }
 
 /** Throws DELEGATED while any session has a subtree delegation within `part`. */
 export function checkDelegatedIn(context: InVolume, part: NoCacheSubtree): void {
   const isIn = (directory: InodeNumber): boolean =>
     partWith(context, directory, [part]) !== undefined;
-  refuse(context, placesAmong(openHolds(context), isIn));
+  refuse(context, placesAmong(subtreeDelegations(context), isIn));
 }
 
 /** Throws DELEGATED while the inode is the top of a subtree delegation. */
 export function checkNotDelegated(context: InVolume, ino: InodeNumber): void {
   refuse(
     context,
-    placesAmong(openHolds(context), (directory) => directory === ino),
+    placesAmong(subtreeDelegations(context), (directory) => directory === ino),
   );
 }
 
 /** The subtree delegations of other sessions that must be recalled before a query is answered. */
 export function delegationsToRecall(context: Visitor, wanted: View): readonly SubtreeDelegation[] {
-  const holds = openHolds(context).filter(isOfOthers(context));
-  if (holds.length === 0) return [];
-  const seen = seenBy(context, wanted)?.map((ino) => holdWith(context, ino, holds)?.directory);
+  const subtrees = subtreeDelegations(context).filter(isOfOthers(context));
+  if (subtrees.length === 0) return [];
+  const seen = seenBy(context, wanted)?.map(
+    (ino) => delegationWith(context, ino, subtrees)?.directory,
+  );
   const listed = listedWithAttributes(wanted);
   const isSeen = (directory: InodeNumber): boolean =>
     seen === undefined ||
     seen.includes(directory) ||
     (listed !== undefined && inodeRecordOf(context, directory)?.parent === listed);
-  return delegationsAt(context, placesAmong(holds, isSeen));
+  return delegationsAt(context, placesAmong(subtrees, isSeen));
 }
 
 /** The directory of a listing that needs the attributes of all its entries. */
@@ -314,8 +320,8 @@ function listedWithAttributes(wanted: View): InodeNumber | undefined {
 }
 
 /** The tops of all subtree delegations, both directories and single files. */
-export function heldInodes(context: InVolume): ReadonlySet<InodeNumber> {
-  return new Set(openHolds(context).flatMap(({ directories }) => directories));
+export function delegatedInodes(context: InVolume): ReadonlySet<InodeNumber> {
+  return new Set(subtreeDelegations(context).flatMap(({ directories }) => directories));
 }
 
 /** The inodes that a query reports on; undefined if it may be any. */
@@ -439,6 +445,6 @@ export function ownDirectoryWith(context: Visitor, ino: InodeNumber): InodeNumbe
 
 function insideOf(context: Visitor): (ino: InodeNumber) => boolean {
   const own = ownDelegation(context);
-  const holds = own === undefined ? [] : [own];
-  return (ino) => holdWith(context, ino, holds) !== undefined;
+  const subtrees = own === undefined ? [] : [own];
+  return (ino) => delegationWith(context, ino, subtrees) !== undefined;
 }

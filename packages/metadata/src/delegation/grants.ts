@@ -6,7 +6,7 @@ import { isOpen } from '../sessions/open-sessions.ts';
 import {
   inodeRecordOf,
   isDelegatedToOthers,
-  openHolds,
+  subtreeDelegations,
   wayUp,
   withAllAround,
 } from './delegated-directories.ts';
@@ -48,11 +48,11 @@ export function delegateDirectories(
   if (context.transaction.restsOnPart(context.volume)) return undefined;
   // Unused numbers are wasted, and that must not exhaust the volume's inode numbers.
   if (nextInode > LIMITS.inodesMax / 2) return undefined;
-  const others = openHolds(context).filter(({ holder }) => holder !== ordinal);
+  const others = subtreeDelegations(context).filter(({ holder }) => holder !== ordinal);
   if (others.length >= LIMITS.delegationHoldersMax) return undefined;
   const subtrees = new OwnSubtrees(
     context,
-    others.flatMap((hold) => hold.directories),
+    others.flatMap((delegation) => delegation.directories),
   );
   if (wanted.filter((top) => subtrees.add(top)).length === 0) return undefined;
   const directories = subtrees.tops;

@@ -13,11 +13,11 @@ const PARTS = 4;
 export function leftOfQuota(context: InVolume, but = 0): QuotaGrant {
   const { quotaBytes, usedBytes, quotaInodes, usedInodes, delegatedDirectories } =
     volumeOf(context);
-  const holds = delegatedDirectories.filter(
+  const subtrees = delegatedDirectories.filter(
     ({ holder }) => holder !== but && isOpen(context, holder),
   );
   const given = (what: keyof QuotaGrant): number =>
-    holds.reduce((sum, { share }) => sum + (share?.[what] ?? 0), 0);
+    subtrees.reduce((sum, { share }) => sum + (share?.[what] ?? 0), 0);
   return {
     ...(quotaBytes > 0 && { bytes: quotaBytes - usedBytes - given('bytes') }),
     ...(quotaInodes > 0 && { inodes: quotaInodes - usedInodes - given('inodes') }),

@@ -7,7 +7,7 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { type Context, volumeOf } from '../context.ts';
-import { heldInodes } from '../delegation/delegated-directories.ts';
+import { delegatedInodes } from '../delegation/delegated-directories.ts';
 import { inodeKey, type KeyRange, listingKey, listingRange, parseKey } from '../format/keys.ts';
 import { INODE, LISTING, type ListingRecord } from '../format/records.ts';
 import { withCachingOfMany } from '../no-cache/subtrees.ts';
@@ -52,7 +52,7 @@ export async function listEntries(
   const page = scanned.slice(0, wanted);
   const end = scanned.length <= wanted;
   if (at !== undefined) return { entries: entriesOf(now, page), end };
-  const held = view.leavesDelegations === true ? heldInodes(now) : undefined;
+  const delegated = view.leavesDelegations === true ? delegatedInodes(now) : undefined;
   const keys = page.map(([key]) => key);
   const last = end ? directoryOf(now, ino).record.nextCookie : 0;
   for (let cookie = Math.max(nextCookie, after + 1); cookie < last; cookie++)
@@ -61,7 +61,7 @@ export async function listEntries(
     const entry = now.transaction.read(LISTING, key);
     return entry === undefined ? [] : [[key, entry]];
   });
-  const entries = entriesOf(now, present.slice(0, wanted), held);
+  const entries = entriesOf(now, present.slice(0, wanted), delegated);
   if (end && present.length <= wanted) return { entries, end };
   // The whole page was removed meanwhile. The kernel would take an empty page for the end, so go
   // on.
@@ -113,7 +113,7 @@ async function nameIn(
 function entriesOf(
   context: Context,
   page: readonly Placed[],
-  held?: ReadonlySet<InodeNumber>,
+  delegated?: ReadonlySet<InodeNumber>,
 ): Listing['entries'] {
   const { transaction, volume } = context;
   const withCaching = withCachingOfMany(context);
@@ -122,7 +122,7 @@ function entriesOf(
     if (record === undefined) refuseWithoutInode(context, ino);
     const attributes = withCaching(attributesOf({ ino, record }), record.parent);
     const entry = { name, cookie: parseKey(key).number, attributes };
-    return held?.has(ino) ? { ...entry, isDelegated: true as const } : entry;
+    return delegated?.has(ino) ? { ...entry, isDelegated: true as const } : entry;
   });
 }
 

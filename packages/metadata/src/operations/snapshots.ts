@@ -74,9 +74,9 @@ export function createSnapshot(
   transaction.write(PINS, pinsKey(volume), { generations: [...pins, generation] });
   // Diffs recognize a new inode by its number, so numbers granted before the snapshot must not be
   // used after it.
-  const delegatedDirectories = record.delegatedDirectories.map((held) => ({
-    ...held,
-    next: held.end,
+  const delegatedDirectories = record.delegatedDirectories.map((delegated) => ({
+    ...delegated,
+    next: delegated.end,
   }));
   changeVolume(context, {
     generation: generation + 1,

@@ -251,11 +251,11 @@ describe('snapshot schedules', () => {
     const peer = start(world, 'a');
     let isFull = true;
     world.before = (_who, step) => {
-      if (step === 'create' && isFull) throw new HoldfastError('ENOSPC', 'no room');
+      if (step === 'create' && isFull) throw new HoldfastError('ENOSPC', 'no space');
     };
     const told = (): ScheduleStatus | undefined => peer.schedules.status()[0];
     world.nowMs += HOUR;
-    await eventually('a failure', () => told()?.failure === 'no room');
+    await eventually('a failure', () => told()?.failure === 'no space');
     expect(told()).toMatchObject({ volume: 'v', keep: 'last=2', isLate: false });
     expect(await peer.value('failures_total')).toBe(1);
     world.nowMs += HOUR;

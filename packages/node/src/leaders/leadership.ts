@@ -39,7 +39,7 @@ export interface LeadershipOptions {
 
 /** Hands over what this peer leads. */
 export class Leadership {
-  readonly standstills: StallDetector;
+  readonly stalls: StallDetector;
   readonly reach = new OwnReach();
   readonly #options: LeadershipOptions;
   /** Shards led here though the disk is full, since no other voter has space. */
@@ -50,14 +50,14 @@ export class Leadership {
   readonly #short = new Map<PeerNumber, LeaderDiskSpace>();
   #slowUntilMs = 0;
 
-  constructor(options: LeadershipOptions, standstills = new StallDetector()) {
-    this.standstills = standstills;
+  constructor(options: LeadershipOptions, stalls = new StallDetector()) {
+    this.stalls = stalls;
     this.#options = options;
   }
 
   /** See LeaderDiskSpace.isSlow. */
   get isSlow(): boolean {
-    return performance.now() < this.#slowUntilMs || this.standstills.isUnsteady;
+    return performance.now() < this.#slowUntilMs || this.stalls.isUnsteady;
   }
 
   /** See DriverOptions.onSlowDisk. */
@@ -101,7 +101,7 @@ export class Leadership {
     if (this.#options.isDraining()) return this.handOver({ mayWait: true });
     const led = this.#led();
     if (led.length === 0) return;
-    if (this.standstills.keepsStopping) return this.#leaveStoppingPeer(led);
+    if (this.stalls.keepsStopping) return this.#leaveStoppingPeer(led);
     const isShort = (await this.#options.spaceHere()).freeBytes < WRITE_BACK_FREE_BYTES;
     for (const shard of led) {
       if (isShort && (await this.#leaveShortDisk(shard))) return;

@@ -5,10 +5,10 @@ import { StallDetector } from './stall-detector.ts';
 /** Peer 0 of three, which leads one shard. `gapsMs` lay between its ticks. */
 function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } = {}) {
   let nowMs = 0;
-  const standstills = new StallDetector(() => ({ nowMs, processorMs: isWorking ? nowMs : 0 }));
+  const stalls = new StallDetector(() => ({ nowMs, processorMs: isWorking ? nowMs : 0 }));
   for (const ms of [0, ...gapsMs]) {
     nowMs += ms;
-    standstills.tick();
+    stalls.tick();
   }
   const tries: number[] = [];
   const space = { isFull: false, freeBytes: 2 ** 31 };
@@ -29,7 +29,7 @@ function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } 
     isUp: () => true,
     isDraining: () => false,
   };
-  const leadership = new Leadership(options as unknown as LeadershipOptions, standstills);
+  const leadership = new Leadership(options as unknown as LeadershipOptions, stalls);
   return { leadership, tries };
 }
 

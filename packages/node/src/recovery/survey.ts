@@ -2,7 +2,7 @@
 import { codeOf, HoldfastError, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
 import { type Peers, RPC } from '@holdfast/rpc';
 import { mapInParallel, pause } from '@holdfast/waiting';
-import { knock } from '@holdfast/wire';
+import { probePort } from '@holdfast/wire';
 import type { AddressBook } from '../membership/address-book.ts';
 import { type Findings, findingsOf, isUnfinished, type PeerSurvey } from './plan.ts';
 import type { Survivor } from './survivor.ts';
@@ -91,7 +91,7 @@ function unlessSilent({ name }: PeerRecord, error: unknown): undefined {
 /** A peer that is busy, stopped by a signal or has a wrong clock is not lost. */
 async function refuseListening(parts: SurveyParts, peer: PeerRecord): Promise<void> {
   const address = addressOf(parts, peer);
-  if ((await knock(address, AbortSignal.timeout(ANSWER_MS_MAX))) !== undefined) return;
+  if ((await probePort(address, AbortSignal.timeout(ANSWER_MS_MAX))) !== undefined) return;
   throw new HoldfastError(
     'CONFLICT',
     `${peer.name} may not be lost: something takes connections at ${address}, but does not answer as that peer; see the log there, and stop Holdfast on that host if you give it up`,

@@ -4,7 +4,7 @@ import { type CommandResult, type ErrorCode, HoldfastError, type UsedBy } from '
 
 /** The detail of a DELEGATED refusal: what blocks the request. */
 export interface Refusal extends UsedBy {
-  readonly holds: readonly SubtreeDelegation[];
+  readonly subtrees: readonly SubtreeDelegation[];
 }
 
 /** Whether something has to be recalled first. */

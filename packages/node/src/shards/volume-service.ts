@@ -435,11 +435,11 @@ export class VolumeService {
         await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
       this.#delegator.queried(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
-      const holds = conflictingDelegations(this.#shard.state, call);
-      writers = writer === undefined ? holds.map((hold) => hold.session) : [writer];
+      const subtrees = conflictingDelegations(this.#shard.state, call);
+      writers = writer === undefined ? subtrees.map((subtree) => subtree.session) : [writer];
       if (!writers.every((one) => this.#willConfirm(one, call))) {
         if ('isAhead' in view && view.isAhead) return { entries: [], end: false };
-        const detail = writer === undefined ? { holds } : { sessions: [writer] };
+        const detail = writer === undefined ? { subtrees } : { sessions: [writer] };
         throw new HoldfastError('DELEGATED', undefined, { detail });
       }
       try {
@@ -549,13 +549,13 @@ export class VolumeService {
         if (!isDelegated(error) || leftMs <= 0 || signal?.aborted === true) throw error;
         // A blocking session may have ended since, and would never answer a recall.
         if (releases !== this.#recalls.releases) continue;
-        const { sessions = [], usedBy, holds = [] } = error.detail as Partial<Refusal>;
+        const { sessions = [], usedBy, subtrees = [] } = error.detail as Partial<Refusal>;
         const how = { waitMs: leftMs, signal };
         if (usedBy !== undefined)
           await waitUntilLeft(this.#callbacks, { volume, refusal: error, ...how });
         else if (sessions.length > 0) await this.#recalls.wait({ volume }, sessions, how);
         if (releases !== this.#recalls.releases) continue;
-        await this.#recalls.waitForDirectories(volume, holds, how);
+        await this.#recalls.waitForDirectories(volume, subtrees, how);
       }
     }
   }

@@ -7,12 +7,12 @@ import type { CallBackResult, OwnReach } from '../leaders/own-reach.ts';
 import type { AddressBook } from '../membership/address-book.ts';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { Log } from '../process/log.ts';
-import { knockBriefly, tryWirePort } from './closed-ports.ts';
+import { probeBriefly, tryWirePort } from './closed-ports.ts';
 
 /** Milliseconds between two rounds: while all is well, and else. */
 const CALM_MS = 5_000;
 const ALERT_MS = 2_000;
-/** Milliseconds for a peer to show who it is, as long as a knock takes at most; and for the whole call back. */
+/** Milliseconds for a peer to show who it is, as long as a probe takes at most; and for the whole call back. */
 const GREETING_MS = 1_500;
 const CALL_BACK_MS = 4_000;
 /** Peers asked in one round. */
@@ -31,14 +31,14 @@ export interface ReachParts {
 export async function reaches(
   parts: ReachParts,
   peer: PeerNumber,
-  trySecondPort = knockBriefly,
+  trySecondPort = probeBriefly,
 ): Promise<CallBackResult> {
   const [first, second] = [parts.book.of(peer, 'grpcAddress'), parts.book.of(peer, 'wireAddress')];
   if (first === undefined || second === undefined) return undefined;
-  const knocks = [knockBriefly(first), trySecondPort(second)].map(
+  const probes = [probeBriefly(first), trySecondPort(second)].map(
     async (why) => (await why) === undefined,
   );
-  return (await Promise.all([...knocks, mayBeThere(parts, peer)])).every(Boolean);
+  return (await Promise.all([...probes, mayBeThere(parts, peer)])).every(Boolean);
 }
 
 /** Any call will do: the certificate is checked first. */

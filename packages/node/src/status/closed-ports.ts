@@ -1,7 +1,7 @@
 /** Finds peers whose port for chunks and metadata is closed, or gets no large packets. Heartbeats notice neither. */
 
 import type { PeerRecord } from '@holdfast/protocol';
-import { dropsLargePackets, knock } from '@holdfast/wire';
+import { dropsLargePackets, probePort } from '@holdfast/wire';
 import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
@@ -27,15 +27,15 @@ export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<Clo
   return (await Promise.all(found)).flat();
 }
 
-/** Like {@link knock}, within 1.5 s. */
-export function knockBriefly(address: string): Promise<string | undefined> {
-  return briefly(({ signal }) => knock(address, signal));
+/** Like {@link probePort}, within 1.5 s. */
+export function probeBriefly(address: string): Promise<string | undefined> {
+  return briefly(({ signal }) => probePort(address, signal));
 }
 
-/** Like {@link knockBriefly}, but large packets must get there too. */
+/** Like {@link probeBriefly}, but large packets must get there too. */
 export async function tryWirePort(address: string): Promise<string | undefined> {
   const [why, drops] = await Promise.all([
-    knockBriefly(address),
+    probeBriefly(address),
     briefly((times) => dropsLargePackets(address, times)),
   ]);
   return drops ? DROPS : why;

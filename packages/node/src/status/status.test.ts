@@ -187,14 +187,14 @@ describe('the health of a cluster', () => {
   it('is a warning while a schedule of snapshots is late, with why', () => {
     const one = { volume: 'db', schedule: '0 * * * *', keep: 'last=1', isLate: true };
     const madeAt = '2026-11-23T20:00:00.000Z';
-    const late = { ...one, madeAt, failure: 'no room' };
+    const late = { ...one, madeAt, failure: 'no space' };
     const peers = [peer(1), peer(2), peer(3)];
     expect(lookWith([late, { ...one, isLate: false }], ...peers)).toMatchObject({
       health: 'warning',
       reasons: [
         {
           code: 'schedule.late',
-          message: expect.stringMatching(/'db' .* since 2026-11-23T20.* two were due: no room/),
+          message: expect.stringMatching(/'db' .* since 2026-11-23T20.* two were due: no space/),
           fix: expect.stringMatching(/snapshot ls db/),
         },
       ],
@@ -263,7 +263,7 @@ describe('the health of a cluster', () => {
   });
 
   it('is a warning when backups by schedule fail again and again, or a repository is damaged', () => {
-    const job = { schedule: '0 * * * *', failures: 2, failure: 'no room' };
+    const job = { schedule: '0 * * * *', failures: 2, failure: 'no space' };
     const verification = { at: '2026-01-01T00:00:00.000Z', readShare: 1, problems: 0 };
     const lookFor = (failures: number, problems: number): ClusterStatus => {
       const backups = [{ volume: 'v', isOverdue: false, job: { ...job, failures } }];
@@ -276,7 +276,7 @@ describe('the health of a cluster', () => {
     expect(lookFor(2, 0)).toMatchObject({ health: 'ok' });
     expect(lookFor(3, 1).reasons).toMatchObject(
       [
-        { code: 'backup.failing', message: /volume 'v' failed 3 times, the last time: no room/ },
+        { code: 'backup.failing', message: /volume 'v' failed 3 times, the last time: no space/ },
         { code: 'backup.failing', message: /verification of repository 'r'/ },
         { code: 'backup.damaged', message: /repository 'r' has 1 problems/ },
       ].map((reason) => ({ ...reason, message: expect.stringMatching(reason.message) })),

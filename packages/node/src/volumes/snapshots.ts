@@ -38,7 +38,7 @@ export interface VolumeSnapshotsOptions {
 }
 
 /** How a snapshot is taken. */
-export interface SnapshotWishes {
+export interface SnapshotRequest {
   /** Its time, nanoseconds since the epoch; tells one request from another. */
   readonly timeNs?: bigint | undefined;
   /** Of one that was received: what it was sent as. */
@@ -80,7 +80,7 @@ export class VolumeSnapshots {
   async create(
     volume: MeantVolume,
     name?: string,
-    { timeNs = nowNs(), origin, byFiller = false, since: given }: SnapshotWishes = {},
+    { timeNs = nowNs(), origin, byFiller = false, since: given }: SnapshotRequest = {},
   ): Promise<Snapshot> {
     if (name !== undefined && scheduledTime(name) !== undefined) {
       throw new HoldfastError(
@@ -269,7 +269,7 @@ export class VolumeSnapshots {
       timeNs = nowNs(),
       byFiller = false,
       since: given,
-    }: Omit<SnapshotWishes, 'origin'> & { readonly force: boolean },
+    }: Omit<SnapshotRequest, 'origin'> & { readonly force: boolean },
   ): Promise<Snapshot> {
     const record = await this.#volume(volume);
     const since = given ?? (await this.#generation(record));

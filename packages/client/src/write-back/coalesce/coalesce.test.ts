@@ -1,4 +1,4 @@
-/** What becomes of single cases. That the shard comes to the same files is checked at random by test/model/held.test.ts. */
+/** What becomes of single cases. That the shard comes to the same files is checked at random by test/model/delegated.test.ts. */
 import {
   type Attributes,
   type ChunkId,

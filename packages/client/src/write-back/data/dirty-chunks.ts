@@ -152,7 +152,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     // Copy before any wait, because the caller may reuse its buffer once it has the promise.
     const own = this.#buffers.copyOf(bytes);
     const chunk = writer.newChunk(policy);
-    await this.#room(own.length, policy, signal);
+    await this.#waitForMemory(own.length, policy, signal);
     // Check again: the space reservation covers the dirty chunks, not all writers queued after
     // them.
     const isNoted = writer.hasAmpleSpace(policy) && this.#files.add({ chunk, bytes: own, policy });
@@ -175,7 +175,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     const policy = await policyOf(volume);
     if (this.#files === undefined || !writer.hasAmpleSpace(policy)) return undefined;
     const chunk = writer.newChunk(policy);
-    await this.#room(GROWN_BYTES_MAX, policy, signal);
+    await this.#waitForMemory(GROWN_BYTES_MAX, policy, signal);
     const file = this.#files.grow(chunk, policy);
     if (file === undefined) {
       this.#freed(GROWN_BYTES_MAX);
@@ -369,17 +369,21 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
    * Waits until `bytes` more may be dirty, and counts them. Throws the error that keeps other
    * chunks from being stored, and EINTR.
    */
-  async #room(bytes: number, policy: CopyPolicy, signal: AbortSignal | undefined): Promise<void> {
+  async #waitForMemory(
+    bytes: number,
+    policy: CopyPolicy,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
     while (this.#windowOf(policy).isFull || this.#dirtyBytes + bytes > LIMITS.dirtyBytesMax) {
       for (const [chunk, dirty] of this.#dirty) if (dirty.hasFailed) this.#begin(chunk, dirty);
-      const room = Promise.withResolvers<void>();
-      const interrupt = (): void => room.reject(new HoldfastError('EINTR'));
-      this.#waiting.set(room, policy.minReplicas);
+      const freed = Promise.withResolvers<void>();
+      const interrupt = (): void => freed.reject(new HoldfastError('EINTR'));
+      this.#waiting.set(freed, policy.minReplicas);
       signal?.addEventListener('abort', interrupt, { once: true });
       try {
-        await room.promise;
+        await freed.promise;
       } finally {
-        this.#waiting.delete(room);
+        this.#waiting.delete(freed);
         signal?.removeEventListener('abort', interrupt);
       }
     }

@@ -167,8 +167,8 @@ export function serveRegistry(
     if (importer !== undefined) checkActsFor(peer, importer, 'import the volume there');
     return created(volumes, name, { policy, beginning });
   });
-  onChange('registry.volume-remove', REMOVE, async ({ name, number, force, ...wishes }) => {
-    return volumes.remove({ name, number }, force, wishes);
+  onChange('registry.volume-remove', REMOVE, async ({ name, number, force, ...how }) => {
+    return volumes.remove({ name, number }, force, how);
   });
   onChange('registry.volume-attach', ATTACH, async ({ name, host, attempt }, peer) => {
     checkActsFor(peer, host);
@@ -235,13 +235,9 @@ function serveSnapshots(
   onChange: RegisterMethod,
   { registry, snapshots }: RegistryServiceOptions,
 ): void {
-  onChange(
-    'registry.snapshot-create',
-    NEW_SNAPSHOT,
-    async ({ volume, number, name, ...wishes }) => {
-      return { snapshot: await snapshots.create({ name: volume, number }, name, wishes) };
-    },
-  );
+  onChange('registry.snapshot-create', NEW_SNAPSHOT, async ({ volume, number, name, ...how }) => {
+    return { snapshot: await snapshots.create({ name: volume, number }, name, how) };
+  });
   on('registry.snapshot-since', OF_VOLUME, async ({ volume, number }) => {
     registry.assertLeader();
     return snapshots.since({ name: volume, number });
@@ -254,8 +250,8 @@ function serveSnapshots(
     registry.assertLeader();
     return { snapshot: await snapshots.measure({ name: volume, number }, name) };
   });
-  onChange('registry.snapshot-rollback', ROLLBACK, async ({ volume, number, name, ...wishes }) => {
-    return { snapshot: await snapshots.rollBack({ name: volume, number }, name, wishes) };
+  onChange('registry.snapshot-rollback', ROLLBACK, async ({ volume, number, name, ...how }) => {
+    return { snapshot: await snapshots.rollBack({ name: volume, number }, name, how) };
   });
   onChange(
     'registry.snapshot-remove',

@@ -7,7 +7,7 @@ import fastifySwagger from '@fastify/swagger';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { listenFailure } from '@holdfast/rpc';
 import { verifyCertificate } from '@holdfast/rpc/certificates';
-import { Strangers, type TlsMaterial, WIRE_LIMITS } from '@holdfast/wire';
+import { type TlsMaterial, UnauthenticatedConnections, WIRE_LIMITS } from '@holdfast/wire';
 import fastify, { type FastifyRequest } from 'fastify';
 import {
   jsonSchemaTransform,
@@ -46,12 +46,12 @@ export async function listenTls(
     handshakeTimeout: WIRE_LIMITS.handshakeMsMax,
   } as const;
   const server = fastify({ ...LIMITED, https });
-  const strangers = new Strangers({
-    connectionsMax: WIRE_LIMITS.strangersMax,
+  const unauthenticated = new UnauthenticatedConnections({
+    connectionsMax: WIRE_LIMITS.unauthenticatedMax,
     lifeMsMax: WIRE_LIMITS.handshakeMsMax,
   });
-  server.server.on('connection', (socket: Socket) => strangers.add(socket));
-  server.server.on('secureConnection', (socket) => strangers.met(socket));
+  server.server.on('connection', (socket: Socket) => unauthenticated.add(socket));
+  server.server.on('secureConnection', (socket) => unauthenticated.met(socket));
   const api = server.withTypeProvider<ZodTypeProvider>() as unknown as Api;
   await complete(api, operations, (request) => callerByCertificate(request, access));
   try {

@@ -120,8 +120,8 @@ export function addSnapshots(api: Api, snapshots: VolumeSnapshots): void {
   };
   api.post(`${all}/:snapshot/rollback`, { schema: rollback }, async ({ params, query, body }) => {
     const volume = { name: params.name, number: query.number };
-    const wishes = { force: body.force, since: query.since };
-    return { snapshot: shown(await snapshots.rollBack(volume, params.snapshot, wishes)) };
+    const how = { force: body.force, since: query.since };
+    return { snapshot: shown(await snapshots.rollBack(volume, params.snapshot, how)) };
   });
   const remove = {
     ...about,

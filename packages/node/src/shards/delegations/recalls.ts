@@ -80,17 +80,17 @@ export class DelegationRecalls {
    */
   async waitForDirectories(
     volume: VolumeNumber,
-    holds: readonly SubtreeDelegation[],
+    subtrees: readonly SubtreeDelegation[],
     o: Patience,
   ): Promise<void> {
-    const holders = [...new Set(holds.map(({ session }) => session))];
+    const holders = [...new Set(subtrees.map(({ session }) => session))];
     const releases = this.#releases;
     if (holders.length > 1)
       await this.wait({ volume }, holders, { ...o, waitMs: Math.min(o.waitMs, CACHES_FIRST_MS) });
     // A session that has ended meanwhile would never answer.
     if (releases !== this.#releases) return;
     await Promise.all(
-      holds.map(({ session, directory }) => this.wait({ volume, directory }, [session], o)),
+      subtrees.map(({ session, directory }) => this.wait({ volume, directory }, [session], o)),
     );
   }
 

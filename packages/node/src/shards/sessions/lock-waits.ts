@@ -128,7 +128,7 @@ export class LockWaits {
   awaitedOf({ session, volume }: Pick<Command, 'session' | 'volume'>): readonly AwaitedLock[] {
     const isHeld = (call: LockWaitCall): boolean =>
       writerToAsk(this.#state, call) === session ||
-      conflictingDelegations(this.#state, call).some((hold) => hold.session === session);
+      conflictingDelegations(this.#state, call).some((subtree) => subtree.session === session);
     const locks = new Map<string, AwaitedLock>();
     for (const { call } of [...this.#files.values()].flat()) {
       if (call.volume !== volume || locks.size >= AWAITED_MAX) continue;

@@ -6,7 +6,7 @@ import { hostAndPortOf, lookUpPeer } from './host-names.ts';
  * Why no connection to host:port is taken, such as ECONNREFUSED; 'no answer' when `signal` ends the wait. Undefined when it
  * is taken, which a kernel does however busy the process is. Never throws.
  */
-export function knock(address: string, signal: AbortSignal): Promise<string | undefined> {
+export function probePort(address: string, signal: AbortSignal): Promise<string | undefined> {
   return new Promise<string | undefined>((resolve) => {
     const socket = connect({ ...hostAndPortOf(address), lookup: lookUpPeer, signal }, () => {
       socket.destroy();

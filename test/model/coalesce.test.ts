@@ -73,7 +73,7 @@ async function seenOf(shard: TestShard): Promise<unknown> {
   return { ...volume, attributes, bytes, names };
 }
 
-it('a shard that gets only the net effect of a batch shows the same as one that gets each step', async () => {
+it('a shard that gets a coalesced batch shows the same as one that gets each step', async () => {
   for (let seed = SEED; seed < SEED + RUNS; seed++) {
     const [each, net] = [new TestShard(), new TestShard()];
     const steps: AnsweredStep[] = [];

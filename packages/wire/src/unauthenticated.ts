@@ -1,15 +1,15 @@
 /** Limits connections that have not shown a certificate yet. */
 import type { Socket } from 'node:net';
 
-/** Bounds of {@link Strangers}. */
-export interface StrangerLimits {
+/** Bounds of {@link UnauthenticatedConnections}. */
+export interface UnauthenticatedLimits {
   /** Connections at a time. */
   readonly connectionsMax: number;
   /** Milliseconds that one may last. */
   readonly lifeMsMax: number;
 }
 
-interface Stranger {
+interface Connection {
   readonly socket: Socket;
   readonly address: string;
   readonly timer: NodeJS.Timeout;
@@ -20,11 +20,11 @@ interface Stranger {
  * none lasts. Above the bound the oldest is cut off, of the address that has the most: whoever floods a
  * port crowds out himself before he crowds out others.
  */
-export class Strangers {
-  readonly #limits: StrangerLimits;
-  readonly #known = new Map<string, Stranger>();
+export class UnauthenticatedConnections {
+  readonly #limits: UnauthenticatedLimits;
+  readonly #known = new Map<string, Connection>();
 
-  constructor(limits: StrangerLimits) {
+  constructor(limits: UnauthenticatedLimits) {
     this.#limits = limits;
   }
 
@@ -38,12 +38,12 @@ export class Strangers {
     const timer = setTimeout(() => socket.destroy(), this.#limits.lifeMsMax);
     timer.unref();
     const address = socket.remoteAddress ?? '';
-    const stranger = { socket, address, timer };
+    const connection = { socket, address, timer };
     const name = nameOf(socket);
-    this.#known.set(name, stranger);
+    this.#known.set(name, connection);
     socket.once('close', () => {
       clearTimeout(timer);
-      if (this.#known.get(name) === stranger) this.#known.delete(name);
+      if (this.#known.get(name) === connection) this.#known.delete(name);
     });
   }
 
@@ -61,7 +61,7 @@ export class Strangers {
 
   #crowdOut(): void {
     const byAddress = Map.groupBy(this.#known.values(), ({ address }) => address);
-    let most: readonly Stranger[] = [];
+    let most: readonly Connection[] = [];
     for (const some of byAddress.values()) if (some.length > most.length) most = some;
     const oldest = most[0];
     if (oldest === undefined) return;
