@@ -490,6 +490,15 @@ describe('Docker volumes on three hosts', () => {
       async () => (await where()) !== undefined && (await count()) > 10,
       120_000,
     );
+    const inspect = ['exec', '-T', 'holdfast', 'holdfast', 'volume', 'inspect', 'state'];
+    await waitFor(
+      'the report of its container',
+      async () =>
+        /keeper\.1\.\w+ on h[23]\nservices: +keeper\n/.test(
+          (await compose(host(1), inspect)).stdout,
+        ),
+      60_000,
+    );
     const first = (await where()) ?? '';
     const acknowledged = await count();
     await lab.host(first).powercut();

@@ -39,6 +39,7 @@ export class HistoryStore {
   readonly #options: HistoryStoreOptions;
   readonly #last = new LastReports();
   readonly #saving = new Semaphore(1);
+  #hasDirectory = false;
   #forecasts = new Map<string, number>();
 
   private constructor(options: HistoryStoreOptions) {
@@ -124,9 +125,12 @@ export class HistoryStore {
 
   #inDirectory(work: () => Promise<void>): Promise<void> {
     return this.#saving.run(async () => {
-      await mkdir(this.#options.directory, 0o700).catch((error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EEXIST') throw error;
-      });
+      // Only once. When the disk is lost, the data directory must stay empty for the host to join again.
+      if (!this.#hasDirectory)
+        await mkdir(this.#options.directory, 0o700).catch((error: NodeJS.ErrnoException) => {
+          if (error.code !== 'EEXIST') throw error;
+        });
+      this.#hasDirectory = true;
       await work();
     });
   }

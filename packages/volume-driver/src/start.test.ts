@@ -12,6 +12,7 @@ import {
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { ReportRoute } from '@holdfast/history/reports/reporter';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type RunningVolumeDriver, startVolumeDriver } from './start.ts';
 import { FakeEngine } from './testing/fake-engine.ts';
@@ -35,7 +36,11 @@ describe('the volume driver on its socket', () => {
   let log: QuietLog;
   const running: RunningVolumeDriver[] = [];
 
-  const start = async (host: string, engineSocket = ''): Promise<RunningVolumeDriver> => {
+  const start = async (
+    host: string,
+    engineSocket = '',
+    more = {},
+  ): Promise<RunningVolumeDriver> => {
     const driver = await startVolumeDriver({
       backend,
       host,
@@ -45,6 +50,7 @@ describe('the volume driver on its socket', () => {
       mountRoot,
       engineSocket,
       patienceMs: 0,
+      ...more,
     });
     running.push(driver);
     return driver;
@@ -79,6 +85,25 @@ describe('the volume driver on its socket', () => {
     expect(await ask('h1', 'Capabilities', {})).toEqual({ Capabilities: { Scope: 'global' } });
     expect(await ask('h1', 'Capabilities')).toEqual({ Capabilities: { Scope: 'global' } });
     expect(await ask('h1', 'List')).toEqual({ Volumes: [] });
+  });
+
+  it('reports the containers and services that use its volumes', async (context) => {
+    if (obstacle !== undefined) context.skip(obstacle);
+    const engineSocket = join(folder, 'docker.sock');
+    const engine = new FakeEngine(engineSocket, 'holdfast');
+    await engine.start();
+    context.onTestFinished(() => engine.stop());
+    engine.running.add('v1');
+    const first = await start('h1', engineSocket);
+    await ask('h1', 'Create', { Name: 'v1' });
+    await ask('h1', 'Mount', { Name: 'v1', ID: 'a' });
+    // A driver reports at its start, and then only after five seconds.
+    await first.close();
+    const send = vi.fn<ReportRoute['send']>().mockResolvedValue({});
+    await start('h1', engineSocket, { reports: { map: () => ({ peers: [{ number: 1 }] }), send } });
+    await expect
+      .poll(() => send.mock.lastCall?.[1].containers, { timeout: 60_000 })
+      .toEqual([{ volume: 'v1', name: 'shop_db.1.x', service: 'shop_db' }]);
   });
 
   it('answers 200 with a plugin media type, and Err in place of a status', async () => {

@@ -82,7 +82,12 @@ export class FakeEngine {
       Driver: this.#driver,
     }));
     return [
-      { Id: 'a', Mounts: mounts },
+      {
+        Id: 'a',
+        Names: ['/web/link', '/shop_db.1.x'],
+        Labels: { 'com.docker.swarm.service.name': 'shop_db' },
+        Mounts: mounts,
+      },
       { Id: 'b', Mounts: [{ Type: 'volume', Name: 'foreign', Driver: 'local' }] },
     ];
   }
