@@ -1,11 +1,10 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants, existsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { Probe } from '../posix/support/probe.ts';
@@ -27,10 +26,12 @@ describe('a volume that one host at a time may use', () => {
     return one;
   };
   /** Runs a line of the shell in a process that has the name of a database server. */
-  const asServer = async (name: string, line: string): Promise<void> => {
+  const asServer = async (name: string, line: string): Promise<ChildProcess> => {
     const program = join(cluster.root, name);
     await fs.symlink('/bin/sh', program);
-    await promisify(execFile)(program, ['-c', line]);
+    const server = spawn(program, ['-c', line]);
+    onTestFinished(() => void server.kill());
+    return server;
   };
   const socketOf = (host: number): string => join(cluster.root, `${host}.sock`);
   const call = async (
@@ -94,7 +95,7 @@ describe('a volume that one host at a time may use', () => {
       expect(await call(host, 'Mount', 'both')).toHaveProperty('Mountpoint');
     await fs.mkdir(path(1));
     await using data = await fs.open(path(1, 'PG_VERSION'), 'w');
-    await asServer('postgres', `echo 1 >${path(1, 'postmaster.pid')}`);
+    await once(await asServer('postgres', `echo 1 >${path(1, 'postmaster.pid')}`), 'exit');
     await until('the refusal', async () => (await codeOf(fs.readdir(path(0)))) !== 'done');
     await data.write('18\n');
     await data.sync();
@@ -109,10 +110,18 @@ describe('a volume that one host at a time may use', () => {
     for (const directory of ['copy', 'redis']) await fs.mkdir(path(0, directory));
     for (const name of ['PG_VERSION', 'postmaster.pid'])
       await fs.writeFile(path(0, 'copy', name), '');
-    await asServer('redis-server', `test ! -e ${path(1, 'redis', 'dump.rdb')}`);
+    // Like Redis, it keeps no file open.
+    const server = await asServer(
+      'redis-server',
+      `test -e ${path(1, 'redis', 'dump.rdb')}; read end`,
+    );
     const inspect = (): Promise<string> => cluster.peer(0).holdfast('volume', 'inspect', 'files');
     await until('the new access', async () => (await inspect()).includes('because'));
     expect(await inspect()).toMatch(/because Redis/);
+    expect(await codeOf(fs.readdir(path(0, 'redis')))).toBe('EBUSY');
+    server.stdin?.end('\n');
+    await once(server, 'exit');
+    expect(await fs.readdir(path(0, 'redis'))).toEqual([]);
   });
 
   it('is not what an empty volume becomes when its first host stops in the middle of the copy', {

@@ -68,6 +68,8 @@ export interface ClusterClientOptions {
   readonly host?: string;
   /** Whether this host is being upgraded now. Shards then wait longer for the journal's next process. */
   readonly isUpgrading?: () => boolean;
+  /** See OpenVolumesOptions.isInUse. */
+  readonly isInUse?: (volume: VolumeNumber) => boolean;
   /** Who may enter the list of volumes where the kernel checks it. Default: everybody. */
   readonly listAccess?: ListAccess;
   /** Called with the reason when a shard has refused acknowledged changes. */
@@ -332,6 +334,7 @@ export class ClusterClient {
           return policy ? volumes.writeBack.mayGather(node, policy.minReplicas) : false;
         },
       },
+      isInUse: this.#options.isInUse,
       onChangesLost: this.#options.onChangesLost,
       onSessionEnded: (ended) => this.#sessionEnds.ended(ended),
     });

@@ -19,7 +19,7 @@ import {
 } from '@holdfast/protocol';
 import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/waiting';
 import pino from 'pino';
-import { DatabaseServers, type ServerFile } from './daemon/database-servers.ts';
+import { DatabaseServers, RunningServers, type ServerFile } from './daemon/database-servers.ts';
 import { MountMetrics } from './daemon/metrics.ts';
 import { serveMetrics } from './daemon/metrics-socket.ts';
 import { type DaemonOptions, parseDaemonOptions } from './daemon/options.ts';
@@ -59,6 +59,8 @@ const DAMAGED = "what was not synced is lost, and open files are stale; test thi
 
 const log = pino(logFormat('mount', 'info'), logOutput(process.stderr));
 
+const runningServers = new RunningServers();
+
 /** Metrics count every failed request. The log gets only the first failure of each interval, with a count. */
 class LoggingObserver implements MountObserver {
   readonly #metrics: MountMetrics;
@@ -83,7 +85,8 @@ class LoggingObserver implements MountObserver {
   }
 
   onServerFile(file: ServerFile): void {
-    this.#databases.noticed(file);
+    // A backup or an upload may have the same names, and must not take the volume from programs on other hosts.
+    if (runningServers.add(file)) this.#databases.noticed(file);
   }
 
   onRequest(op: string, seconds: number, errno: number, bytes: number, volume: number): void {
@@ -121,6 +124,7 @@ async function run(options: DaemonOptions): Promise<number> {
     dataDirectory: options.dataDirectory,
     addresses: options.addresses,
     journalDirectory,
+    isInUse: (volume) => runningServers.runIn(volume),
     isUpgrading: () => holderOf(stateDirectory) !== undefined,
     onChangesLost: (volume, error) => reports.log.error({ event: 'changes.lost', volume, error }),
     onChangesDamaged: (where) =>

@@ -42,6 +42,8 @@ export interface OpenVolumesOptions {
   readonly chunks: Pick<FileDataOptions, 'sink' | 'source' | 'cacheBytes' | 'usesWriteBack'>;
   /** The volumes' records in the registry. */
   readonly records: Volumes;
+  /** Whether this host must keep a volume with access 'single', although no file is open there. */
+  readonly isInUse?: ((volume: VolumeNumber) => boolean) | undefined;
   /** Called with the reason when a shard has refused acknowledged changes. */
   readonly onChangesLost?: ((volume: VolumeNumber, reason: unknown) => void) | undefined;
   /** Called with the volumes of a shard that has ended the session. */
@@ -265,8 +267,10 @@ export class OpenVolumes {
     notice: Extract<SessionNotice, { question: string }>,
   ): Promise<boolean> {
     const { volume } = notice;
-    if (notice.notice === 'volume-wanted')
-      return notice.isAttached || this.at({ shard, volume }).leaving.leave();
+    if (notice.notice === 'volume-wanted') {
+      if (notice.isAttached || this.#options.isInUse?.(volume) === true) return true;
+      return this.at({ shard, volume }).leaving.leave();
+    }
     await this.invalidations.lockWanted({ volume, ino: notice.ino });
     await this.get(volume)?.changes.sync();
     return false;

@@ -10,6 +10,7 @@ import {
   isServerProcess,
   type NodeReference,
   ROOT_INODE,
+  type VolumeNumber,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/waiting';
 import { processNameOf } from '../device/caller.ts';
@@ -22,6 +23,30 @@ export interface ServerFile {
   readonly directory: NodeReference;
   readonly name: string;
   readonly pid: number;
+}
+
+/**
+ * The servers that have started in each volume. Redis keeps no file open, so this is all that keeps its host from leaving a
+ * volume with access 'single' when it is used without Docker's driver.
+ */
+export class RunningServers {
+  readonly #threads = new Map<VolumeNumber, Set<number>>();
+
+  /** Records the thread if it is a server's, and returns whether it is. */
+  add({ directory, pid }: ServerFile): boolean {
+    if (!isServerProcess(processNameOf(pid))) return false;
+    this.#threads.set(directory.volume, this.#livingIn(directory.volume).add(pid));
+    return true;
+  }
+
+  runIn(volume: VolumeNumber): boolean {
+    return this.#livingIn(volume).size > 0;
+  }
+
+  #livingIn(volume: VolumeNumber): Set<number> {
+    const threads = [...(this.#threads.get(volume) ?? [])];
+    return new Set(threads.filter((pid) => isServerProcess(processNameOf(pid))));
+  }
 }
 
 /** Notifies the cluster of the database servers that run on this host. */
@@ -37,12 +62,10 @@ export class DatabaseServers {
   }
 
   /**
-   * If the thread is a server's, the directory is a data directory, and nobody has chosen the volume's access, this host gets
+   * Call for a server's thread. If the directory is a data directory, and nobody has chosen the volume's access, this host gets
    * the volume to itself. The server does not wait for that, and an outage only delays it.
    */
   noticed(file: ServerFile): void {
-    // A backup or an upload may have the same names, and must not take the volume from programs on other hosts.
-    if (!isServerProcess(processNameOf(file.pid))) return;
     const { directory } = file;
     const key = `${directory.volume}:${directory.ino}`;
     if (this.#underWay.has(key)) return;

@@ -36,7 +36,7 @@ export interface SizedChunk {
 export type LostBlocks = Map<ChunkId, ReadonlySet<number>>;
 
 /** What the check of a volume's chunks has found so far. */
-export interface Findings {
+export interface ChunkFindings {
   readonly counts: CheckedChunks;
   readonly lost: LostBlocks;
   /** Names of peers whose answer is missing. */
@@ -44,7 +44,7 @@ export interface Findings {
 }
 
 /** The findings before the first chunk. */
-export function noFindings(): Findings {
+export function noFindings(): ChunkFindings {
   const copies = { goodCopies: 0, repairedCopies: 0, unrepairedCopies: 0, uncheckedCopies: 0 };
   return { counts: { chunks: 0, bytes: 0, ...copies }, lost: new Map(), silentPeers: new Set() };
 }
@@ -86,7 +86,7 @@ export class ChunkChecker {
   }
 
   /** Checks and repairs a batch, and adds to `findings`. Throws the shard's outages, and the signal's reason. */
-  async check(batch: ChunkBatch, findings: Findings): Promise<void> {
+  async check(batch: ChunkBatch, findings: ChunkFindings): Promise<void> {
     const { counts } = findings;
     const first = await this.#survey(batch, batch.chunks, 'replicas');
     counts.chunks += first.length;
@@ -114,7 +114,7 @@ export class ChunkChecker {
     }
   }
 
-  #noteSilent({ silentPeers }: Findings, isMeant: (peer: PeerRecord) => boolean): void {
+  #noteSilent({ silentPeers }: ChunkFindings, isMeant: (peer: PeerRecord) => boolean): void {
     for (const peer of this.#parts.map().peers) if (isMeant(peer)) silentPeers.add(peer.name);
   }
 

@@ -17,7 +17,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { AbsentDataParts } from '../peer-removal/absent-data.ts';
-import { ChunkChecker, type Findings, noFindings, type SizedChunk } from './chunk-checker.ts';
+import { ChunkChecker, type ChunkFindings, noFindings, type SizedChunk } from './chunk-checker.ts';
 import { damagedFiles } from './damaged-files.ts';
 import type { QueryVersion } from './paths.ts';
 
@@ -90,7 +90,7 @@ class FsckRun {
   readonly #checker: ChunkChecker;
   readonly #batchBytes: number;
   /** By volume. Clones need those of their origins. */
-  readonly #findings = new Map<VolumeNumber, Findings>();
+  readonly #findings = new Map<VolumeNumber, ChunkFindings>();
   /** Shards that did not answer. Each of their volumes would wait for them again. */
   readonly #outages = new Map<ShardId, HoldfastError>();
 

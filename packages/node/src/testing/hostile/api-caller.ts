@@ -26,7 +26,7 @@ interface Parts {
 }
 
 /** One host that calls the API. */
-export class ApiCaller {
+export class HostileApiCaller {
   readonly #port: number;
   readonly #tls: TlsMaterial;
 

@@ -20,7 +20,7 @@ import { createRequest, issue, type KeyPair, newSerial } from '@holdfast/rpc/cer
 import { type TlsMaterial, WireClient } from '@holdfast/wire';
 import { mutants, withChanges } from '@holdfast/wire/testing/mutations';
 import { TestCluster } from '../peers.ts';
-import { ApiCaller } from './api-caller.ts';
+import { HostileApiCaller } from './api-caller.ts';
 import { sendNonsense } from './raw-bytes.ts';
 import { controlSamples, type Sample, wireSamples } from './samples.ts';
 
@@ -135,12 +135,12 @@ class Attacker {
   readonly name: string;
   readonly #wire: WireClient;
   readonly #rpc: RpcClient;
-  readonly #api: ApiCaller;
+  readonly #api: HostileApiCaller;
   readonly #samples: readonly SampleOf[];
 
   private constructor(
     name: string,
-    clients: { readonly wire: WireClient; readonly rpc: RpcClient; readonly api: ApiCaller },
+    clients: { readonly wire: WireClient; readonly rpc: RpcClient; readonly api: HostileApiCaller },
     samples: readonly SampleOf[],
   ) {
     this.name = name;
@@ -166,7 +166,7 @@ class Attacker {
       tls: role === undefined ? { ca: tls.ca } : tls,
     });
     const { wire: server, ports } = cluster.peer('n1').core;
-    const api = new ApiCaller(ports.admin, tls);
+    const api = new HostileApiCaller(ports.admin, tls);
     const samples = withAll(controlSamples(volume), Object.values(RPC)).map(through('control'));
     if (role !== undefined) {
       samples.push(...withAll(wireSamples(volume), server.methods).map(through('wire')));
