@@ -8,7 +8,7 @@ import { onFreshHosts, pathOf, WAYS, type Way } from './ways.ts';
 
 /** The pages that are followed on the same hosts after the guide of a way. */
 const SEQUELS: Readonly<Record<Way, readonly string[]>> = {
-  container: ['upgrade', 'check', 'recover', 'replace-host', 'leaving'],
+  container: ['upgrade', 'check', 'export-offline', 'recover', 'replace-host', 'leaving'],
   stack: ['upgrade', 'recover'],
   plugin: ['recover'],
   systemd: ['upgrade', 'compose', 'database', 'recover'],

@@ -99,6 +99,7 @@ const ROOMS = [
   'recovery',
   'history',
   'api',
+  'offline',
 ];
 
 const sources = filesBelow(['packages'], ['.ts']);

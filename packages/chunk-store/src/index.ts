@@ -12,4 +12,5 @@ export {
   type Verified,
 } from './service.ts';
 export type { ReservationLimits } from './space-reservations.ts';
+export { StoppedStore, type StoppedStoreOptions } from './stopped-store.ts';
 export { ChunkStore, type ListedChunk } from './store.ts';

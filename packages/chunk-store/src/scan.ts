@@ -125,7 +125,7 @@ async function recordAt(
 }
 
 /** Offset of the next head that is sound, if any. */
-async function nextRecord(
+export async function nextRecord(
   file: FileHandle,
   from: number,
   witness: string,

@@ -10,5 +10,6 @@ export type {
   ShardHost,
   StateMachine,
 } from './shard-host.ts';
+export { readStoppedLog, type StoppedLog } from './stopped-log.ts';
 export { GrpcRaftTransport } from './transport.ts';
 export { Wal } from './wal.ts';

@@ -71,8 +71,16 @@ export async function recover(
   readBack: ReadBack,
   cacheBytesMax: number,
 ): Promise<Recovered> {
-  const replay = new Replay(readBack);
-  const segments: Segment[] = [];
+  return replaySegments(disk, new Replay(readBack), [], cacheBytesMax);
+}
+
+/** {@link recover}, into `replay` and `segments`. When it throws, they have what came before the damage. */
+export async function replaySegments(
+  disk: LogDisk,
+  replay: Replay,
+  segments: Segment[],
+  cacheBytesMax: number,
+): Promise<Recovered> {
   let end = 0;
   let tornBytes = 0;
   const candidates = await openCandidates(disk);
@@ -80,6 +88,7 @@ export async function recover(
     const { header, file } = segment;
     const bytes = bufferOf(await file.read(0, header.length));
     replay.beginSegment(header, segments.at(-1)?.header);
+    segments.push(segment);
     end = replay.batches(bytes, header);
     const isLast = i === candidates.length - 1;
     const damagedEnd = lastNonZero(bytes) + 1;
@@ -92,7 +101,6 @@ export async function recover(
       const tail = [bytes.subarray(lastBatch, end), new Uint8Array(tornBytes)];
       await makeDurable(file, tail, lastBatch);
     }
-    segments.push(segment);
     evictAbove(replay.groups, cacheBytesMax);
   }
   replay.finish();
@@ -212,7 +220,8 @@ function firstBadPart(bytes: Buffer, start: number, salt: number): { from: numbe
   }
 }
 
-class Replay {
+/** Builds the groups' logs from the records of segments, in order. */
+export class Replay {
   readonly groups = new Map<number, GroupLog>();
   readonly #readBack: ReadBack;
   /** Groups whose first records here are not the first of their log: a mark that reaches up to them must still come. */

@@ -82,6 +82,7 @@ export {
   repeatedBatch,
 } from './sessions/open-sessions.ts';
 export { homeOf, treeShownBy } from './snapshots/trees.ts';
+export { type VolumeOfShard, volumesOfShard } from './snapshots/volume-list.ts';
 export { DecodedRecords } from './state/decoded-records.ts';
 export { MemoryState } from './state/memory-state.ts';
 export { SortedKeys } from './state/sorted-keys.ts';

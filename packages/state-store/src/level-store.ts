@@ -135,6 +135,14 @@ export class LevelStore {
     }
   }
 
+  /**
+   * Opens or makes the database at `path` without looking for damage, to save what is left of a copy.
+   * Reads of damaged records throw CORRUPT. Throws what level does.
+   */
+  static async openAsItIs(path: string): Promise<LevelStore> {
+    return new LevelStore(path, await openDatabase(path), {});
+  }
+
   /** Nothing is read or written any more. */
   get isClosed(): boolean {
     return this.#isClosed;

@@ -21,6 +21,7 @@ export { StageFiles } from './stage-files.ts';
 export { isReservedName } from './stage-names.ts';
 export { syncFileSystem } from './system-calls.ts';
 export { VolumeCopyPlace } from './volume-copy-place.ts';
+export type { ReadableFileSystem } from './volume-read.ts';
 export { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';
 export { VolumeSource } from './volume-source.ts';
 export { isBeingFilled, VolumeStage } from './volume-stage.ts';

@@ -6,9 +6,24 @@ import {
   type RequestContext,
 } from '@holdfast/protocol';
 
+/** The calls of a file system that reading a tree needs. */
+export type ReadableFileSystem = Pick<
+  FileSystem,
+  | 'lookup'
+  | 'getAttributes'
+  | 'readDirectory'
+  | 'readLink'
+  | 'listXattrs'
+  | 'getXattr'
+  | 'open'
+  | 'read'
+  | 'dataRanges'
+  | 'release'
+>;
+
 /** A file of the namespace that is open for reading, and on whose behalf each request is. */
 interface OpenFile {
-  readonly fileSystem: FileSystem;
+  readonly fileSystem: Pick<FileSystem, 'read'>;
   readonly node: NodeReference;
   readonly context: () => RequestContext;
 }

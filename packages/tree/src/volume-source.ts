@@ -2,7 +2,6 @@
 import {
   type Attributes,
   codeOf,
-  type FileSystem,
   HoldfastError,
   type InodeNumber,
   isGoneError,
@@ -15,7 +14,7 @@ import {
 import type { ByteRange, Xattr } from './entry.ts';
 import type { SourceEntry, SourceFile, TreeSource } from './source.ts';
 import { isStageName } from './stage-names.ts';
-import { readInto } from './volume-read.ts';
+import { type ReadableFileSystem, readInto } from './volume-read.ts';
 
 /** Targets of symbolic links that are asked for at a time. */
 const TARGETS_MAX = 16;
@@ -64,14 +63,14 @@ type Attempt = <T>(step: () => Promise<T>) => Promise<T>;
 
 class VolumeFile implements SourceFile {
   readonly size: number;
-  readonly #fileSystem: FileSystem;
+  readonly #fileSystem: ReadableFileSystem;
   readonly #node: NodeReference;
   readonly #context: RequestContext;
   readonly #isSparse: boolean;
   readonly #attempt: Attempt;
 
   constructor(
-    fileSystem: FileSystem,
+    fileSystem: ReadableFileSystem,
     file: { node: NodeReference; attributes: Attributes },
     context: RequestContext,
     attempt: Attempt,
@@ -132,14 +131,14 @@ interface VolumeSourceOptions {
 
 /** A {@link TreeSource} over a directory of the namespace. It reads as root and needs no mount. */
 export class VolumeSource implements TreeSource {
-  readonly #fileSystem: FileSystem;
+  readonly #fileSystem: ReadableFileSystem;
   readonly #root: NodeReference;
   readonly #context: RequestContext;
   readonly #device: VolumeNumber;
   readonly #isSnapshot: boolean;
 
   constructor(
-    fileSystem: FileSystem,
+    fileSystem: ReadableFileSystem,
     root: NodeReference,
     { signal, device = root.volume, isSnapshot = false }: VolumeSourceOptions = {},
   ) {

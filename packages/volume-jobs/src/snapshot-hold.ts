@@ -87,7 +87,10 @@ export function presentOf({ number }: VolumeRecord): NodeReference {
 }
 
 /** Whether the root of a volume, or of a snapshot, has the hidden directory of a receive, a restore or an import. */
-export async function isIncomplete(fileSystem: FileSystem, root: NodeReference): Promise<boolean> {
+export async function isIncomplete(
+  fileSystem: Pick<FileSystem, 'lookup' | 'readDirectory'>,
+  root: NodeReference,
+): Promise<boolean> {
   const receiving = await fileSystem
     .lookup(root, RECEIVING_NAME, asRoot())
     .catch((error: unknown) => {
@@ -99,7 +102,7 @@ export async function isIncomplete(fileSystem: FileSystem, root: NodeReference):
 
 /** The name of the stage in the root of a volume, or of a snapshot; undefined when it has none. */
 export async function stageIn(
-  fileSystem: FileSystem,
+  fileSystem: Pick<FileSystem, 'readDirectory'>,
   root: NodeReference,
 ): Promise<string | undefined> {
   // A stage is older than all beside it.

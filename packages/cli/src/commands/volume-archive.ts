@@ -10,10 +10,11 @@ import {
   outputOf,
   STANDARD_STREAM,
 } from '@holdfast/volume-jobs/archive-files';
-import type { TransferReport } from '@holdfast/volume-jobs/archive-volume';
+import type { ExportRequest, TransferReport } from '@holdfast/volume-jobs/archive-volume';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
+import { EXIT } from '../failures.ts';
 import type { Output } from '../output.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
 import { parseCount, parseSize } from '../sizes.ts';
@@ -23,7 +24,9 @@ import { Warnings } from '../warnings.ts';
 const PROGRESS_MS = 2_000;
 
 interface ExportCommandOptions {
-  readonly output: string;
+  readonly output?: string;
+  readonly offline?: readonly string[];
+  readonly keepDamaged?: boolean;
   readonly sparse: boolean;
   readonly format?: ArchiveFormat;
 }
@@ -45,36 +48,86 @@ export function addVolumeArchive(volume: Command): void {
   addImport(volume);
 }
 
+const ABOUT_OFFLINE = `
+With --offline it needs no cluster, and changes nothing in the directories. Without a volume it lists the volumes and snapshots
+that they have. Without -o it writes a tar archive to standard output. What cannot be read is named, and the exit status is then 1.`;
+
 function addExport(volume: Command): void {
   volume
-    .command('export <volume[@snapshot]>')
+    .command('export [volume[@snapshot]]')
     .description('write a volume as it is now, or a snapshot, into a tar or zip archive')
-    .requiredOption(
+    .option(
       '-o, --output <file>',
       'the archive (.tar, .tar.gz, .tar.zst or .zip), - for standard output',
       outputOf,
     )
     .addOption(formatOption('format of the archive, if the name of the file does not tell'))
     .option('--no-sparse', 'write holes as zeros; needed for the tar of BusyBox and Alpine')
-    .action(async (name: string, options: ExportCommandOptions, command: Command) => {
+    .option('--offline <directory...>', 'read the data directories of stopped peers')
+    .option('--keep-damaged', 'with --offline: include damaged files, with zeros for what is lost')
+    .addHelpText('after', ABOUT_OFFLINE)
+    .action(async (name: string | undefined, options: ExportCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const format = options.format ?? formatOfName(options.output);
-      if (format === undefined)
-        throw new HoldfastError(
-          'BAD_REQUEST',
-          `'${options.output}' does not show the format; add --format with one of ${ARCHIVE_FORMATS.join(', ')}`,
-        );
-      await checkOutput(options.output);
-      const request = { name, output: options.output, format, sparse: options.sparse };
+      if (options.offline !== undefined) return runOffline(name, options.offline, options, output);
+      if (name === undefined) command.error("missing required argument 'volume[@snapshot]'");
+      if (options.output === undefined)
+        command.error("required option '-o, --output <file>' not specified");
+      if (options.keepDamaged) command.error("option '--keep-damaged' needs '--offline'");
+      const request = await exportRequest(name, options.output, options);
       const { exportVolume } = await import('@holdfast/volume-jobs/archive-volume');
       const counts = await transfer(dataDirectory, output, (client, report) =>
         exportVolume(client, request, report),
       );
-      const facts = { volume: name, format, ...counts };
-      // Standard output may be the archive: then the result goes where progress goes.
-      if (options.output === STANDARD_STREAM) output.progress(summary('exported', name, counts));
-      else output.result(facts, () => [summary('exported', name, counts)]);
+      printExport(output, request, counts);
     });
+}
+
+async function exportRequest(
+  name: string,
+  output: string,
+  { format = formatOfName(output), sparse }: Pick<ExportCommandOptions, 'format' | 'sparse'>,
+): Promise<ExportRequest> {
+  if (format === undefined)
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      `'${output}' does not show the format; add --format with one of ${ARCHIVE_FORMATS.join(', ')}`,
+    );
+  await checkOutput(output);
+  return { name, output, format, sparse };
+}
+
+function printExport(
+  output: Output,
+  { name, format, output: archive }: ExportRequest,
+  counts: ArchiveCounts,
+  losses: { readonly facts: object; readonly lines: readonly string[] } = { facts: {}, lines: [] },
+): void {
+  const lines = [summary('exported', name, counts), ...losses.lines];
+  // Standard output may be the archive: then the result goes where progress goes.
+  if (archive === STANDARD_STREAM) for (const line of lines) output.progress(line);
+  else output.result({ volume: name, format, ...counts, ...losses.facts }, () => lines);
+}
+
+async function runOffline(
+  name: string | undefined,
+  directories: readonly string[],
+  options: ExportCommandOptions,
+  output: Output,
+): Promise<void> {
+  const { exportFromDirectories, listOffline, lossesOf } = await import('./volume-offline.ts');
+  return reporting(output, async (report) => {
+    const reading = { directories, output, signal: report.signal };
+    if (name === undefined && options.output === undefined) return listOffline(reading);
+    if (name === undefined)
+      throw new HoldfastError('BAD_REQUEST', 'name the volume, before --offline');
+    const { output: file = STANDARD_STREAM, keepDamaged: keepsDamaged = false } = options;
+    const defaults = file === STANDARD_STREAM ? ({ format: 'tar' } as const) : {};
+    const request = await exportRequest(name, file, { ...defaults, ...options });
+    const result = await exportFromDirectories(reading, { ...request, keepsDamaged }, report);
+    const losses = lossesOf(result);
+    printExport(output, request, result.counts, losses);
+    if (losses.lines.length > 0) process.exitCode = EXIT.failure;
+  });
 }
 
 function addImport(volume: Command): void {
@@ -142,17 +195,29 @@ function summary(
   return `volume ${name} ${what}: ${countText(entries, 'entry', 'entries')}, ${bytesText(bytes)} of files, ${bytesText(archiveBytes)} of archive`;
 }
 
-/** Runs a transfer with a client of its own; SIGINT, SIGTERM and SIGHUP stop it in order. */
+/** Runs a transfer with a client of its own. */
 async function transfer(
   dataDirectory: string,
   output: Output,
   run: (client: ClusterClient, report: TransferReport) => Promise<ArchiveCounts>,
 ): Promise<ArchiveCounts> {
-  const warnings = new Warnings(output);
-  let nextMs = performance.now() + PROGRESS_MS;
   const client = await connectToCluster(dataDirectory);
   try {
-    return await run(client, {
+    return await reporting(output, (report) => run(client, report));
+  } finally {
+    await client.close();
+  }
+}
+
+/** Runs work that prints its progress and warnings; SIGINT, SIGTERM and SIGHUP stop it in order. */
+async function reporting<T>(
+  output: Output,
+  run: (report: TransferReport) => Promise<T>,
+): Promise<T> {
+  const warnings = new Warnings(output);
+  let nextMs = performance.now() + PROGRESS_MS;
+  try {
+    return await run({
       signal: stopReason((signal) => `stopped by ${signal}; nothing is left behind`),
       onWarning: (path, text) => warnings.add(path, text),
       onProgress: ({ entries, bytes }) => {
@@ -163,6 +228,5 @@ async function transfer(
     });
   } finally {
     warnings.end();
-    await client.close();
   }
 }

@@ -1,0 +1,86 @@
+/** Reads chunks from the segment files of a stopped peer, without writing to them. */
+import { type FileHandle, open } from 'node:fs/promises';
+import { readAroundBadSectors } from '@holdfast/durable';
+import { readChecked } from '@holdfast/durable/checksummed-blocks';
+import { type ChunkId, isWithheld } from '@holdfast/protocol';
+import { decodeGap, decodeHead, RECORD_ALIGNMENT, recordBytes } from './record.ts';
+import { nextRecord } from './scan.ts';
+import { SegmentFiles } from './segment-files.ts';
+
+/** Where the head of a record lies. */
+interface RecordPlace {
+  readonly path: string;
+  readonly offset: number;
+}
+
+/** What {@link StoppedStore.open} works with. */
+export interface StoppedStoreOptions {
+  /** A file on the same disk that is not empty: see unlessBadSector. */
+  readonly witness: string;
+  /** Called after each segment with the number of those that were read, and of all. */
+  readonly onProgress: (segments: number, all: number) => void;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * The chunks in a directory, found by the heads of their records: the index may be behind or
+ * damaged. Tombstones are ignored, because a chunk never changes and old bytes are still right.
+ */
+export class StoppedStore {
+  readonly #places = new Map<ChunkId, RecordPlace[]>();
+
+  private constructor() {}
+
+  /** Passes over what cannot be read. Throws the signal's reason, and when the process lacks rights, memory or descriptors. */
+  static async open(directory: string, options: StoppedStoreOptions): Promise<StoppedStore> {
+    const store = new StoppedStore();
+    const files = new SegmentFiles(directory, 0);
+    const segments = (await files.list().catch(unreadable)) ?? [];
+    for (const [at, segment] of segments.entries()) {
+      options.signal.throwIfAborted();
+      await store.#scan(files.path(segment), options.witness).catch(unreadable);
+      options.onProgress(at + 1, segments.length);
+    }
+    return store;
+  }
+
+  async #scan(path: string, witness: string): Promise<void> {
+    await using file = await open(path, 'r');
+    const { size } = await file.stat();
+    const bytes = Buffer.alloc(RECORD_ALIGNMENT);
+    for (let offset = 0; offset + RECORD_ALIGNMENT <= size; ) {
+      await readAroundBadSectors(file, bytes, offset, witness);
+      const head = decodeHead(bytes);
+      if (head?.kind === 'chunk')
+        this.#places.set(head.chunk, [{ path, offset }, ...(this.#places.get(head.chunk) ?? [])]);
+      const length = head === undefined ? decodeGap(bytes) : recordBytes(head.length);
+      if (length !== undefined) offset += length;
+      else offset = (await nextRecord(file, offset + RECORD_ALIGNMENT, witness)) ?? size;
+    }
+  }
+
+  /** Bytes [offset, offset + length) of a chunk, from any record in which they match their checksums. */
+  async read(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array | undefined> {
+    for (const place of this.#places.get(chunk) ?? []) {
+      const bytes = await readAt(place, { offset, length }).catch(unreadable);
+      if (bytes?.length === length) return bytes;
+    }
+    return undefined;
+  }
+}
+
+async function readAt(
+  { path, offset }: RecordPlace,
+  range: { readonly offset: number; readonly length: number },
+): Promise<Uint8Array | undefined> {
+  await using file: FileHandle = await open(path, 'r');
+  const bytes = Buffer.alloc(RECORD_ALIGNMENT);
+  await file.read(bytes, 0, RECORD_ALIGNMENT, offset);
+  const head = decodeHead(bytes);
+  return head && (await readChecked(file, { ...head, offset: offset + RECORD_ALIGNMENT }, range));
+}
+
+/** A failing disk must not keep the rest from being read. A shortage or a lack of rights says nothing about the data. */
+function unreadable(error: unknown): undefined {
+  if (isWithheld(error)) throw error;
+}

@@ -1,0 +1,194 @@
+/** Reads volumes from the data directories of stopped peers, without a cluster. */
+import { mkdtemp, realpath, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { shardLogs } from '@holdfast/consensus';
+import {
+  BaseMemory,
+  type PartialClonesParts,
+  type VolumeOfShard,
+  viewWithBase,
+  volumesOfShard,
+} from '@holdfast/metadata';
+import {
+  type ChunkId,
+  describeFailure,
+  HoldfastError,
+  INTERNAL_SESSION,
+  type ShardId,
+  SYSTEM_SHARD,
+  type View,
+  type ViewAnswers,
+} from '@holdfast/protocol';
+import { type RebuiltShard, ShardReader } from './shard-reader.ts';
+import { StoppedDirectory } from './stopped-directory.ts';
+import { replaySyncedWrites } from './synced-writes.ts';
+
+/** A volume that the directories have. */
+export interface StoppedVolume extends VolumeOfShard {
+  readonly shard: ShardId;
+  /** Why its metadata may be incomplete, for people. */
+  readonly damage: string | undefined;
+}
+
+/** Where the reading reports to, and what stops it. */
+export interface StoppedClusterOptions {
+  /** Called with each step of long work, for people. */
+  readonly onProgress: (step: string) => void;
+  readonly signal: AbortSignal;
+}
+
+interface OpenShard extends RebuiltShard {
+  readonly base: PartialClonesParts;
+}
+
+/**
+ * What some stopped peers have together. It changes nothing in their directories, and works on a
+ * copy of their metadata in the directory for temporary files. The shards know their volumes' names,
+ * so the registry is not needed.
+ */
+export class StoppedCluster {
+  readonly #directories: readonly StoppedDirectory[];
+  readonly #scratch: string;
+  readonly #options: StoppedClusterOptions;
+  readonly #reader: ShardReader;
+  readonly #shards = new Map<ShardId, Promise<OpenShard | undefined>>();
+
+  private constructor(
+    directories: readonly StoppedDirectory[],
+    scratch: string,
+    options: StoppedClusterOptions,
+  ) {
+    this.#directories = directories;
+    this.#scratch = scratch;
+    this.#options = options;
+    this.#reader = new ShardReader(ofNewestIncarnation(directories), scratch, options.signal);
+  }
+
+  /** Throws as StoppedDirectory.open, and CONFLICT for directories of different clusters. */
+  static async open(
+    paths: readonly string[],
+    options: StoppedClusterOptions,
+  ): Promise<StoppedCluster> {
+    const directories: StoppedDirectory[] = [];
+    try {
+      const real = await Promise.all(paths.map((path) => realpath(path).catch(() => path)));
+      for (const path of new Set(real)) directories.push(await StoppedDirectory.open(path));
+      refuseMixed(directories);
+      const scratch = await mkdtemp(join(tmpdir(), 'holdfast-offline-'));
+      return new StoppedCluster(directories, scratch, options);
+    } catch (error) {
+      for (const directory of directories) await directory.close();
+      throw error;
+    }
+  }
+
+  /** All volumes by name, those in the trash too, and why others may be missing. Throws NEWER_FORMAT, ENOSPC. */
+  async volumes(): Promise<{ volumes: StoppedVolume[]; problems: string[] }> {
+    const volumes: StoppedVolume[] = [];
+    const problems: string[] = [];
+    for (const shard of this.#volumeShards()) {
+      const open = await this.#shard(shard);
+      if (open === undefined) {
+        problems.push(
+          `the volumes of shard ${shard} are missing: its metadata is in no given directory, or cannot be read`,
+        );
+        continue;
+      }
+      const { machine, damage } = open;
+      if (damage !== undefined) problems.push(damage);
+      for await (const volume of volumesOfShard(machine.state)) {
+        if (!(volume instanceof HoldfastError)) volumes.push({ ...volume, shard, damage });
+        else problems.push(`volumes of shard ${shard} may be missing: ${describeFailure(volume)}`);
+      }
+    }
+    if (this.#volumeShards().length === 0) problems.push('no given directory has any metadata');
+    volumes.sort((a, b) => a.name.localeCompare(b.name) || b.number - a.number);
+    return { volumes, problems: [...new Set(problems)] };
+  }
+
+  #volumeShards(): ShardId[] {
+    const known = this.#directories.flatMap(({ log, map }) => [
+      ...shardLogs(log).map(([shard]) => shard),
+      ...(map?.shards.map(({ shard }) => shard) ?? []),
+    ]);
+    return [...new Set(known)].filter((shard) => shard !== SYSTEM_SHARD).sort((a, b) => a - b);
+  }
+
+  #shard(shard: ShardId): Promise<OpenShard | undefined> {
+    const open = async (): Promise<OpenShard | undefined> => {
+      this.#options.onProgress(`reading the metadata of shard ${shard}`);
+      const rebuilt = await this.#reader.rebuild(shard);
+      if (rebuilt === undefined) return undefined;
+      const look: PartialClonesParts['look'] = (origin, wanted) =>
+        this.query({ shard: origin.shard, number: origin.volume }, wanted);
+      return { ...rebuilt, base: { state: rebuilt.machine.state, memory: new BaseMemory(), look } };
+    };
+    const known = this.#shards.get(shard) ?? open();
+    this.#shards.set(shard, known);
+    return known;
+  }
+
+  async #shardOrFail(shard: ShardId): Promise<OpenShard> {
+    const open = await this.#shard(shard);
+    if (open !== undefined) return open;
+    throw new HoldfastError('CORRUPT', `no given directory has the metadata of shard ${shard}`);
+  }
+
+  /** Adds what was synced to a volume but is only in intent logs. Returns what may be missing, for people. */
+  async replaySyncedWrites({ shard, number }: StoppedVolume): Promise<string[]> {
+    const open = await this.#shardOrFail(shard);
+    const directories = ofNewestIncarnation(this.#directories);
+    return replaySyncedWrites({ ...open, directories }, number).catch((error: unknown) => [
+      `the last synced writes may be missing: ${describeFailure(error)}`,
+    ]);
+  }
+
+  /** Queries a volume, also one in the trash. Throws the query's refusals, and CORRUPT. */
+  async query<V extends View>(
+    { shard, number: volume }: Pick<StoppedVolume, 'shard' | 'number'>,
+    view: V,
+  ): Promise<ViewAnswers[V['view']]> {
+    const { base } = await this.#shardOrFail(shard);
+    return viewWithBase(base, { session: INTERNAL_SESSION, volume, view });
+  }
+
+  /** Verified bytes of a chunk, from the first directory that has all of them; else undefined. */
+  async readChunk(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array | undefined> {
+    const { onProgress, signal } = this.#options;
+    for (const directory of this.#directories) {
+      const store = await directory.chunks({
+        signal,
+        onProgress: (done, all) =>
+          onProgress(`searching ${directory.path}: ${done} of ${all} segments`),
+      });
+      const bytes = await store.read(chunk, offset, length);
+      if (bytes !== undefined) return bytes;
+    }
+    return undefined;
+  }
+
+  /** Removes the copy of the metadata, and lets the peers start again. */
+  async close(): Promise<void> {
+    await this.#reader.close();
+    await rm(this.#scratch, { recursive: true, force: true });
+    for (const directory of this.#directories) await directory.close();
+  }
+}
+
+/** Logs from before a recovery cannot be compared with later ones. Their directories still give chunks. */
+function ofNewestIncarnation(directories: readonly StoppedDirectory[]): StoppedDirectory[] {
+  const incarnationOf = ({ map }: StoppedDirectory): number => map?.recovery?.incarnation ?? 0;
+  const newest = Math.max(...directories.map(incarnationOf));
+  return directories.filter((directory) => incarnationOf(directory) === newest);
+}
+
+function refuseMixed(directories: readonly StoppedDirectory[]): void {
+  const [first, ...others] = directories.filter(({ map }) => map !== undefined);
+  const other = others.find(({ map }) => map?.clusterId !== first?.map?.clusterId);
+  if (other === undefined) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `${first?.path} and ${other.path} belong to different clusters; name the directories of one`,
+  );
+}
