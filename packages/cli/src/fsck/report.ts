@@ -39,7 +39,7 @@ export interface FsckReport {
    * - ok: nothing was wrong
    * - repaired: all that was wrong is repaired
    * - incomplete: nothing is known to be damaged, but peers or shards did not answer
-   * - damaged: files cannot be read, or copies could not be repaired
+   * - damaged: files or whole volumes cannot be read, or copies could not be repaired
    */
   readonly result: 'ok' | 'repaired' | 'incomplete' | 'damaged';
   readonly readData: boolean;
@@ -72,6 +72,7 @@ export function reportOf(
 }
 
 function resultOf(volumes: readonly CheckedVolume[]): FsckReport['result'] {
+  if (volumes.some(({ isLost }) => isLost)) return 'damaged';
   if (volumes.some((one) => one.damagedFiles.length + one.unrepairedCopies > 0)) return 'damaged';
   if (volumes.some((one) => one.failure !== undefined || one.uncheckedCopies > 0))
     return 'incomplete';
@@ -117,6 +118,11 @@ function copiesText(count: number): string {
 function volumeLine(volume: ReportedVolume): string {
   const { name, isTrashed, failure, damagedFiles } = volume;
   const title = `${name}${isTrashed ? ' (in the trash)' : ''}`;
+  if (volume.isLost) {
+    const { lastBackup: last } = volume;
+    const backup = last && `its last backup is ${last.id.slice(0, 8)} in ${last.repository}`;
+    return `${title}: lost with the hosts that had its metadata; ${backup ?? 'no backup is known'}`;
+  }
   if (failure !== undefined) return `${title}: not checked: ${failure}`;
   const { repairedCopies, unrepairedCopies, uncheckedCopies } = volume;
   const findings = [

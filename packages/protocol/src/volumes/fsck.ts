@@ -65,6 +65,8 @@ export interface DamagedFile extends FileVersion {
 export interface CheckedVolume extends Readonly<CheckedChunks> {
   readonly name: string;
   readonly isTrashed: boolean;
+  /** Its metadata went with the hosts that a recovery left behind, so nothing was checked. */
+  readonly isLost?: true;
   readonly damagedFiles: readonly DamagedFile[];
   /** Names of peers that did not answer, and may have copies, also of the damaged files. */
   readonly silentPeers: readonly string[];

@@ -118,6 +118,7 @@ class FsckRun {
       damagedFiles: files,
       ...(lastBackup !== undefined && { lastBackup }),
     });
+    if (volume.isLost) return { ...result([]), isLost: true };
     try {
       return result(await this.#damagedFiles(volume, lineage));
     } catch (error) {
