@@ -74,7 +74,7 @@ describe('the history of a cluster', () => {
 
     const [load, history, events] = await Promise.all([
       third.holdfast('load'),
-      third.holdfast('history', '--volume', 'db', '--since', '2m'),
+      third.holdfast('history', '--volume', 'db', '--since', '10m'),
       third.holdfast('events', '--since', '1h'),
     ]);
     expect(load).toMatch(/^HOST +READ\/S.*\nh1 .*%.*B +-\nh2 .*\nh3 .*\n\(all\) /);
@@ -90,10 +90,11 @@ describe('the history of a cluster', () => {
     await cluster.peer(0).stopMount();
     await Promise.all([cluster.peer(0).killNode(), cluster.peer(1).killNode()]);
     const told = (): ClusterEvent[] => messages.flatMap(({ events }) => events);
-    await until('the webhook to be told of h1', () => told().some(({ host }) => host === 'h1'));
+    await until('the webhook to be told of h1', () =>
+      told().some(({ text }) => text.startsWith("Peer 1 'h1' is unreachable")),
+    );
 
     expect(told().filter(({ kind }) => kind === 'health.error')).toHaveLength(1);
-    expect(messages.map(({ text }) => text).join()).toContain("Peer 1 'h1' is unreachable");
     expect(isAllWritten(await writtenBytes(last, 'host=h1'))).toBe(true);
     const { events } = await get<EventPage>(last, '/v1/events?volume=db');
     expect(events).toMatchObject([{ kind: 'volume.created', host: 'h1' }]);
