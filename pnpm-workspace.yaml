@@ -9,12 +9,14 @@ verifyDepsBeforeRun: false
 
 # One version of what more than one package uses.
 catalog:
+  "@fastify/swagger": 9.9.3
   "@grpc/grpc-js": 1.14.7
   "@types/node": 24.19.2
   commander: 15.1.0
   fast-check: 4.10.2
   fastest-levenshtein: 1.0.16
   fastify: 5.12.8
+  fastify-type-provider-zod: 7.0.0
   koffi: 3.3.4
   level: 10.0.0
   lru-cache: 11.6.6
@@ -32,3 +34,5 @@ allowBuilds:
   koffi: false
   msgpackr-extract: false
   protobufjs: false
+minimumReleaseAgeExclude:
+  - "@types/react@19.3.5"

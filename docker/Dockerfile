@@ -24,8 +24,8 @@ RUN for file in /bin/mount /bin/umount /usr/bin/mount /usr/bin/umount; do if [ -
 RUN touch /.holdfast-image
 # Among the host's processes, Docker's init is not number 1: this has it bury ended processes all the same.
 ENV TINI_SUBREAPER=1
-# gRPC, chunks and sessions, admin, discovery; the fifth port is for local probes only.
-EXPOSE 7400 7401 7402 7403
+# gRPC, chunks and sessions, admin, discovery, the dashboard; 7404 is for local probes only.
+EXPOSE 7400 7401 7402 7403 7405
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 \
   CMD ["/opt/holdfast/bin/node", "/opt/holdfast/docker/healthcheck.ts"]
 ENTRYPOINT ["/opt/holdfast/docker/entrypoint"]

@@ -44,6 +44,10 @@ services:
       - HOLDFAST_USERS
       - HOLDFAST_OPERATION_WAIT_MS
       - HOLDFAST_MOUNT_METRICS
+      - HOLDFAST_UI_BIND
+      - HOLDFAST_UI_HTTP
+      - HOLDFAST_UI_CERT
+      - HOLDFAST_UI_KEY
       - HOLDFAST_BACKUP_PROXY
       # Not the bare names: unset, they would take away Docker's own 'noProxy', and leave its proxy.
       # This spelling comes first where it is not empty.

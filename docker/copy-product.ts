@@ -32,6 +32,9 @@ const NODE_MAJOR_MIN = 24;
 const root = realpathSync(dirname(import.meta.dirname));
 const target = process.argv[2];
 if (target === undefined) throw new Error('usage: copy-product.ts TARGET');
+const DASHBOARD = join(root, 'packages/dashboard');
+if (!existsSync(join(DASHBOARD, 'dist/index.html')))
+  throw new Error('the dashboard is not built: npm run setup');
 const copied = new Set<string>();
 
 /** The same place in the copy. */
@@ -67,6 +70,8 @@ function copyPackage(folder: string): void {
 
 function isProduct(path: string): boolean {
   const name = basename(path);
+  // Of the page, a host needs only what was built.
+  if (dirname(path) === DASHBOARD) return name === 'dist' || name === 'package.json';
   return !(
     /^test-|\.test\.ts$/.test(name) ||
     ['node_modules', '.build', 'testing', 'testdata'].includes(name)

@@ -99,6 +99,14 @@ function bringDependencies(pnpm) {
   return node;
 }
 
+/** The only part that is built: browsers cannot run the sources. */
+function buildDashboard(node) {
+  say('building the dashboard');
+  const home = join(root, 'packages', 'dashboard');
+  const vite = join(home, 'node_modules', 'vite', 'bin', 'vite.js');
+  run(node, [vite, 'build', home, '--logLevel', 'warn'], { why: 'building the dashboard' });
+}
+
 const [taskName = '', ...rest] = process.argv.slice(2);
 const task = Object.hasOwn(TASKS, taskName) ? TASKS[taskName] : undefined;
 if (task === undefined)
@@ -107,6 +115,7 @@ if (task === undefined)
 checkMachine(taskName, task.needs);
 const pnpm = bringPnpm();
 const node = bringDependencies(pnpm);
+buildDashboard(node);
 for (const list of ['demo', 'test'])
   if (task.needs.includes(`${list}-packages`)) installDebianPackages(list, { say, refuse });
 

@@ -11,6 +11,7 @@ const PROGRAMS = {
   acl: 'setfacl',
   attr: 'setfattr',
   'busybox-static': 'busybox',
+  chromium: 'chromium',
   'docker-compose': 'docker-compose',
   'docker.io': 'dockerd',
   e2fsprogs: 'mkfs.ext4',

@@ -8,6 +8,7 @@ const SLOW_FILES: ReadonlySet<string> = new Set([
   'test/model/metadata.test.ts',
   'test/applications/postgres.test.ts',
   'test/applications/trees.test.ts',
+  'test/cluster/dashboard.test.ts',
   'test/cluster/membership.test.ts',
   'test/cluster/replicas.test.ts',
   'test/cluster/space-comes-back.test.ts',

@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { API_TYPES, apiTypes } from './api-types.ts';
 import { PAGES } from './pages.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -12,6 +13,10 @@ describe('the reference', () => {
       expect(readFileSync(`${ROOT}docs/reference/${file}`, 'utf8')).toBe(await PAGES[file]?.());
     },
   );
+
+  it('of the API is what the dashboard calls; else run pnpm docs:reference', async () => {
+    expect(readFileSync(API_TYPES, 'utf8')).toBe(await apiTypes());
+  });
 
   it('has every metric that the sources name', async () => {
     const page = (await PAGES['metrics.md']?.()) ?? '';

@@ -37,6 +37,8 @@ export interface LocalClusterOptions {
   readonly peers: number;
   /** Of all peers; 127.0.0.1 by default. */
   readonly address?: string;
+  /** Of the peers in their order; by default each is a zone of its own. */
+  readonly zones?: readonly string[];
   /** Told what is going on, a line each. */
   readonly report?: (line: string) => void;
   /** Parent of the temporary directory; /var/tmp by default since /tmp may be memory. */
@@ -63,6 +65,7 @@ export class LocalPeer {
   #node: ChildProcess | undefined;
   #mount: ChildProcess | undefined;
   #backupWorker: ChildProcess | undefined;
+  #dashboard: ChildProcess | undefined;
 
   /** `dataDirectory`: that of another peer, which runs; this one is but a mount more. */
   constructor(
@@ -154,6 +157,24 @@ export class LocalPeer {
     this.#backupWorker = this.#spawn('backup-worker', ['backup', 'worker']);
   }
 
+  /** Starts the dashboard, on the loopback only. It stops with the peer. */
+  startDashboard(...options: readonly string[]): void {
+    this.#dashboard = this.#spawn('dashboard', ['ui', 'serve', '--ui-bind=127.0.0.1', ...options]);
+  }
+
+  /** The link that `holdfast ui` prints with these options, once the dashboard has started. */
+  async dashboardLink(...options: readonly string[]): Promise<string> {
+    await until(`the dashboard of ${this.name}`, () =>
+      existsSync(join(this.dataDirectory, 'ui.sock')),
+    );
+    return (await this.holdfast('ui', ...options)).trim();
+  }
+
+  /** kill -9 of the dashboard; resolves when it is gone. */
+  async killDashboard(): Promise<void> {
+    await end(this.#dashboard, 'SIGKILL');
+  }
+
   /** Stops mount and peer in order. */
   async stop(): Promise<void> {
     await this.stopMount();
@@ -180,6 +201,7 @@ export class LocalPeer {
 
   /** Stops the storage peer in order. */
   async stopNode(): Promise<void> {
+    await end(this.#dashboard, 'SIGTERM');
     await end(this.#backupWorker, 'SIGTERM');
     await end(this.#node, 'SIGTERM');
     this.#node = undefined;
@@ -247,12 +269,14 @@ export class LocalCluster {
   token = '';
   readonly #report: (line: string) => void;
   readonly #address: string;
+  readonly #zones: readonly string[];
   readonly #mounts: boolean;
   readonly #discovery: boolean;
   readonly #detached: boolean;
 
   constructor(root: string, options: LocalClusterOptions) {
     this.root = root;
+    this.#zones = options.zones ?? [];
     this.#address = options.address ?? '127.0.0.1';
     this.#detached = options.detached ?? false;
     this.#discovery = options.discovery ?? false;
@@ -301,7 +325,9 @@ export class LocalCluster {
 
   /** What a peer says of itself when it becomes a member. */
   #placeOf({ name, port }: LocalPeer): readonly string[] {
-    return ['--name', name, '--address', this.#address, '--port', String(port)];
+    const zone = this.#zones[Number(name.slice(1)) - 1];
+    const place = ['--name', name, '--address', this.#address, '--port', String(port)];
+    return zone === undefined ? place : [...place, '--zone', zone];
   }
 
   /** What a host does whose data is lost: it joins again under its name, with an empty data directory. */

@@ -60,6 +60,8 @@ async function demo(cluster: LocalCluster, files: FileList): Promise<void> {
   say(
     `copying /usr/include and /usr/share/doc: ${files.paths.length} files, ${Math.round(files.bytes / 2 ** 20)} MiB`,
   );
+  // In plain HTTP, since only this machine can connect.
+  for (const peer of cluster.peers) peer.startDashboard('--ui-http');
   const onFirst = await cluster.volume('demo');
   const manifest = await copyTree('/usr', onFirst, files, WIDTH, bar(`copying into ${onFirst}`));
 
@@ -117,8 +119,12 @@ try {
     await stop(1);
     process.exit(); // The demo may still be waiting for a peer.
   }
-  if (options.once) await stop(0);
-  else {
+  const link = await cluster.peer(0).dashboardLink();
+  const sayLink = (): void => say(`the dashboard: ${styleText('bold', link)}`);
+  if (options.once) {
+    sayLink();
+    await stop(0);
+  } else {
     cluster.peer(0).startBackupWorker();
     say(
       `the cluster stays up; each host's /mnt/cluster is here: ${cluster.peers.map((peer) => peer.mountPath).join(', ')}`,
@@ -127,6 +133,7 @@ try {
       `and: bin/holdfast --data ${cluster.peer(0).dataDirectory} status   (Ctrl-C ends it and cleans up)`,
     );
     say(`metrics: curl 127.0.0.1:${cluster.peer(0).port + 4}/metrics`);
+    sayLink();
     await interrupted;
     await stop(0);
   }

@@ -67,10 +67,26 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'waiting',
   ],
   host: ['client', 'fuse-mount', 'node', 'protocol', 'volume-driver', 'volume-jobs', 'waiting'],
+  dashboard: ['protocol'],
+  'dashboard-server': [
+    'backup',
+    'client',
+    'dashboard',
+    'durable',
+    'history',
+    'node',
+    'protocol',
+    'rpc',
+    'tree',
+    'volume-jobs',
+    'waiting',
+    'wire',
+  ],
   cli: [
     'archive',
     'backup',
     'client',
+    'dashboard-server',
     'durable',
     'fuse-mount',
     'history',
@@ -102,7 +118,7 @@ const ROOMS = [
   'offline',
 ];
 
-const sources = filesBelow(['packages'], ['.ts']);
+const sources = filesBelow(['packages'], ['.ts', '.tsx']);
 
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;

@@ -5,7 +5,7 @@ import { dirname, join, relative } from 'node:path';
 export const ROOT = join(import.meta.dirname, '..', '..');
 
 /** Folders that hold nothing a person wrote. */
-const SKIPPED = new Set(['node_modules', 'coverage', 'seeds', 'testdata', 'generated']);
+const SKIPPED = new Set(['node_modules', 'coverage', 'dist', 'seeds', 'testdata', 'generated']);
 
 /** One text file of the project, its path from the root. */
 export interface TreeFile {

@@ -65,6 +65,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   snapshot: async () => (await import('./commands/snapshot.ts')).addSnapshot,
   backup: async () => (await import('./commands/backup.ts')).addBackup,
   fsck: async () => (await import('./commands/fsck.ts')).addFsck,
+  ui: async () => (await import('./commands/ui.ts')).addUi,
   token: async () => (await import('./commands/token.ts')).addToken,
   certificate: async () => (await import('./commands/certificate.ts')).addCertificate,
   stats: async () => (await import('./commands/stats.ts')).addStats,

@@ -48,7 +48,7 @@ describe('configuration', () => {
     ['zonne: x', /unknown key 'zonne' in .*holdfast.yaml; did you mean 'zone'/],
     ['data: /big/disk', /'data' has no effect in .* use --data/],
     ['mount-path: /mnt/x', /has no effect in .* 'holdfast run --mount-path'/],
-    ['port: 70000', /wrong value '70000' for 'port' in .*: a whole number from 1 to 65531/],
+    ['port: 70000', /wrong value '70000' for 'port' in .*: a whole number from 1 to 65530/],
     ['bind: 1.2.3.999', /an IP address of this host/],
     ["bind: ''", /an IP address of this host/],
     ['probe-bind: here', /'probe-bind'.* an IP address/],

@@ -53,7 +53,7 @@ const KEYS = {
   name: TEXT.describe("the peer's name; given at init or join, it must stay"),
   address: ADDRESS.describe('host name or IP address that other hosts reach this one by'),
   bind: IP.describe('IP address to listen on; all by default'),
-  port: wholeNumber(1, 65_531).describe('first of the five ports'),
+  port: wholeNumber(1, 65_530).describe('first of the six ports'),
   zone: TEXT.describe('failure domain'),
   weight: z.coerce
     .number(WEIGHT)

@@ -3,11 +3,14 @@ import { createServer, isIP, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { HoldfastError } from '@holdfast/protocol';
 
-/** First of the five ports of a peer. */
+/** First of the six ports of a host: five of its peer, and the dashboard's. */
 export const DEFAULT_PORT = 7400;
 
 /** What each port of a peer is for, as an offset to its first. */
 export const PORT_OFFSETS = { grpc: 0, wire: 1, admin: 2, discovery: 3, probe: 4 } as const;
+
+/** The dashboard's port as such an offset. A peer works without it. */
+export const DASHBOARD_PORT_OFFSET = 5;
 
 /** A port's use. */
 export type PortName = keyof typeof PORT_OFFSETS;

@@ -2,6 +2,7 @@ export {
   allAddressesFor,
   checkOwnAddress,
   checkPortsFree,
+  DASHBOARD_PORT_OFFSET,
   DEFAULT_PORT,
   firstAddress,
   isOwnAddress,

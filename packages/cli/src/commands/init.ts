@@ -23,8 +23,8 @@ export function withPeerOptions(command: Command): Command {
     )
     .option(
       '--port <port>',
-      'first of the five ports it uses (default 7400)',
-      parseCount('--port', 1, 65_531),
+      'first of the six ports it uses (default 7400)',
+      parseCount('--port', 1, 65_530),
     )
     .option('--zone <zone>', 'failure domain, such as a rack (default: its name)');
 }
@@ -91,5 +91,5 @@ export function peerFields(options: PeerCommandOptions): {
 function numberFrom(text: string | undefined): number | undefined {
   return text === undefined || text === ''
     ? undefined
-    : parseCount('HOLDFAST_PORT', 1, 65_531)(text);
+    : parseCount('HOLDFAST_PORT', 1, 65_530)(text);
 }

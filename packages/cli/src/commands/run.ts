@@ -19,6 +19,7 @@ import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
+import { type UiOptions, uiArguments, withUiOptions } from '../dashboard-options.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
 import { parseUsers } from '../mount-users.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
@@ -32,12 +33,13 @@ const log = createLog('info', 'supervisor');
 /** The events that are in order. All others are warnings. */
 const ROUTINE_EVENTS = new Set(['part.started', 'host.rejoined']);
 
-interface RunOptions {
+interface RunOptions extends UiOptions {
   readonly quickStop?: boolean;
   readonly wait?: boolean;
   readonly mount: boolean;
   readonly driver: boolean;
   readonly backups: boolean;
+  readonly ui: boolean;
   readonly mountPath: string;
   readonly mountMetrics?: string;
   readonly users: string;
@@ -45,10 +47,10 @@ interface RunOptions {
 
 /** `holdfast run`: everything that a host needs, in one command; for a container or a systemd unit. */
 export function addRun(program: Command): void {
-  program
+  const run = program
     .command('run')
     .description(
-      'start everything on this host: the peer, the mount, the Docker volume driver and scheduled backups',
+      'start everything on this host: the peer, the mount, the Docker volume driver, scheduled backups and the dashboard',
     )
     .option(
       '--wait',
@@ -61,6 +63,7 @@ export function addRun(program: Command): void {
     .option('--no-mount', 'do not mount the volumes')
     .option('--no-driver', 'do not start the Docker volume driver')
     .option('--no-backups', 'make no scheduled backups on this host; other hosts make them')
+    .option('--no-ui', 'do not serve the dashboard on this host')
     .option('--mount-path <path>', 'where the volumes are mounted', '/mnt/cluster')
     .addOption(
       new Option('--mount-metrics <host:port>', "serve the mount's own metrics there")
@@ -75,7 +78,8 @@ export function addRun(program: Command): void {
         .env('HOLDFAST_USERS')
         .argParser(parseUsers)
         .default('root'),
-    )
+    );
+  withUiOptions(run)
     .addHelpText(
       'after',
       "\nThe host must be a member of a cluster: run 'holdfast init' or 'holdfast join' first. A new host joins by\nitself if HOLDFAST_JOIN_TOKEN and HOLDFAST_JOIN_PEER (host:port) are set. Only 'init' begins a cluster.",
@@ -190,6 +194,12 @@ function startParts(
       { ...others, probe: driverProbe(innerDriverSocket()) },
     );
   if (options.backups) part('backup-worker', ['backup', 'worker'], others);
+  // It has no probe, and little time to stop: storage is healthy without it, and never waits for it.
+  if (options.ui)
+    part('dashboard', ['ui', 'serve', ...uiArguments(options)], {
+      ...others,
+      ...QUICK_STOP.others,
+    });
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */

@@ -119,7 +119,7 @@ describe('init', () => {
   it.each([
     [{ name: 'a/b' }, /no name for a peer/],
     [{ zone: '' }, /no name for a peer or zone/],
-    [{ port: 65_535 }, /first of five ports/],
+    [{ port: 65_535 }, /first of six ports/],
     [{ weight: 0 }, /above 0/],
     [{ address: 'no host' }, /is not an address/],
     [{ volumeShards: 0 }, /volume shards/],

@@ -40,7 +40,7 @@ export interface PeerOptions {
   readonly name?: string;
   /** Host name or IP address that other hosts reach it by. Default: the first of this host. */
   readonly address?: string;
-  /** First of its five ports. Default: 7400. */
+  /** First of its six ports. Default: 7400. */
   readonly port?: number;
   /** Failure domain. Default: its name. */
   readonly zone?: string;
@@ -157,10 +157,10 @@ export function peerSettings(options: Omit<PeerOptions, 'dataDirectory'>): {
   const weight = options.weight ?? 1;
   const wrongName = checkHostName(name) ?? checkHostName(zone);
   if (wrongName !== undefined) throw new HoldfastError('BAD_CONFIG', wrongName);
-  if (!Number.isInteger(port) || port < 1 || port > 65_531) {
+  if (!Number.isInteger(port) || port < 1 || port > 65_530) {
     throw new HoldfastError(
       'BAD_CONFIG',
-      `--port is the first of five ports, from 1 to 65531, not ${port}`,
+      `--port is the first of six ports, from 1 to 65530, not ${port}`,
     );
   }
   if (!(weight > 0 && weight <= REGISTRY_LIMITS.weightMax)) {

@@ -44,7 +44,7 @@ export interface PeerSurvey {
 }
 
 /** The cluster as the peers that answer know it. */
-export interface Findings {
+export interface RecoveryFindings {
   /** The newest map that any of them has. */
   readonly map: ClusterMap;
   /** The newest incarnation that any of them knows of. */
@@ -59,7 +59,7 @@ export interface Findings {
 const SKIPPED = { terms: 1_000, peers: 500 } as const;
 
 /** `answers` has at least one. */
-export function findingsOf(answers: readonly PeerSurvey[]): Findings {
+export function findingsOf(answers: readonly PeerSurvey[]): RecoveryFindings {
   const map = answers.map((one) => one.map).reduce((a, b) => (b.epoch > a.epoch ? b : a));
   const [latest] = [map.recovery, ...answers.map(({ note }) => note?.cluster)]
     .filter((one) => one !== undefined)
@@ -74,12 +74,12 @@ export function findingsOf(answers: readonly PeerSurvey[]): Findings {
 }
 
 /** Whether the map is of the latest incarnation, so that the system shard has been recovered. */
-function isInMap({ map, latest }: Findings): boolean {
+function isInMap({ map, latest }: RecoveryFindings): boolean {
   return map.recovery?.incarnation === latest?.incarnation;
 }
 
 /** Whether a recovery was begun, and has not checked the volumes yet. */
-export function isUnfinished(found: Findings): boolean {
+export function isUnfinished(found: RecoveryFindings): boolean {
   return !isInMap(found) || found.map.recovery?.isFinished === false;
 }
 
@@ -87,7 +87,7 @@ export function isUnfinished(found: Findings): boolean {
  * The incarnation that the command is to reach: that of a recovery which can go on, or else the next.
  * Throws CONFLICT if the cluster needs no recovery.
  */
-export function incarnationFor(found: Findings): ClusterIncarnation {
+export function incarnationFor(found: RecoveryFindings): ClusterIncarnation {
   const { map, latest, survivors, silent } = found;
   const hasQuorum = shardPlans(found).every(({ source }) => source === undefined);
   if (latest !== undefined) {
@@ -113,7 +113,7 @@ export function incarnationFor(found: Findings): ClusterIncarnation {
   };
 }
 
-function notNeeded({ survivors, silent }: Findings): HoldfastError {
+function notNeeded({ survivors, silent }: RecoveryFindings): HoldfastError {
   const [gone] = silent;
   const advice =
     gone === undefined
@@ -128,7 +128,10 @@ function notNeeded({ survivors, silent }: Findings): HoldfastError {
 export type HeldReplica = ReplicaSurvey & { readonly peer: PeerNumber };
 
 /** The survivors' replicas of a shard that have a state, the most advanced first (Raft paper, 5.4.1). */
-export function usableReplicas({ survivors }: Findings, shard: ShardId): readonly HeldReplica[] {
+export function usableReplicas(
+  { survivors }: RecoveryFindings,
+  shard: ShardId,
+): readonly HeldReplica[] {
   return replicasOf(survivors, shard)
     .filter(({ hasState, lastIndex }) => hasState && lastIndex > 0)
     .sort((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex || a.peer - b.peer);
@@ -141,7 +144,7 @@ function replicasOf(survivors: readonly PeerSurvey[], shard: ShardId): HeldRepli
 }
 
 /** What becomes of each shard. One without a usable replica begins empty. */
-export function shardPlans(found: Findings): readonly ShardPlan[] {
+export function shardPlans(found: RecoveryFindings): readonly ShardPlan[] {
   const { map, survivors } = found;
   return map.shards.map(({ shard }): ShardPlan => {
     const usable = usableReplicas(found, shard);
@@ -167,7 +170,7 @@ export function shardPlans(found: Findings): readonly ShardPlan[] {
 
 /** The plan that a survivor has stored for this incarnation, if any. */
 export function storedPlan(
-  { survivors }: Findings,
+  { survivors }: RecoveryFindings,
   { incarnation }: ClusterIncarnation,
 ): RecoveryPlan | undefined {
   return survivors.find(({ note }) => note?.cluster.incarnation === incarnation && note.plan)?.note
@@ -175,7 +178,7 @@ export function storedPlan(
 }
 
 /** Makes a plan. `at` is the present, ISO 8601. */
-export function planOf(found: Findings, at: string): RecoveryPlan {
+export function planOf(found: RecoveryFindings, at: string): RecoveryPlan {
   const { map, survivors } = found;
   const terms = survivors.flatMap(({ replicas, note }) => [
     // A plan of an earlier incarnation may have yet to be applied.
@@ -207,7 +210,7 @@ export function registryChangeOf(cluster: ClusterIncarnation, plan: RecoveryPlan
 }
 
 /** Throws CONFLICT or ENOSPC unless a new recovery can begin with these survivors. */
-export function checkFeasible(found: Findings): void {
+export function checkFeasible(found: RecoveryFindings): void {
   const { map, survivors, silent } = found;
   const nameOf = (peer: PeerNumber): string =>
     map.peers.find(({ number }) => number === peer)?.name ?? `peer ${peer}`;

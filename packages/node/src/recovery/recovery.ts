@@ -19,9 +19,9 @@ import type { Registry } from '../membership/registry.ts';
 import type { VolumeLifecycle } from '../volumes/volumes.ts';
 import {
   checkFeasible,
-  type Findings,
   incarnationFor,
   planOf,
+  type RecoveryFindings,
   registryChangeOf,
   storedPlan,
 } from './plan.ts';
@@ -58,7 +58,7 @@ export class Recovery {
     return reportOf(found, this.#decide(found));
   }
 
-  #decide(found: Findings): ClusterIncarnation {
+  #decide(found: RecoveryFindings): ClusterIncarnation {
     if (!found.survivors.some(({ peer }) => peer === this.#parts.self))
       throw new HoldfastError('CONFLICT', 'this peer was removed; run the command on another host');
     const cluster = incarnationFor(found);
@@ -83,7 +83,7 @@ export class Recovery {
     await this.#send(found, { cluster, plan });
   }
 
-  async #askFor(expected: readonly number[]): Promise<Findings> {
+  async #askFor(expected: readonly number[]): Promise<RecoveryFindings> {
     const found = await askAll(this.#parts);
     if (found.survivors.map(({ peer }) => peer).join() === expected.join()) return found;
     const message = 'other peers answer now than a moment ago; run the command again';
@@ -91,7 +91,7 @@ export class Recovery {
   }
 
   /** This peer comes last, since a plan makes it restart. */
-  async #send({ map }: Findings, note: RecoveryNote): Promise<void> {
+  async #send({ map }: RecoveryFindings, note: RecoveryNote): Promise<void> {
     const { self, survivor } = this.#parts;
     const isOther = (peer: PeerNumber) => peer !== self && note.cluster.survivors.includes(peer);
     const others = map.peers.filter(({ number }) => isOther(number));

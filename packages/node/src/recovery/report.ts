@@ -6,7 +6,13 @@ import {
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { z } from 'zod';
-import { type Findings, isUnfinished, shardPlans, storedPlan, usableReplicas } from './plan.ts';
+import {
+  isUnfinished,
+  type RecoveryFindings,
+  shardPlans,
+  storedPlan,
+  usableReplicas,
+} from './plan.ts';
 
 const PEERS = z.array(z.object({ number: z.int(), name: z.string() })).readonly();
 
@@ -48,7 +54,7 @@ export type RecoveryReport = z.infer<typeof RECOVERY_REPORT>;
 const USUAL_COPIES = 3;
 
 /** `cluster` is the incarnation that the recovery is to reach. */
-export function reportOf(found: Findings, cluster: ClusterIncarnation): RecoveryReport {
+export function reportOf(found: RecoveryFindings, cluster: ClusterIncarnation): RecoveryReport {
   const { map, survivors, latest } = found;
   const isSurvivor = (peer: PeerNumber): boolean => survivors.some((one) => one.peer === peer);
   const peers = map.peers.map(({ number, name }) => ({ number, name }));
@@ -69,7 +75,7 @@ export function reportOf(found: Findings, cluster: ClusterIncarnation): Recovery
 }
 
 function shardReport(
-  found: Findings,
+  found: RecoveryFindings,
   shard: ShardId,
   source: PeerNumber | undefined,
 ): RecoveryReport['shards'][number] {

@@ -4,7 +4,7 @@ import { type Peers, RPC } from '@holdfast/rpc';
 import { mapInParallel, pause } from '@holdfast/waiting';
 import { probePort } from '@holdfast/wire';
 import type { AddressBook } from '../membership/address-book.ts';
-import { type Findings, findingsOf, isUnfinished, type PeerSurvey } from './plan.ts';
+import { findingsOf, isUnfinished, type PeerSurvey, type RecoveryFindings } from './plan.ts';
 import type { Survivor } from './survivor.ts';
 
 /** What {@link surveyCluster} works with. */
@@ -31,7 +31,7 @@ const ASKED_MAX = 64;
  * Asks until all members answer, or patience ends. Throws CONFLICT while a silent one takes
  * connections, and the refusal of a peer that answers with one.
  */
-export async function surveyCluster(parts: SurveyParts): Promise<Findings> {
+export async function surveyCluster(parts: SurveyParts): Promise<RecoveryFindings> {
   const beganMs = performance.now();
   for (;;) {
     const found = await askAll(parts);
@@ -46,7 +46,7 @@ export async function surveyCluster(parts: SurveyParts): Promise<Findings> {
 }
 
 /** Asks once. A peer's map may name peers that this one has not heard of. */
-export async function askAll(parts: SurveyParts): Promise<Findings> {
+export async function askAll(parts: SurveyParts): Promise<RecoveryFindings> {
   const answers = [await parts.survivor.survey()];
   const asked = new Set([parts.self]);
   for (;;) {

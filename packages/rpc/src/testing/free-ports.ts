@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 
 /** Ports that a peer takes, one behind the other. */
-export const PORTS_PER_PEER = 5;
+export const PORTS_PER_PEER = 6;
 const GROUPS = 500;
 /** Below the ports of outgoing connections; files that run at the same time have ranges of their own. */
 const FROM = 20_000 + (Number(process.env['VITEST_POOL_ID'] ?? 0) % 4) * GROUPS * PORTS_PER_PEER;

@@ -6,7 +6,7 @@ import type { Api } from './api.ts';
 import { answers, NO_QUERY } from './schemas.ts';
 
 /** Who made a request. A viewer has no certificate: only the dashboard's server passes that role on. */
-export interface ApiCaller {
+export interface AdminCaller {
   readonly name: string;
   readonly role: TokenRole | 'viewer';
 }
@@ -14,7 +14,7 @@ export interface ApiCaller {
 declare module 'fastify' {
   interface FastifyRequest {
     /** Known before any handler runs. */
-    caller: ApiCaller;
+    caller: AdminCaller;
   }
   interface FastifyContextConfig {
     /** Roles that may call the route; all but the viewer when absent. */
@@ -26,6 +26,11 @@ declare module 'fastify' {
 const VIEWER_PATHS: ReadonlySet<string> = new Set([
   '/v1/caller',
   '/v1/status',
+  '/v1/space',
+  '/v1/what-if',
+  '/v1/load',
+  '/v1/history',
+  '/v1/events',
   '/v1/nodes',
   '/v1/nodes/:number',
   '/v1/volumes',
@@ -53,7 +58,7 @@ const ON_BEHALF = z.object({
 export function localCaller(
   headers: IncomingHttpHeaders,
   isRevoked: (serial: string) => boolean,
-): ApiCaller {
+): AdminCaller {
   const names = Object.keys(ON_BEHALF.shape);
   if (names.every((name) => headers[name] === undefined)) return { name: 'root', role: 'admin' };
   const { data } = ON_BEHALF.safeParse(headers);
@@ -69,7 +74,7 @@ export function localCaller(
 
 /** Throws FORBIDDEN unless the role may call the route. `url` is its pattern, and absent when there is no such route. */
 export function checkRole(
-  role: ApiCaller['role'],
+  role: AdminCaller['role'],
   route: { method: string; url: string | undefined; roles: readonly TokenRole[] | undefined },
 ): void {
   const { method, url = '', roles } = route;

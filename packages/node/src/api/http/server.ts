@@ -1,7 +1,7 @@
 /** Starts the servers of the admin API, and checks who may call. */
 
-import { chmod, rm, stat } from 'node:fs/promises';
-import { connect, type Socket } from 'node:net';
+import { chmod } from 'node:fs/promises';
+import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import fastifySwagger from '@fastify/swagger';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
@@ -16,11 +16,11 @@ import {
   validatorCompiler,
   type ZodTypeProvider,
 } from 'fastify-type-provider-zod';
-import { checkSocketPath } from '../../membership/data-directory.ts';
 import type { Api, Listening } from './api.ts';
-import { type ApiCaller, addCaller, checkRole, localCaller } from './callers.ts';
+import { type AdminCaller, addCaller, checkRole, localCaller } from './callers.ts';
 import { answerErrors, LIMITED } from './failures.ts';
 import { type AdminOperations, addRoutes } from './routes.ts';
+import { claimSocket } from './socket-claim.ts';
 
 /** Who may call over TLS. */
 export interface TlsAccess {
@@ -88,30 +88,19 @@ export async function listenSocket(
   return { close: () => api.close() };
 }
 
-/** Removes the socket of a process that died; one that is served is left alone. */
-async function claimSocket(path: string): Promise<void> {
-  checkSocketPath(path);
-  const isThere = await stat(path).then(
-    () => true,
-    () => false,
-  );
-  if (!isThere) return;
-  const isServed = await new Promise<boolean>((resolve) => {
-    const probe = connect(path, () => {
-      probe.destroy();
-      resolve(true);
-    });
-    probe.once('error', () => resolve(false));
-  });
-  if (isServed)
-    throw new HoldfastError('PORT_IN_USE', `another process serves ${path}; stop it first`);
-  await rm(path, { force: true });
+/** The OpenAPI document of the admin API, without a peer. */
+export async function adminDocument(): Promise<object> {
+  const api = fastify().withTypeProvider<ZodTypeProvider>() as unknown as Api;
+  // No handler runs, but routes take their operations apart when they are added.
+  const nothing: object = new Proxy({}, { get: () => nothing });
+  await complete(api, nothing as AdminOperations, () => ({ name: '', role: 'viewer' }));
+  return api.swagger();
 }
 
 async function complete(
   api: Api,
   operations: AdminOperations,
-  callerOf: (request: FastifyRequest) => ApiCaller,
+  callerOf: (request: FastifyRequest) => AdminCaller,
 ): Promise<void> {
   api.setValidatorCompiler(validatorCompiler);
   api.setSerializerCompiler(serializerCompiler);
@@ -149,7 +138,7 @@ function takeEmptyBodies(api: Api): void {
   });
 }
 
-function callerByCertificate(request: FastifyRequest, access: TlsAccess): ApiCaller {
+function callerByCertificate(request: FastifyRequest, access: TlsAccess): AdminCaller {
   const { raw } = (request.raw.socket as TLSSocket).getPeerCertificate();
   const peer = verifyCertificate(access.tls.ca, raw, Date.now());
   if (access.isRevoked(peer.serial, peer.number))

@@ -1,0 +1,34 @@
+/** Random codes that work once and for a short time: those of links, and the tickets of downloads. */
+import { randomBytes } from 'node:crypto';
+import { HoldfastError } from '@holdfast/protocol';
+
+/** Codes that may wait at a time. */
+const WAITING_MAX = 1_000;
+
+/** The codes that wait. They are in memory only, so a restart ends them. */
+export class OneTimeCodes<T> {
+  readonly #lifeMs: number;
+  readonly #waiting = new Map<string, { readonly value: T; readonly untilMs: number }>();
+
+  constructor(lifeMs: number) {
+    this.#lifeMs = lifeMs;
+  }
+
+  /** A new code of 128 bits for a value. Throws EBUSY while too many wait. */
+  issue(value: T, nowMs: number): string {
+    for (const [code, { untilMs }] of this.#waiting)
+      if (untilMs <= nowMs) this.#waiting.delete(code);
+    if (this.#waiting.size >= WAITING_MAX)
+      throw new HoldfastError('EBUSY', 'too many links are unused; try again in a few minutes');
+    const code = randomBytes(16).toString('base64url');
+    this.#waiting.set(code, { value, untilMs: nowMs + this.#lifeMs });
+    return code;
+  }
+
+  /** Uses a code up. Undefined when it is unknown, used or too old. */
+  redeem(code: string, nowMs: number): T | undefined {
+    const found = this.#waiting.get(code);
+    this.#waiting.delete(code);
+    return found !== undefined && nowMs < found.untilMs ? found.value : undefined;
+  }
+}

@@ -1,0 +1,38 @@
+/** What the routes work with. */
+import type { Log } from '@holdfast/waiting';
+import type { FastifyReply } from 'fastify';
+import type { DashboardSession } from '../access/sessions.ts';
+import type { SignIns } from '../access/sign-ins.ts';
+import type { ClusterWork } from '../cluster-work.ts';
+import type { LiveState } from '../live/live-state.ts';
+import type { PeerSocket } from '../local-peer.ts';
+
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** Of every route that needs a key. */
+    session: DashboardSession;
+  }
+  interface FastifyContextConfig {
+    /** Who may call the route; only admins when absent. `peer`: every session, and the peer decides. */
+    readonly access?: 'public' | 'viewer' | 'peer';
+  }
+}
+
+/** The parts of the dashboard's server. */
+export interface DashboardParts {
+  readonly signIns: SignIns;
+  readonly peer: PeerSocket;
+  readonly live: LiveState;
+  readonly work: ClusterWork;
+  /** Starts the process that fills a volume from its backup. */
+  readonly fill: (volume: string) => void;
+  readonly log: Log;
+}
+
+/** Aborts when the browser has gone, or the answer is sent. */
+export function untilClosed(reply: FastifyReply): AbortSignal {
+  const closed = new AbortController();
+  if (reply.raw.destroyed) closed.abort();
+  reply.raw.once('close', () => closed.abort());
+  return closed.signal;
+}

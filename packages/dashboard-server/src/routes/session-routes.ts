@@ -1,0 +1,42 @@
+/** Routes for signing in, and for the sessions that came of it. */
+import type { Api } from '@holdfast/node/http/api';
+import { answers, NO_QUERY } from '@holdfast/node/http/schemas';
+import { codeOf } from '@holdfast/protocol';
+import { z } from 'zod';
+import { type DashboardSession, SESSION } from '../access/sessions.ts';
+import type { DashboardParts } from './parts.ts';
+
+/** Adds them. */
+export function addSessions(api: Api, parts: DashboardParts): void {
+  const signIn = {
+    summary: 'Exchange the code of a link for the key of a session',
+    body: z.strictObject({ code: z.string() }),
+    response: answers(z.object({ key: z.string().describe('send it as a bearer token') })),
+  };
+  api.post('/ui/sessions', { schema: signIn, config: { access: 'public' } }, ({ body }) => ({
+    key: parts.signIns.signIn(body.code),
+  }));
+  const list = {
+    summary: 'The valid sessions that began on this host',
+    querystring: NO_QUERY,
+    response: answers(z.object({ sessions: z.array(SESSION) })),
+  };
+  api.get('/ui/sessions', { schema: list }, async () => ({ sessions: await validSessions(parts) }));
+}
+
+/** Those that began on this host, and are neither expired nor revoked. Throws UNREACHABLE. */
+export async function validSessions({
+  signIns,
+  peer,
+}: DashboardParts): Promise<DashboardSession[]> {
+  const valid = [];
+  for (const session of signIns.list()) {
+    try {
+      await peer.confirm(session);
+      valid.push(session);
+    } catch (error) {
+      if (codeOf(error) !== 'BAD_TOKEN') throw error;
+    }
+  }
+  return valid;
+}

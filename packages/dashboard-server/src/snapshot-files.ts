@@ -1,0 +1,84 @@
+/** Reads the files of snapshots. It never looks at a volume's present, since that would recall the delegation of its writer. */
+import type { ClusterClient } from '@holdfast/client';
+import { HoldfastError, nameText } from '@holdfast/protocol';
+import { isSafeName, type SourceEntry, VolumeSource } from '@holdfast/tree';
+import { presentOf, snapshotRoot } from '@holdfast/volume-jobs/snapshot-hold';
+
+/** Entries of a directory that are listed. */
+const ENTRIES_MAX = 5_000;
+const READ_BYTES = 2 ** 20;
+
+/** A place in a snapshot. */
+export interface SnapshotPlace {
+  readonly name: string;
+  readonly snapshot: string;
+  /** From its root, '' for that. Its bytes are held as latin1, since a name need not be UTF-8. */
+  readonly path: string;
+}
+
+/** Throws NOT_FOUND, ENOTDIR and BAD_REQUEST. Symbolic links are never followed. */
+async function find(
+  client: ClusterClient,
+  { name, snapshot, path }: SnapshotPlace,
+  signal: AbortSignal,
+): Promise<{ source: VolumeSource; entry: SourceEntry }> {
+  if (path !== '' && !path.split('/').every(isSafeName))
+    throw new HoldfastError('BAD_REQUEST', "a path in a snapshot has no '.', '..' or empty name");
+  const volume = await client.volumes.get(name, signal);
+  if (volume === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
+  if (!(await client.snapshots.list(volume, signal)).some((one) => one.name === snapshot))
+    throw new HoldfastError('NOT_FOUND', `volume '${name}' has no snapshot '${snapshot}'`);
+  const fileSystem = client.fileSystem();
+  const root = await snapshotRoot(fileSystem, presentOf(volume), snapshot);
+  const source = new VolumeSource(fileSystem, root, { signal, isSnapshot: true });
+  return { source, entry: await source.find(path) };
+}
+
+/** The first 5,000 entries of a directory, in any order. Throws NOT_FOUND, ENOTDIR, BAD_REQUEST. */
+export async function listDirectory(
+  client: ClusterClient,
+  place: SnapshotPlace,
+  signal: AbortSignal,
+) {
+  const { source, entry } = await find(client, place, signal);
+  if (entry.kind !== 'directory') throw new HoldfastError('ENOTDIR', 'this is not a directory');
+  const entries = [];
+  for await (const { name, kind, size, mtimeNs, target } of source.list(place.path, entry)) {
+    if (entries.length === ENTRIES_MAX) return { entries, isComplete: false };
+    entries.push({
+      name: nameText(name),
+      path: place.path === '' ? name : `${place.path}/${name}`,
+      kind,
+      size,
+      modifiedMs: Number(mtimeNs / 1_000_000n),
+      target: nameText(target),
+    });
+  }
+  return { entries, isComplete: true };
+}
+
+/** Hands the bytes of a regular file to `send`, and closes it afterwards. Throws NOT_FOUND, BAD_REQUEST. */
+export async function readSnapshotFile(
+  client: ClusterClient,
+  place: SnapshotPlace,
+  signal: AbortSignal,
+  send: (size: number, bytes: AsyncIterable<Uint8Array>) => Promise<void>,
+): Promise<void> {
+  const { source, entry } = await find(client, place, signal);
+  if (entry.kind !== 'file')
+    throw new HoldfastError('BAD_REQUEST', 'only a regular file can be downloaded');
+  const file = await source.open(place.path, entry);
+  async function* bytes(): AsyncIterable<Uint8Array> {
+    for (let offset = 0; offset < file.size; offset += READ_BYTES) {
+      const piece = new Uint8Array(Math.min(READ_BYTES, file.size - offset));
+      if ((await file.read(piece, offset)) < piece.length)
+        throw new HoldfastError('CORRUPT', 'the file ends before its size');
+      yield piece;
+    }
+  }
+  try {
+    await send(file.size, bytes());
+  } finally {
+    await file.close();
+  }
+}

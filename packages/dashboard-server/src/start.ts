@@ -1,0 +1,150 @@
+/** Starts the dashboard's server on a host with a peer. */
+import { X509Certificate } from 'node:crypto';
+import { chmod, readFile } from 'node:fs/promises';
+import type { Server as HttpsServer } from 'node:https';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
+import { loadConfig } from '@holdfast/node/config';
+import type { Api, Listening } from '@holdfast/node/http/api';
+import { answerErrors, LIMITED } from '@holdfast/node/http/failures';
+import { claimSocket } from '@holdfast/node/http/socket-claim';
+import { readSettings } from '@holdfast/node/identity';
+import { describeFailure, HoldfastError } from '@holdfast/protocol';
+import { allAddressesFor, DASHBOARD_PORT_OFFSET, joinAddress, listenFailure } from '@holdfast/rpc';
+import { authoritySecret } from '@holdfast/rpc/certificates';
+import { UnauthenticatedConnections } from '@holdfast/wire';
+import fastify from 'fastify';
+import { validatorCompiler } from 'fastify-type-provider-zod';
+import { LINK_REQUEST, SignIns } from './access/sign-ins.ts';
+import { ClusterWork } from './cluster-work.ts';
+import { controlSocket, type DashboardLink } from './control.ts';
+import { LiveState } from './live/live-state.ts';
+import { ANY_VIEWER, PeerSocket } from './local-peer.ts';
+import type { DashboardParts } from './routes/parts.ts';
+import { addDashboardRoutes } from './routes/routes.ts';
+import { validSessions } from './routes/session-routes.ts';
+
+/** Connections at a time, and the bounds of those that have shown no key. */
+const CONNECTIONS_MAX = 512;
+const UNAUTHENTICATED = { connectionsMax: 128, lifeMsMax: 60_000 };
+/** Milliseconds between two looks for a renewed certificate. */
+const RENEWAL_LOOK_MS = 3_600_000;
+
+/** Options of {@link startDashboard}. */
+export interface DashboardOptions extends Pick<DashboardParts, 'fill' | 'log'> {
+  readonly dataDirectory: string;
+  /** IP address to listen on. Default: as the peer does, and the loopback with `http`. */
+  readonly bind?: string | undefined;
+  /** Plain HTTP, for a proxy or a tunnel. */
+  readonly http?: boolean | undefined;
+  /** PEM file with a certificate chain. Default: the peer's. */
+  readonly cert?: string | undefined;
+  /** PEM file with its key. Default: the file of `cert`. */
+  readonly key?: string | undefined;
+}
+
+/** Resolves when it listens. It needs neither its peer nor a quorum for that. Throws BAD_CONFIG, PORT_IN_USE. */
+export async function startDashboard(options: DashboardOptions): Promise<Listening> {
+  const { dataDirectory, fill, log } = options;
+  const { host, port, origin } = await placeOf(options);
+  const identity = (name: string) => readFile(join(dataDirectory, 'identity', name), 'utf8');
+  const authority = { cert: await identity('ca.pem'), key: await identity('ca-key.pem') };
+  const secret = authoritySecret(authority, 'dashboard sessions');
+  const peer = new PeerSocket(dataDirectory);
+  const parts: DashboardParts = {
+    signIns: await SignIns.open(dataDirectory, secret, log),
+    peer,
+    live: new LiveState((path, signal) => peer.get(ANY_VIEWER, path, signal)),
+    work: new ClusterWork(dataDirectory),
+    fill,
+    log,
+  };
+  let tls = options.http ? undefined : await readCertificate(options);
+  const api = browserServer(tls, parts);
+  await api.listen({ host, port }).catch((cause: unknown) => {
+    throw listenFailure(cause, host, port, '--ui-bind');
+  });
+  const control = await listenControl(dataDirectory, parts, (code) => ({
+    url: `${origin}/#code=${code}`,
+    ...(tls && { fingerprint: new X509Certificate(tls.cert).fingerprint256 }),
+  })).catch(async (error: unknown) => {
+    await api.close();
+    throw error;
+  });
+  const renew = async (): Promise<void> => {
+    if (tls === undefined) return;
+    tls = await readCertificate(options);
+    (api.server as HttpsServer).setSecureContext(tls);
+  };
+  const renewals = setInterval(() => {
+    renew().catch((error: unknown) => log.warn({ event: 'certificate.unrenewed', error }));
+  }, RENEWAL_LOOK_MS);
+  log.info({ event: 'dashboard.ready', url: origin });
+  return {
+    close: async () => {
+      clearInterval(renewals);
+      await Promise.all([control.close(), api.close()]);
+    },
+  };
+}
+
+/** Where it listens, and what a link begins with. The peer's settings decide both. */
+async function placeOf({ dataDirectory, bind, http }: DashboardOptions) {
+  const written = await readSettings(dataDirectory);
+  if (written === undefined)
+    throw new HoldfastError('BAD_CONFIG', 'only a host with a peer serves the dashboard');
+  const config = loadConfig({ flags: { data: dataDirectory }, environment: process.env });
+  const { address, port: first } = { ...written, ...config.overrides };
+  const port = first + DASHBOARD_PORT_OFFSET;
+  const own = bind ?? (http ? '127.0.0.1' : undefined);
+  const shown = own === undefined || own === '0.0.0.0' || own === '::' ? address : own;
+  const origin = `${http ? 'http' : 'https'}://${joinAddress(shown, port)}`;
+  return { host: own ?? config.bind ?? allAddressesFor(address), port, origin };
+}
+
+async function readCertificate({ dataDirectory, cert, key }: DashboardOptions) {
+  const own = (name: string): string => join(dataDirectory, 'identity', name);
+  const paths = { cert: cert ?? own('cert.pem'), key: key ?? cert ?? own('key.pem') };
+  try {
+    const tls = { cert: await readFile(paths.cert), key: await readFile(paths.key) };
+    createSecureContext(tls);
+    return tls;
+  } catch (cause) {
+    throw new HoldfastError(
+      'BAD_CONFIG',
+      `cannot use the certificate in ${paths.cert} with the key in ${paths.key} (${describeFailure(cause)}); correct --ui-cert or --ui-key`,
+      { cause },
+    );
+  }
+}
+
+function browserServer(tls: { cert: Buffer; key: Buffer } | undefined, parts: DashboardParts): Api {
+  const settings = { ...LIMITED, forceCloseConnections: true, exposeHeadRoutes: false };
+  const api = fastify({ ...settings, https: tls ?? null }) as unknown as Api;
+  const unauthenticated = new UnauthenticatedConnections(UNAUTHENTICATED);
+  api.server.maxConnections = CONNECTIONS_MAX;
+  api.server.on('connection', (socket: Socket) => unauthenticated.add(socket));
+  api.addHook('preClose', async () => unauthenticated.cut());
+  addDashboardRoutes(api, parts, (socket) => unauthenticated.met(socket));
+  return api;
+}
+
+async function listenControl(
+  dataDirectory: string,
+  parts: DashboardParts,
+  linkOf: (code: string) => DashboardLink,
+): Promise<Listening> {
+  const { socketPath: path } = controlSocket(dataDirectory);
+  await claimSocket(path);
+  const api = fastify(LIMITED) as unknown as Api;
+  api.setValidatorCompiler(validatorCompiler);
+  answerErrors(api, "use 'holdfast ui'");
+  api.post('/links', { schema: { body: LINK_REQUEST } }, ({ body }) =>
+    linkOf(parts.signIns.makeLink(body)),
+  );
+  api.get('/sessions', () => validSessions(parts));
+  await api.listen({ path });
+  await chmod(path, 0o600);
+  return { close: () => api.close() };
+}

@@ -1,0 +1,138 @@
+/** Who may join the cluster, and who is signed in. */
+import { Box } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { KeyRound, Lock, UserRound } from 'lucide-react';
+import { CreateToken, RevokeSession, RevokeToken } from '../actions/token-actions.tsx';
+import { api, ask, type Shapes } from '../api/client.ts';
+import { session, useIsAdmin } from '../api/session.ts';
+import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
+import { Ago, Muted, Pill, Sentence } from '../parts/marks.tsx';
+
+function stateOf({ revoked, expiresAt }: Shapes['Token']): string {
+  if (revoked) return 'revoked';
+  return expiresAt !== '' && Date.parse(expiresAt) <= Date.now() ? 'expired' : 'valid';
+}
+
+const TOKENS: TableColumn<Shapes['Token']>[] = [
+  { title: 'Token', cell: ({ id }) => <code>{id}</code> },
+  { title: 'Role', cell: ({ role }) => role },
+  {
+    title: 'State',
+    from: 'sm',
+    cell: (token) => (
+      <Pill tone={stateOf(token) === 'valid' ? 'ok' : 'neutral'}>{stateOf(token)}</Pill>
+    ),
+  },
+  {
+    title: 'Created',
+    from: 'sm',
+    sortBy: ({ createdAt }) => Date.parse(createdAt),
+    cell: ({ createdAt }) => <Ago at={createdAt} />,
+  },
+  {
+    title: 'Expires',
+    from: 'sm',
+    cell: ({ expiresAt }) => (expiresAt === '' ? 'never' : <Ago at={expiresAt} />),
+  },
+  {
+    title: '',
+    cell: (token) =>
+      stateOf(token) === 'valid' ? (
+        <RevokeToken id={token.id} />
+      ) : (
+        <Box hiddenFrom="sm">
+          <Muted>{stateOf(token)}</Muted>
+        </Box>
+      ),
+  },
+];
+
+const SESSIONS: TableColumn<Shapes['Session']>[] = [
+  {
+    title: 'Name',
+    cell: ({ name, serial }) => (
+      <>
+        {name} {serial === session.value.signedIn?.serial && <Muted>(you)</Muted>}
+      </>
+    ),
+  },
+  { title: 'Role', cell: ({ role }) => role },
+  {
+    title: 'Signed in',
+    from: 'sm',
+    sortBy: ({ createdAt }) => Date.parse(createdAt),
+    cell: ({ createdAt }) => <Ago at={createdAt} />,
+  },
+  { title: 'Expires', from: 'sm', cell: ({ expiresAt }) => <Ago at={expiresAt} /> },
+  { title: '', cell: (one) => <RevokeSession session={one} /> },
+];
+
+/** The page of tokens and sessions. A viewer sees neither. */
+export function AccessPage() {
+  const enabled = useIsAdmin();
+  const tokens = useQuery({
+    queryKey: ['tokens'],
+    queryFn: () => ask(api.GET('/v1/tokens')),
+    enabled,
+  });
+  const sessions = useQuery({
+    queryKey: ['sessions'],
+    queryFn: () => ask(api.GET('/ui/sessions')),
+    enabled,
+  });
+  return (
+    <Page
+      title="Access"
+      lead="Hosts join with a token, and people sign in with a link."
+      actions={<CreateToken label="Create token" />}
+    >
+      {enabled ? (
+        <>
+          <Panel title="Join tokens" isFlush>
+            <Loaded of={tokens} isFlush>
+              {(answer) => (
+                <DataTable
+                  label="Join tokens"
+                  rows={answer.tokens}
+                  keyOf={({ id }) => id}
+                  columns={TOKENS}
+                  sortedBy="Created"
+                  empty={<Empty icon={KeyRound} title="No tokens" />}
+                />
+              )}
+            </Loaded>
+          </Panel>
+          <Panel
+            title="Sessions that began on this host"
+            isFlush
+            aside={
+              <Muted>
+                <Sentence>{"'holdfast ui' prints a new link"}</Sentence>
+              </Muted>
+            }
+          >
+            <Loaded of={sessions} isFlush>
+              {(answer) => (
+                <DataTable
+                  label="Sessions"
+                  rows={answer.sessions}
+                  keyOf={({ serial }) => serial}
+                  columns={SESSIONS}
+                  sortedBy="Signed in"
+                  empty={<Empty icon={UserRound} title="Nobody has signed in here" />}
+                />
+              )}
+            </Loaded>
+          </Panel>
+        </>
+      ) : (
+        <div className="panel">
+          <Empty icon={Lock} title="Only admins see tokens and sessions">
+            <Sentence>{"run 'holdfast ui' on a host to sign in as one"}</Sentence>
+          </Empty>
+        </div>
+      )}
+    </Page>
+  );
+}

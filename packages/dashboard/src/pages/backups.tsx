@@ -1,0 +1,206 @@
+/** Which volumes are backed up, and what is in each repository. */
+import { bytesText, countText } from '@holdfast/protocol/texts';
+import { Box, SimpleGrid, Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { Archive } from 'lucide-react';
+import { BackUpNow, RestoreBackup } from '../actions/backup-actions.tsx';
+import { backupsIn } from '../api/backups.ts';
+import { api, ask, type Shapes } from '../api/client.ts';
+import { useLive } from '../api/live.ts';
+import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { LastBackup } from '../parts/last-backup.tsx';
+import { Empty, Facts, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
+import { Ago, CommandLine, Muted, Pill, Sentence, VolumeLink } from '../parts/marks.tsx';
+import { commandLine, momentText } from '../parts/texts.ts';
+
+type Volume = Shapes['Volume'];
+
+function JobState({ job }: { job: Shapes['Job'] | undefined }) {
+  if (job === undefined) return <Muted>no schedule</Muted>;
+  if (job.running) return <Pill tone="accent">running on {job.running.host}</Pill>;
+  const why = job.failures > 0 ? job.failure : job.waits;
+  if (why !== undefined)
+    return (
+      <span className="toned" data-tone="warning">
+        <Sentence>{why}</Sentence>
+      </span>
+    );
+  return job.nextAt === undefined ? job.schedule : <Ago at={job.nextAt} />;
+}
+
+/** The page of backups. */
+export function BackupsPage() {
+  const volumes = useLive('/v1/volumes');
+  const repositories = useQuery({
+    queryKey: ['repositories'],
+    queryFn: () => ask(api.GET('/v1/repositories')),
+    refetchInterval: 30_000,
+  });
+  return (
+    <Page
+      title="Backups"
+      lead="Copies survive the loss of a host. Backups survive the loss of the cluster."
+    >
+      <Loaded of={volumes}>{(answer) => <Jobs volumes={answer.volumes} />}</Loaded>
+      <Loaded of={repositories}>
+        {(answer) =>
+          answer.repositories.map((one) => <Repository key={one.name} repository={one} />)
+        }
+      </Loaded>
+    </Page>
+  );
+}
+
+function jobColumns(jobs: ReadonlyMap<string, Shapes['Job'] | undefined>): TableColumn<Volume>[] {
+  return [
+    { title: 'Volume', sortBy: ({ name }) => name, cell: ({ name }) => <VolumeLink name={name} /> },
+    {
+      title: 'Last backup',
+      sortBy: ({ lastBackup }) => Date.parse(lastBackup?.at ?? '') || 0,
+      cell: (volume) => <LastBackup volume={volume} />,
+    },
+    {
+      title: 'Next',
+      from: 'sm',
+      cell: ({ name, policy }) =>
+        jobs.has(name) || !policy.backupSchedule ? (
+          <JobState job={jobs.get(name)} />
+        ) : (
+          policy.backupSchedule
+        ),
+    },
+    {
+      title: 'Repository',
+      from: 'md',
+      cell: ({ policy, lastBackup }) => policy.backupRepository ?? lastBackup?.repository,
+    },
+    {
+      title: 'Size',
+      from: 'md',
+      isNumber: true,
+      cell: ({ lastBackup }) => lastBackup && bytesText(lastBackup.bytes),
+    },
+    {
+      title: 'Last sent',
+      from: 'lg',
+      isNumber: true,
+      cell: ({ lastBackup }) => lastBackup && bytesText(lastBackup.bytesSent),
+    },
+    {
+      title: '',
+      cell: ({ name, policy }) =>
+        policy.backupRepository && <BackUpNow name={name} repository={policy.backupRepository} />,
+    },
+  ];
+}
+
+function Jobs({ volumes }: { volumes: readonly Volume[] }) {
+  const jobs = new Map(useLive('/v1/status').data?.backups.map(({ volume, job }) => [volume, job]));
+  const rows = volumes.filter(
+    ({ policy, lastBackup }) => lastBackup || policy.backupRepository || policy.backupPeriodMs,
+  );
+  const others = volumes.length - rows.length;
+  const empty = (
+    <Empty icon={Archive} title="No volume is backed up">
+      <Sentence>
+        {
+          "name a repository with 'holdfast backup repo add', then give a volume a schedule with 'holdfast backup schedule set'"
+        }
+      </Sentence>
+    </Empty>
+  );
+  return (
+    <Panel
+      title="Volumes"
+      isFlush
+      aside={
+        others > 0 && <Muted>{countText(others, 'volume has', 'volumes have')} no backup</Muted>
+      }
+    >
+      <DataTable
+        label="Volumes with backups"
+        {...{ rows, empty }}
+        columns={jobColumns(jobs)}
+        keyOf={({ name }) => name}
+        sortedBy="Volume"
+      />
+    </Panel>
+  );
+}
+
+function backupColumns(repository: string): TableColumn<Shapes['Backup']>[] {
+  return [
+    {
+      title: 'Volume',
+      sortBy: ({ volume }) => volume,
+      cell: ({ volume, isOwn }) => (
+        <>
+          {volume} {!isOwn && <Muted>of another cluster</Muted>}
+        </>
+      ),
+    },
+    { title: 'Time', sortBy: ({ at }) => Date.parse(at), cell: ({ at }) => momentText(at) },
+    { title: 'Id', from: 'sm', cell: ({ id }) => <code>{id.slice(0, 8)}</code> },
+    { title: '', cell: (backup) => <RestoreBackup repository={repository} backup={backup} /> },
+  ];
+}
+
+function Repository({ repository }: { repository: Shapes['Repository'] }) {
+  const { name, place, hosts, lastVerification: verified } = repository;
+  const status = useLive('/v1/status').data;
+  const jobs = status?.repositories.find((one) => one.name === name);
+  const times = status?.backups.map(({ last }) => last?.at ?? '');
+  const listing = useQuery({
+    ...backupsIn(name, times?.toSorted().at(-1)),
+    enabled: status !== undefined,
+  });
+  const facts = {
+    Place: place,
+    'Used by': hosts.length === 0 ? 'all hosts' : hosts.join(', '),
+    'Last verified':
+      verified === undefined ? (
+        'never'
+      ) : (
+        <>
+          <Ago at={verified.at} />, {countText(verified.problems, 'problem')}
+        </>
+      ),
+    'Next verification': <JobState job={jobs?.verify} />,
+    'Next prune': <JobState job={jobs?.prune} />,
+  };
+  const id = listing.data?.backups.at(-1)?.id.slice(0, 8) ?? 'ID';
+  return (
+    <Panel title={`Repository ${name}`} isFlush>
+      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="md" p="md">
+        <Facts facts={facts} />
+        <Stack gap="xs">
+          <Text size="sm" c="dimmed">
+            Plain restic restores from here without Holdfast. It asks for the repository's password.
+          </Text>
+          <CommandLine>
+            {commandLine('restic', '-r', place, 'restore', id, '--target', 'restored')}
+          </CommandLine>
+        </Stack>
+      </SimpleGrid>
+      <Loaded of={listing} isFlush>
+        {({ backups, damaged }) => (
+          <>
+            {damaged > 0 && (
+              <Box p="md">
+                <Problem>{`${countText(damaged, 'backup')} cannot be read; run 'holdfast backup verify'`}</Problem>
+              </Box>
+            )}
+            <DataTable
+              label={`Backups in ${name}`}
+              rows={backups}
+              keyOf={({ id }) => id}
+              columns={backupColumns(name)}
+              sortedBy="Time"
+              empty={<Empty icon={Archive} title="No backups yet" />}
+            />
+          </>
+        )}
+      </Loaded>
+    </Panel>
+  );
+}

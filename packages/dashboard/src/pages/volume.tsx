@@ -1,0 +1,174 @@
+/** One volume: its figures, charts, options and past. */
+import { bytesText, countText } from '@holdfast/protocol/texts';
+import { POLICY_KEYS, policyField, valueText } from '@holdfast/protocol/volume-policy';
+import { Grid, Group, SimpleGrid, Stack } from '@mantine/core';
+import { SearchX } from 'lucide-react';
+import { Link } from 'wouter';
+import { TakeSnapshot } from '../actions/snapshot-actions.tsx';
+import { RemoveVolume, ResizeVolume } from '../actions/volume-actions.tsx';
+import type { Shapes } from '../api/client.ts';
+import { useLive } from '../api/live.ts';
+import { LoadCharts } from '../charts/load-charts.tsx';
+import { RecentEvents } from '../parts/event-list.tsx';
+import { LastBackup } from '../parts/last-backup.tsx';
+import { Empty, Facts, Figure, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
+import { Ago, Muted, Sentence } from '../parts/marks.tsx';
+import { numberText, rateText } from '../parts/texts.ts';
+import {
+  trafficOf,
+  useActivities,
+  type VolumeActivity,
+  VolumeState,
+} from '../parts/volume-facts.tsx';
+import { TimeLine } from './time-line.tsx';
+
+type Volume = Shapes['Volume'];
+
+/** The page of the volume with this name, or says that there is none. */
+export function VolumePage({ name }: { name: string }) {
+  const answer = useLive('/v1/volumes');
+  const volume = answer.data?.volumes.find((one) => one.name === name);
+  if (volume !== undefined) return <KnownVolume volume={volume} />;
+  return (
+    <Page title={name}>
+      <Loaded of={answer}>
+        {() => (
+          <div className="panel">
+            <Empty icon={SearchX} title="There is no volume of this name">
+              If it was removed, look in the trash below{' '}
+              <Link href="/volumes" className="link" data-tone="accent">
+                all volumes
+              </Link>
+              .
+            </Empty>
+          </div>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function KnownVolume({ volume }: { volume: Volume }) {
+  const { name, createdAt, from, usedBytes } = volume;
+  const activity = useActivities().get(name);
+  const reasons = useLive('/v1/status').data?.reasons.filter(
+    ({ subject }) => subject.kind === 'volume' && subject.name === name,
+  );
+  const lead = (
+    <Group gap={8}>
+      <span>
+        {from ? `Cloned from ${from.volumeName}@${from.snapshot}` : 'Created'}{' '}
+        <Ago at={createdAt} />
+      </span>
+      <VolumeState volume={volume} />
+    </Group>
+  );
+  const actions = (
+    <>
+      <ResizeVolume volume={volume} usedBytes={usedBytes} />
+      <RemoveVolume volume={volume} />
+      <TakeSnapshot name={name} />
+    </>
+  );
+  return (
+    <Page title={name} lead={lead} actions={actions}>
+      {reasons?.map(({ message, fix, severity }) => (
+        <Problem
+          key={message}
+          tone={severity === 'error' ? 'error' : 'warning'}
+        >{`${message}; ${fix}`}</Problem>
+      ))}
+      <Figures volume={volume} activity={activity} />
+      <LoadCharts
+        title="Load"
+        scope={{ volume: name }}
+        charts={['throughput', 'operations', 'meanLatency']}
+      />
+      <Grid>
+        <Grid.Col span={{ base: 12, md: 8 }}>
+          <Stack>
+            <TimeLine volume={volume} />
+            <RecentEvents scope={{ volume: name }} />
+          </Stack>
+        </Grid.Col>
+        <Grid.Col span={{ base: 12, md: 4 }}>
+          <Stack>
+            <Containers containers={activity?.containers ?? []} />
+            <Options volume={volume} />
+          </Stack>
+        </Grid.Col>
+      </Grid>
+    </Page>
+  );
+}
+
+function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivity | undefined }) {
+  const { usedBytes, usedInodes = 0, policy, lastBackup } = volume;
+  const limit = policy.quotaBytes === 0 ? 'no size limit' : `limit ${bytesText(policy.quotaBytes)}`;
+  return (
+    <SimpleGrid cols={{ base: 2, md: 4 }}>
+      <Figure
+        label="Used"
+        value={usedBytes === undefined ? <Muted>Unknown</Muted> : bytesText(usedBytes)}
+      >
+        {numberText(usedInodes)} files and directories, {limit}
+      </Figure>
+      <Figure label="Throughput" value={rateText(trafficOf(activity))}>
+        {numberText(activity?.load.operationsPerSecond ?? 0)} operations a second
+      </Figure>
+      <Figure label="Copies" value={policy.replicas}>
+        fsync waits for {policy.minReplicas}
+      </Figure>
+      <Figure label="Last backup" value={<LastBackup volume={volume} />}>
+        {lastBackup
+          ? `${countText(lastBackup.files, 'file')} with ${bytesText(lastBackup.bytes)}`
+          : policy.backupSchedule
+            ? 'the first one is still to come'
+            : 'it has no schedule'}
+      </Figure>
+    </SimpleGrid>
+  );
+}
+
+function Containers({ containers }: Pick<VolumeActivity, 'containers'>) {
+  return (
+    <Panel title="Containers">
+      {containers.length === 0 && <Muted>No running container uses this volume.</Muted>}
+      <div className="rows">
+        {containers.map(({ name, host, service }) => (
+          <div key={`${host} ${name}`} className="text">
+            {name}{' '}
+            <Muted>
+              on {host}
+              {service !== undefined && `, service ${service}`}
+            </Muted>
+          </div>
+        ))}
+      </div>
+    </Panel>
+  );
+}
+
+function Options({ volume: { name, policy } }: { volume: Volume }) {
+  const shown = POLICY_KEYS.filter((key) => policyField(key).fixed === undefined).filter(
+    (key) =>
+      policy[key] !== undefined ||
+      ['access', 'trashMs', 'snapshotSchedule', 'backupSchedule'].includes(key),
+  );
+  const facts = Object.fromEntries(
+    shown.map((key) => [
+      policyField(key).option,
+      valueText(key, policy[key]).replaceAll(/,(?=[a-z])/g, ', '),
+    ]),
+  );
+  return (
+    <Panel title="Options">
+      <Stack gap="sm">
+        <Facts facts={facts} />
+        <Muted>
+          <Sentence>{`'holdfast volume set ${name} OPTION=VALUE' changes one`}</Sentence>
+        </Muted>
+      </Stack>
+    </Panel>
+  );
+}

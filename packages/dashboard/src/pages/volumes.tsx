@@ -1,0 +1,200 @@
+/** All volumes, and the trash. */
+import { bytesText, countText } from '@holdfast/protocol/texts';
+import { Box, Group, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { Database, SearchX } from 'lucide-react';
+import { useState } from 'react';
+import { CreateVolume, TrashActions } from '../actions/volume-actions.tsx';
+import { api, ask, type Shapes } from '../api/client.ts';
+import { useLive } from '../api/live.ts';
+import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { LastBackup } from '../parts/last-backup.tsx';
+import { Empty, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
+import { Ago, Muted, Sentence, VolumeLink } from '../parts/marks.tsx';
+import { isMatch, SearchBox } from '../parts/search-box.tsx';
+import { numberText, rateText } from '../parts/texts.ts';
+import {
+  trafficOf,
+  useActivities,
+  usersOf,
+  type VolumeActivity,
+  VolumeState,
+  VolumeUse,
+} from '../parts/volume-facts.tsx';
+
+type Row = Shapes['Volume'] & { readonly activity: VolumeActivity | undefined };
+
+const COLUMNS: TableColumn<Row>[] = [
+  {
+    title: 'Name',
+    sortBy: ({ name }) => name,
+    cell: (row) => (
+      <Group gap={8}>
+        <VolumeLink name={row.name} />
+        <VolumeState volume={row} />
+      </Group>
+    ),
+  },
+  {
+    title: 'Used',
+    width: 190,
+    sortBy: ({ usedBytes = -1 }) => usedBytes,
+    cell: (row) => <VolumeUse volume={row} />,
+  },
+  {
+    title: 'Copies',
+    from: 'sm',
+    isNumber: true,
+    sortBy: ({ policy }) => policy.replicas,
+    cell: ({ policy }) => policy.replicas,
+  },
+  {
+    title: 'Used by',
+    from: 'md',
+    sortBy: ({ activity }) => usersOf(activity).join() || '\uffff',
+    cell: (row) => <UsedBy {...row} />,
+  },
+  {
+    title: 'Last backup',
+    from: 'md',
+    sortBy: ({ lastBackup }) => Date.parse(lastBackup?.at ?? '') || 0,
+    cell: (row) => <LastBackup volume={row} />,
+  },
+  {
+    title: 'Operations',
+    from: 'lg',
+    isNumber: true,
+    sortBy: operationsOf,
+    cell: (row) =>
+      operationsOf(row) > 0 ? `${numberText(operationsOf(row))}/s` : <Muted>–</Muted>,
+  },
+  {
+    title: 'Load',
+    width: 110,
+    isNumber: true,
+    sortBy: ({ activity }) => trafficOf(activity),
+    cell: ({ activity }) =>
+      trafficOf(activity) > 0 ? rateText(trafficOf(activity)) : <Muted>–</Muted>,
+  },
+];
+
+function operationsOf({ activity }: Row): number {
+  return activity?.load.operationsPerSecond ?? 0;
+}
+
+function UsedBy({ activity, attachedTo }: Row) {
+  const users = usersOf(activity);
+  const hosts = [
+    ...new Set([...attachedTo, ...(activity?.containers ?? []).map(({ host }) => host)]),
+  ];
+  if (hosts.length === 0) return <Muted>no container</Muted>;
+  return (
+    <Text inherit lineClamp={2} className="text">
+      {users.join(', ')} <Muted>on {hosts.sort().join(', ')}</Muted>
+    </Text>
+  );
+}
+
+/** The page of volumes. */
+export function VolumesPage() {
+  const answer = useLive('/v1/volumes');
+  const activities = useActivities();
+  const [search, setSearch] = useState('');
+  const all = answer.data?.volumes ?? [];
+  const rows = all
+    .map((volume) => ({ ...volume, activity: activities.get(volume.name) }))
+    .filter(({ name, attachedTo, activity }) =>
+      isMatch(search, name, ...attachedTo, ...usersOf(activity)),
+    );
+  const usedBytes = all.reduce((sum, volume) => sum + (volume.usedBytes ?? 0), 0);
+  const empty =
+    all.length > 0 ? (
+      <Empty icon={SearchX} title="No volume matches" />
+    ) : (
+      <Empty icon={Database} title="No volumes yet">
+        <Sentence>
+          {"create one here, or with 'docker volume create -d holdfast NAME' on any host"}
+        </Sentence>
+      </Empty>
+    );
+  return (
+    <Page
+      title="Volumes"
+      lead={
+        answer.data && `${countText(all.length, 'volume')} with ${bytesText(usedBytes)} of files`
+      }
+      actions={<CreateVolume />}
+    >
+      {answer.data?.isCurrent === false && (
+        <Problem tone="warning">no quorum confirms this list, so it may be out of date</Problem>
+      )}
+      <div className="panel">
+        <Box display="flex" p="md" pb={4}>
+          <SearchBox label="Search volumes, services and hosts" value={search} set={setSearch} />
+        </Box>
+        <Loaded of={answer} isFlush>
+          {() => (
+            <DataTable
+              label="Volumes"
+              {...{ rows, empty }}
+              columns={COLUMNS}
+              keyOf={({ number }) => number}
+              sortedBy="Name"
+            />
+          )}
+        </Loaded>
+      </div>
+      <Trash />
+    </Page>
+  );
+}
+
+const TRASH: TableColumn<Shapes['TrashedVolume']>[] = [
+  {
+    title: 'Name',
+    sortBy: ({ name }) => name,
+    cell: ({ name }) => <span className="text">{name}</span>,
+  },
+  {
+    title: 'Size',
+    from: 'sm',
+    isNumber: true,
+    sortBy: ({ bytes = -1 }) => bytes,
+    cell: ({ bytes }) => (bytes === undefined ? <Muted>not measured yet</Muted> : bytesText(bytes)),
+  },
+  {
+    title: 'Removed',
+    from: 'md',
+    sortBy: ({ removedAt }) => Date.parse(removedAt),
+    cell: ({ removedAt }) => <Ago at={removedAt} />,
+  },
+  { title: 'Deleted for good', from: 'sm', cell: ({ until }) => <Ago at={until} /> },
+  { title: '', cell: (removed) => <TrashActions removed={removed} /> },
+];
+
+function Trash() {
+  const summary = useLive('/v1/status').data?.trash;
+  const trash = useQuery({
+    queryKey: ['trash', summary],
+    queryFn: () => ask(api.GET('/v1/trash')),
+    enabled: summary !== undefined,
+    placeholderData: (before) => before,
+  });
+  if (!summary?.volumes) return null;
+  return (
+    <Panel title="Trash" isFlush>
+      <Loaded of={trash} isFlush>
+        {({ volumes }) => (
+          <DataTable
+            label="Trash"
+            rows={volumes}
+            columns={TRASH}
+            keyOf={({ number }) => number}
+            sortedBy="Removed"
+            empty={null}
+          />
+        )}
+      </Loaded>
+    </Panel>
+  );
+}

@@ -1,0 +1,161 @@
+/** The one table of all pages: it sorts, and shows many rows page by page. */
+import { Group, Pagination, Table, Text, UnstyledButton, VisuallyHidden } from '@mantine/core';
+import { ArrowDown, ArrowUp } from 'lucide-react';
+import { type ReactNode, useState } from 'react';
+
+const PAGE_ROWS = 50;
+const NAMES = new Intl.Collator('en', { numeric: true });
+
+/** One column. That without a title holds the actions. */
+export interface TableColumn<Row> {
+  readonly title: string;
+  readonly cell: (row: Row) => ReactNode;
+  /** What it is sorted by: texts ascending at first, numbers descending. */
+  readonly sortBy?: (row: Row) => string | number;
+  /** Narrower screens leave it out. */
+  readonly from?: 'sm' | 'md' | 'lg';
+  readonly isNumber?: boolean;
+  readonly width?: number;
+}
+
+interface DataTableProps<Row> {
+  label: string;
+  rows: readonly Row[];
+  columns: readonly TableColumn<Row>[];
+  keyOf: (row: Row) => string | number;
+  /** The title of the column that sorts at first. Without it, the rows keep their order. */
+  sortedBy?: string;
+  /** Stands in for a table without rows. */
+  empty: ReactNode;
+}
+
+interface Order {
+  readonly title: string | undefined;
+  readonly isReversed: boolean;
+}
+
+function sorted<Row>(
+  rows: readonly Row[],
+  sortBy: TableColumn<Row>['sortBy'],
+  isReversed: boolean,
+) {
+  if (sortBy === undefined) return rows;
+  return rows.toSorted((one, other) => {
+    const [a, b] = [sortBy(one), sortBy(other)];
+    const order = typeof a === 'string' ? NAMES.compare(a, String(b)) : Number(b) - a;
+    return isReversed ? -order : order;
+  });
+}
+
+/** Only 50 rows are drawn at a time, so a thousand cost no more. */
+export function DataTable<Row>({
+  label,
+  rows,
+  columns,
+  keyOf,
+  sortedBy,
+  empty,
+}: DataTableProps<Row>) {
+  const [order, setOrder] = useState<Order>({ title: sortedBy, isReversed: false });
+  const [wanted, setPage] = useState(1);
+  const [first] = rows;
+  if (first === undefined) return empty;
+  const pages = Math.ceil(rows.length / PAGE_ROWS);
+  const page = Math.min(wanted, pages);
+  const sortBy = columns.find(({ title }) => title === order.title)?.sortBy;
+  const start = (page - 1) * PAGE_ROWS;
+  const shown = sorted(rows, sortBy, order.isReversed).slice(start, start + PAGE_ROWS);
+  const sort = (title: string): void => {
+    setOrder({ title, isReversed: order.title === title && !order.isReversed });
+    setPage(1);
+  };
+  return (
+    <>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must take the focus, or no keyboard can scroll it */}
+      <div className="table" tabIndex={0}>
+        <Table aria-label={label}>
+          <Table.Thead>
+            <Table.Tr>
+              {columns.map((column) => (
+                <Heading key={column.title} {...{ column, order, sort }} sample={first} />
+              ))}
+            </Table.Tr>
+          </Table.Thead>
+          <Table.Tbody>
+            {shown.map((row) => (
+              <Table.Tr key={keyOf(row)}>
+                {columns.map((column) => (
+                  <Cell key={column.title} {...{ column, row }} />
+                ))}
+              </Table.Tr>
+            ))}
+          </Table.Tbody>
+        </Table>
+      </div>
+      {pages > 1 && (
+        <Group justify="space-between" p="md">
+          <Text size="xs" c="dimmed">
+            {start + 1} to {start + shown.length} of {rows.length}
+          </Text>
+          <Pagination
+            size="sm"
+            total={pages}
+            value={page}
+            onChange={setPage}
+            getControlProps={(control) => ({ 'aria-label': `${control} page` })}
+          />
+        </Group>
+      )}
+    </>
+  );
+}
+
+function Cell<Row>({ column, row }: { column: TableColumn<Row>; row: Row }) {
+  const { title, cell, from, isNumber } = column;
+  return (
+    <Table.Td
+      visibleFrom={from}
+      style={isNumber ? { whiteSpace: 'nowrap', textAlign: 'right' } : {}}
+    >
+      {title === '' ? (
+        <Group gap={6} justify="flex-end" wrap="nowrap">
+          {cell(row)}
+        </Group>
+      ) : (
+        cell(row)
+      )}
+    </Table.Td>
+  );
+}
+
+interface HeadingProps<Row> {
+  column: TableColumn<Row>;
+  order: Order;
+  sample: Row;
+  sort: (title: string) => void;
+}
+
+function Heading<Row>({ column, order, sample, sort }: HeadingProps<Row>) {
+  const { title, sortBy, from, isNumber, width } = column;
+  const isAscending = (typeof sortBy?.(sample) === 'string') !== order.isReversed;
+  const direction = isAscending ? 'ascending' : 'descending';
+  const Arrow = isAscending ? ArrowUp : ArrowDown;
+  const isActive = order.title === title;
+  return (
+    <Table.Th
+      visibleFrom={from}
+      w={width}
+      py="xs"
+      ta={isNumber ? 'right' : undefined}
+      aria-sort={isActive ? direction : undefined}
+    >
+      {sortBy === undefined ? (
+        title || <VisuallyHidden>Actions</VisuallyHidden>
+      ) : (
+        <UnstyledButton onClick={() => sort(title)}>
+          {title} {isActive && <Arrow size={12} style={{ verticalAlign: -2 }} />}
+        </UnstyledButton>
+      )}
+    </Table.Th>
+  );
+}

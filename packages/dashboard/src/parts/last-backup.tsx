@@ -1,0 +1,18 @@
+import type { Shapes } from '../api/client.ts';
+import { useLive } from '../api/live.ts';
+import { Ago, Muted, Pill } from './marks.tsx';
+
+/** When a volume was last backed up, and whether that is too long ago. */
+export function LastBackup({
+  volume: { name, lastBackup, backupRuns },
+}: {
+  volume: Shapes['Volume'];
+}) {
+  const isOverdue = useLive('/v1/status').data?.backups.some(
+    (one) => one.volume === name && one.isOverdue,
+  );
+  const last = lastBackup === undefined ? 'never' : <Ago at={lastBackup.at} />;
+  if (isOverdue) return <Pill tone="warning">overdue, {last}</Pill>;
+  if (backupRuns?.failures) return <Pill tone="warning">failing, {last}</Pill>;
+  return lastBackup === undefined ? <Muted>{last}</Muted> : last;
+}

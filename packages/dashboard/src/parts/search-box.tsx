@@ -1,0 +1,31 @@
+import { TextInput } from '@mantine/core';
+import { Search } from 'lucide-react';
+
+/** A field that narrows a list down. */
+export function SearchBox({
+  label,
+  value,
+  set,
+}: {
+  label: string;
+  value: string;
+  set: (value: string) => void;
+}) {
+  return (
+    <TextInput
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      w={{ base: '100%', xs: 320 }}
+      leftSection={<Search size={15} />}
+      value={value}
+      onChange={(event) => set(event.currentTarget.value)}
+    />
+  );
+}
+
+/** Whether one of the texts has what was searched for, in any case. */
+export function isMatch(search: string, ...texts: readonly (string | undefined)[]): boolean {
+  const wanted = search.trim().toLowerCase();
+  return texts.some((text) => text?.toLowerCase().includes(wanted));
+}

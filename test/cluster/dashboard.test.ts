@@ -1,0 +1,258 @@
+/** The dashboard in Chromium, against three real peers. The tests follow each other like one visit. */
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { newPage, seriousFindings, startChromium, visit } from '../dashboard/browser.ts';
+import { reportContainers } from '../dashboard/containers.ts';
+import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { spawnWholeHost } from './whole-host.ts';
+
+const HOSTILE = `<img src=x onerror=alert(1)>"'; é.html`;
+const CONTENT = randomBytes(3_000_000);
+
+let cluster: LocalCluster;
+let browser: Browser;
+let page: Page;
+let link: string;
+let volume: string;
+/** What must never happen: a script's error, a breach of the content policy, a request to elsewhere, an alert. */
+const mishaps: string[] = [];
+
+beforeAll(async () => {
+  [cluster, browser] = await Promise.all([
+    startLocalCluster({ peers: 3, mounts: false }),
+    startChromium(),
+  ]);
+  const [first, , third] = [cluster.peer(0), cluster.peer(1), cluster.peer(2)];
+  for (const peer of [first, third]) peer.startDashboard();
+  await Promise.all([first.startMount(), cluster.untilSettled()]);
+  volume = join(first.mountPath, 'notes');
+  page = await newPage(browser);
+  const origins = cluster.peers.map(({ port }) => `https://127.0.0.1:${port + 5}/`);
+  page.on('pageerror', (error) => mishaps.push(error.message));
+  page.on('dialog', (dialog) => mishaps.push(`alert ${dialog.message()}`));
+  page.on(
+    'console',
+    (message) => /Content Security Policy/.test(message.text()) && mishaps.push(message.text()),
+  );
+  page.on(
+    'request',
+    (request) =>
+      origins.some((origin) => request.url().startsWith(origin)) || mishaps.push(request.url()),
+  );
+});
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail') console.error(await page.locator('body').ariaSnapshot());
+  if (mishaps.length > 0) throw new Error(mishaps.splice(0).join('\n'));
+});
+afterAll(async () => {
+  await browser?.close();
+  await cluster?.close();
+});
+
+const heading = (name: string | RegExp) => page.getByRole('heading', { name, level: 1 });
+const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true });
+
+/** Opens a dialog, fills it, checks the command that it shows, and does it. */
+async function act(
+  opener: string | RegExp,
+  fields: Record<string, string | true>,
+  command: string | RegExp,
+): Promise<void> {
+  await button(opener).click();
+  const dialog = page.getByRole('dialog');
+  for (const [label, value] of Object.entries(fields)) {
+    const field = dialog.getByLabel(label);
+    await (value === true ? field.check() : field.fill(value));
+  }
+  expect(await dialog.locator('code').textContent()).toMatch(command);
+  await dialog.locator('[type=submit]').click();
+  await dialog
+    .locator('[type=submit]:not([data-loading])')
+    .or(page.locator('body:not(:has([role=dialog]))'))
+    .waitFor();
+  expect(await dialog.getByRole('alert').allTextContents()).toEqual([]);
+  await dialog.waitFor({ state: 'detached' });
+}
+
+describe('the dashboard', () => {
+  it('lets in who has a link, and that only once', async () => {
+    link = await cluster.peer(2).dashboardLink('--name=ana');
+    await page.goto(new URL('/', link).href);
+    await heading('Sign in to Holdfast').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.goto(link);
+    await heading('Healthy').waitFor();
+    expect(page.url()).not.toContain('code');
+    const other = await newPage(browser);
+    await other.goto(link);
+    await other.getByText('This link was used already').waitFor();
+    await other.close();
+  });
+
+  it('creates a volume by keyboard alone, resizes it and takes a snapshot', async () => {
+    await visit(page, '/volumes');
+    await page.getByText('No volumes yet').waitFor();
+    await button('Create volume').press('Enter');
+    await page.locator('input:focus').waitFor();
+    await page.keyboard.type('notes');
+    await page.keyboard.press('Tab');
+    await page.keyboard.type('1G');
+    await page.getByText('holdfast volume create notes --size=1G').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.keyboard.press('Enter');
+    await heading('notes').waitFor();
+    await act('Resize notes', { 'Size limit': '2G' }, 'holdfast volume set notes size=2G');
+    await page.getByText('limit 2 GiB').waitFor();
+    await mkdir(join(volume, 'inbox'));
+    await writeFile(join(volume, 'inbox', HOSTILE), CONTENT);
+    await symlink('/etc/passwd', join(volume, 'inbox', 'way-out'));
+    await act('Snapshot notes', { Name: 'monday' }, 'holdfast snapshot create notes@monday');
+  });
+
+  it('lists a backup, and makes a volume of it', async () => {
+    const password = join(cluster.root, 'password');
+    await writeFile(password, 'secret\n');
+    const place = ['-r', join(cluster.root, 'offsite'), '--password-file', password];
+    await cluster
+      .peer(0)
+      .holdfast('backup', 'repo', 'add', 'offsite', '--init', '--on=all', ...place);
+    await cluster.peer(0).holdfast('backup', 'create', 'notes@monday', '-r', 'offsite');
+    await visit(page, '/backups');
+    await act(/^Restore backup/, {}, /volume create notes-restored --from-backup=offsite:notes@/);
+    await until('the restore', async () => (await cluster.peer(0).status()).restores.length === 0);
+    expect((await readFile(join(`${volume}-restored`, 'inbox', HOSTILE))).equals(CONTENT)).toBe(
+      true,
+    );
+  });
+
+  it('shows every page and the files of a snapshot without recalling a delegation', async () => {
+    const recalls = () => cluster.peer(0).mountMetric('holdfast_mount_recalls_total');
+    const task = { volume: 'notes', name: 'editor.1', service: 'editor' };
+    onTestFinished(await reportContainers(cluster.peer(1), [task]));
+    let isLooking = true;
+    let turns = 0;
+    const writing = until('the end of the visit', async () => {
+      await writeFile(join(volume, 'diary'), String(turns++));
+      return !isLooking;
+    });
+    await until('a writer that has settled', () => turns > 20);
+    const before = await recalls();
+    const pages: Record<string, () => Promise<unknown>> = {
+      '/': () => page.getByRole('img', { name: 'Latency over time' }).locator('canvas').waitFor(),
+      '/volumes': () =>
+        page.getByRole('row', { name: /notes .* of 2 GiB 3 editor on h2/ }).waitFor(),
+      '/volumes/notes': () => page.getByText('Backup in offsite').waitFor(),
+      '/hosts': () => button('Drain h2').waitFor(),
+      '/space': () => page.getByText('Further copies').waitFor(),
+      '/backups': () => page.getByText(/^restic -r /).waitFor(),
+      '/events': () =>
+        page
+          .getByText(/ana.*notes@monday|notes@monday.*ana/i)
+          .first()
+          .waitFor(),
+      '/access': () => page.getByRole('cell', { name: 'ana (you)' }).waitFor(),
+      '/what-if': async () => {
+        await page.getByLabel('h3').check();
+        await page.getByText('Every volume keeps working').waitFor();
+        await page.getByLabel('h2').check();
+        await page.getByRole('row', { name: /^notes stands still editor/ }).waitFor();
+      },
+      '/volumes/notes/snapshots/monday': async () => {
+        await button('inbox').click();
+        await page.getByText(HOSTILE, { exact: true }).waitFor();
+      },
+    };
+    try {
+      for (const [index, [path, isShown]] of Object.entries(pages).entries()) {
+        // Each page in one of four looks; `pnpm screenshots` shows all of them.
+        await page.emulateMedia({ colorScheme: index % 2 === 0 ? 'light' : 'dark' });
+        await visit(page, path);
+        await isShown();
+        expect(await seriousFindings(page), path).toEqual([]);
+        await page.setViewportSize({ width: 360, height: 800 });
+        await page.waitForFunction('document.documentElement.scrollWidth <= innerWidth');
+        await page.setViewportSize({ width: 1440, height: 900 });
+      }
+      const [download] = await Promise.all([
+        page.waitForEvent('download'),
+        button(`Download ${HOSTILE}`).click(),
+      ]);
+      expect((await readFile(await download.path())).equals(CONTENT)).toBe(true);
+      expect((await page.request.get(download.url())).status()).toBe(401);
+      expect(await button('Download way-out').count()).toBe(0);
+      expect(await recalls()).toBe(before);
+    } finally {
+      isLooking = false;
+      await writing;
+    }
+    // The writer did have a delegation: a look at the present takes it away.
+    await cluster.peer(1).holdfast('snapshot', 'diff', 'notes@monday');
+    expect(await recalls()).toBeGreaterThan(before);
+  });
+
+  it('restores a file, clones, rolls back, and moves the volume to the trash and back', async () => {
+    const file = join(volume, 'inbox', HOSTILE);
+    await writeFile(file, 'spoiled');
+    await act(
+      `Restore ${HOSTILE}`,
+      { Replace: true },
+      `cp 'notes@monday/inbox/<img src=x onerror=alert(1)>"'\\''; é.html' notes:/inbox/ --overwrite`,
+    );
+    expect((await readFile(file)).equals(CONTENT)).toBe(true);
+    await visit(page, '/volumes/notes');
+    await page.getByText('ana (dashboard) restored files from snapshot notes@monday').waitFor();
+    await act('Roll back to monday', {}, 'holdfast snapshot rollback notes@monday');
+    expect(existsSync(join(volume, 'diary'))).toBe(false);
+    await act('Clone monday', {}, 'holdfast volume create notes-clone --from=notes@monday');
+    await act('Trash notes-clone', {}, 'holdfast volume rm notes-clone --force');
+    await page.getByRole('table', { name: 'Trash' }).getByText('notes-clone').waitFor();
+    await act('Bring back notes-clone', {}, 'holdfast trash restore notes-clone');
+    await page.getByRole('link', { name: 'notes-clone' }).waitFor();
+    await page.getByRole('searchbox').fill('restored');
+    expect(
+      await page.getByRole('table', { name: 'Volumes' }).getByRole('link').allTextContents(),
+    ).toEqual(['notes-restored']);
+  });
+
+  it('turns grey when its host is killed, and leads to another one that tells what happened', async () => {
+    await visit(page, '/');
+    await heading('Healthy').waitFor();
+    await Promise.all([cluster.peer(2).killNode(), cluster.peer(2).killDashboard()]);
+    await page.getByText(/^This page is \d+ s old/).waitFor();
+    await heading('Unknown').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.getByRole('link', { name: 'Open on h1' }).click();
+    await heading('Warning').waitFor();
+    await page
+      .getByRole('region', { name: 'Health' })
+      .getByText(/'h3' is down/)
+      .waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  it("is started by 'holdfast run' without a quorum, where a viewer can only look", async () => {
+    const first = cluster.peer(0);
+    await first.stopMount();
+    await cluster.peer(1).killNode();
+    try {
+      await spawnWholeHost(
+        first,
+        { log: join(cluster.root, 'run.log') },
+        '--no-mount',
+        '--no-driver',
+      );
+      await page.goto(await first.dashboardLink('--role=viewer'));
+      await page.getByText('Viewer, can only look').waitFor();
+      await heading('Error').waitFor();
+      await visit(page, '/volumes');
+      await page.getByRole('link', { name: 'notes-restored' }).waitFor();
+      expect(await button('Create volume').count()).toBe(0);
+    } finally {
+      cluster.peer(1).startNode();
+    }
+  });
+});
