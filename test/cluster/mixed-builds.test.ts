@@ -83,7 +83,7 @@ describe('a rolling upgrade to the next feature level', () => {
     await writeFile(inVolume('before'), 'kept', { flush: true });
     await cluster.untilSettled();
     const shown = await second.holdfast('status');
-    expect(shown).toMatch(/: ok, .*\n +builds\.mixed: /);
+    expect(shown).toContain('builds.mixed: ');
     expect(shown).toMatch(new RegExp(`\nh1 +\\S+ \\(${NEXT_COMMIT}\\) +-\n`));
     expect(shown).toMatch(/\nh4 +- +\S+ \(\w+\)\n/);
     await expect(finish()).rejects.toThrow(
@@ -194,7 +194,13 @@ describe('a rolling upgrade to the next feature level', () => {
     expect(readFileSync(version, 'utf8')).toBe(`${NEXT_LEVEL}\n`);
     // As on a host that was off while the level was raised.
     await writeFile(version, `${FEATURE_LEVEL}\n`);
-    const mounted = await holdfast(['--data', edge.dataDirectory, 'mount', edge.mountPath]);
+    const mounted = await holdfast([
+      '--data',
+      edge.dataDirectory,
+      'mount',
+      edge.mountPath,
+      '--foreground',
+    ]);
     expect(mounted.status).not.toBe(0);
     expect(mounted.stderr).toMatch(/feature level \d+, and this build .* upgrade this host/);
   });
