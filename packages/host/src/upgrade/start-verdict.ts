@@ -7,7 +7,7 @@ import type { HostPart } from '@holdfast/node';
  */
 export const STEP_MS_MAX = 30_000;
 
-/** Milliseconds for a peer that is at work to check its state, which may be large. The mount uses other peers meanwhile. */
+/** Milliseconds for a peer that lives: its host may be busy, and its state large. The mount uses other peers meanwhile. */
 const PEER_MS_MAX = 300_000;
 
 /** One look at a host that is starting. */
@@ -16,7 +16,7 @@ export interface StartLook {
   readonly areMountsServed: boolean;
   /** Whether a new keeper has had to start its daemon again. */
   readonly hasMountDaemonEnded: boolean;
-  /** The process that has locked the data directory. */
+  /** The first process that was seen of the peer. */
   readonly peerProcess: 'none' | 'running' | 'ended';
   /** What the peer says, once it answers. */
   readonly peer: { readonly parts: readonly HostPart[]; readonly isReady: boolean } | undefined;

@@ -1,5 +1,5 @@
 /** Looks at a host that is starting after an upgrade. No look touches the mount, so none can hang. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
@@ -29,7 +29,7 @@ export async function untilStarted(dataDirectory: string, needsCluster: boolean)
       askPeer(dataDirectory),
       ...mounts.map((directory) => daemonAnswers(directory, signal)),
     ]);
-    peerPid ??= processUsing(dataDirectory);
+    peerPid ??= processUsing(dataDirectory) ?? mounts.map(peerBesideKeeper).find(Boolean);
     const look = {
       peer,
       peerProcess: stateOf(peerPid),
@@ -48,6 +48,18 @@ function hasDaemonEnded(stateDirectory: string): boolean {
   return (
     keeperPid({ stateDirectory }) !== undefined && existsSync(join(stateDirectory, 'restarts'))
   );
+}
+
+/** The peer that a keeper's supervisor has started. On a busy host it takes half a minute to get as far as its lock. */
+function peerBesideKeeper(stateDirectory: string): number | undefined {
+  const read = (pid: unknown, file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  try {
+    const [, parent] = /^PPid:\s+(\d+)/m.exec(read(keeperPid({ stateDirectory }), 'status')) ?? [];
+    const parts = read(parent, `task/${parent}/children`).match(/\d+/g) ?? [];
+    return parts.map(Number).find((pid) => read(pid, 'cmdline').includes('\0node\0'));
+  } catch {
+    return undefined; // there is no keeper yet, or a part has just ended
+  }
 }
 
 function stateOf(pid: number | undefined): StartLook['peerProcess'] {
