@@ -208,61 +208,70 @@ it('makes a cluster of two hosts of five, though it is killed at each step', LON
   expect(await stateOf(join(volume, 'after'), data)).toBe('whole');
 });
 
-it('confuses nothing with what only the lost hosts knew, and names a lost volume', LONG, async () => {
-  cluster = await startLocalCluster({ peers: 3, mounts: false });
-  const [left, first, second] = [cluster.peer(2), cluster.peer(0), cluster.peer(1)];
-  await Promise.all([cluster.untilSettled(), left.startMount()]);
-  const volume = await cluster.volume('v', 2, '--shard', '1');
-  const gone = await cluster.volume('gone', 2, '--shard', '2');
-  const data = randomBytes(200_000);
-  for (const place of [volume, gone]) await writeFile(join(place, 'old'), data, { flush: true });
-  const repository = join(cluster.root, 'repository');
-  const password = join(cluster.root, 'password');
-  await writeFile(password, 'a password', { mode: 0o600 });
-  const secret = ['--password-file', password];
-  await first.holdfast('backup', 'init', '--repo', repository, ...secret);
-  await first.holdfast('backup', 'create', 'gone', '--repo', repository, ...secret);
-  await cluster.untilSettled();
+it(
+  'confuses nothing with what only the lost hosts knew, and names a lost volume',
+  LONG,
+  async () => {
+    cluster = await startLocalCluster({ peers: 3, mounts: false });
+    const [left, first, second] = [cluster.peer(2), cluster.peer(0), cluster.peer(1)];
+    await Promise.all([cluster.untilSettled(), left.startMount()]);
+    const volume = await cluster.volume('v', 2, '--shard', '1');
+    const gone = await cluster.volume('gone', 2, '--shard', '2');
+    const data = randomBytes(200_000);
+    for (const place of [volume, gone]) await writeFile(join(place, 'old'), data, { flush: true });
+    const repository = join(cluster.root, 'repository');
+    const password = join(cluster.root, 'password');
+    await writeFile(password, 'a password', { mode: 0o600 });
+    const secret = ['--password-file', password];
+    await first.holdfast('backup', 'repo', 'init', '--repo', repository, ...secret);
+    await first.holdfast('backup', 'create', 'gone', '--repo', repository, ...secret);
+    await cluster.untilSettled();
 
-  // The survivor's peer misses what follows, but its mount takes part.
-  await left.stopNode();
-  await rm(join(volume, 'old'));
-  await writeFile(join(volume, 'missed'), 'missed', { flush: true });
-  await using missed = await open(join(volume, 'missed'), 'r+');
-  const { ino } = await missed.stat({ bigint: true });
-  await first.holdfast('volume', 'create', 'missed');
-  const unknown = await cluster.addPeer();
-  await kill(first, second, unknown);
-  // As if it had never been a member of shard 2.
-  const wal = await Wal.open({ disk: join(left.dataDirectory, 'raft/wal'), onFatal: () => {} });
-  await wal.drop(2);
-  await wal.close();
-  await rm(join(left.dataDirectory, 'state/volumes'), { recursive: true });
-  left.startNode({ HOLDFAST_ORPHAN_AGE: '1s' });
+    // The survivor's peer misses what follows, but its mount takes part.
+    await left.stopNode();
+    await rm(join(volume, 'old'));
+    await writeFile(join(volume, 'missed'), 'missed', { flush: true });
+    await using missed = await open(join(volume, 'missed'), 'r+');
+    const { ino } = await missed.stat({ bigint: true });
+    await first.holdfast('volume', 'create', 'missed');
+    const unknown = await cluster.addPeer();
+    await kill(first, second, unknown);
+    // As if it had never been a member of shard 2.
+    const wal = await Wal.open({ disk: join(left.dataDirectory, 'raft/wal'), onFatal: () => {} });
+    await wal.drop(2);
+    await wal.close();
+    await rm(join(left.dataDirectory, 'state/volumes'), { recursive: true });
+    left.startNode({ HOLDFAST_ORPHAN_AGE: '1s' });
 
-  expect(await left.holdfast('cluster', 'recover')).toContain('All of these volumes: gone.');
-  expect((await recoverOn(left)).lostVolumes).toEqual(['gone']);
-  await left.holdfast('volume', 'create', 'new');
-  await writeFile(join(volume, 'new'), 'new', { flush: true });
-  expect((await stat(join(volume, 'new'), { bigint: true })).ino).toBeGreaterThan(ino);
-  await expect(missed.write('stale').then(() => missed.sync())).rejects.toThrow(/ESTALE|EIO|-116/);
-  expect((await readdir(volume)).sort()).toEqual(['new', 'old']);
-  expect((await readdir(left.mountPath)).sort()).toEqual(['gone', 'new', 'v']);
-  expect(await left.holdfast('volume', 'ls')).toMatch(/gone .* lost/);
-  unknown.startNode();
-  await expect(unknown.ready()).rejects.toThrow('recovered without this host');
+    expect(await left.holdfast('cluster', 'recover')).toContain('All of these volumes: gone.');
+    expect((await recoverOn(left)).lostVolumes).toEqual(['gone']);
+    await left.holdfast('volume', 'create', 'new');
+    await writeFile(join(volume, 'new'), 'new', { flush: true });
+    expect((await stat(join(volume, 'new'), { bigint: true })).ino).toBeGreaterThan(ino);
+    await expect(missed.write('stale').then(() => missed.sync())).rejects.toThrow(
+      /ESTALE|EIO|-116/,
+    );
+    expect((await readdir(volume)).sort()).toEqual(['new', 'old']);
+    expect((await readdir(left.mountPath)).sort()).toEqual(['gone', 'new', 'v']);
+    expect(await left.holdfast('volume', 'ls')).toMatch(/gone .* lost/);
+    unknown.startNode();
+    await expect(unknown.ready()).rejects.toThrow('recovered without this host');
 
-  const searches = () => left.metric('holdfast_orphan_searches_total');
-  const freed = () => left.metric('holdfast_orphan_chunks_freed_total');
-  const before = await searches();
-  await until('searches for unnamed chunks', async () => (await searches()) > before + 2);
-  expect(await freed()).toBe(0);
-  const { fix = '' } = (await left.status()).reasons.find(({ code }) => code === 'volume.lost') ?? {};
-  const [remove = [], restore = []] = Array.from(fix.matchAll(/'holdfast (.*?)'/g), ([, line = '']) =>
-    line.split(' '),
-  );
-  await left.holdfast(...remove);
-  await left.holdfast(...restore, ...secret);
-  await until('the chunks of the lost volume are freed', async () => (await freed()) > 0);
-  for (const place of [volume, gone]) expect(await stateOf(join(place, 'old'), data)).toBe('whole');
-});
+    const searches = () => left.metric('holdfast_orphan_searches_total');
+    const freed = () => left.metric('holdfast_orphan_chunks_freed_total');
+    const before = await searches();
+    await until('searches for unnamed chunks', async () => (await searches()) > before + 2);
+    expect(await freed()).toBe(0);
+    const { fix = '' } =
+      (await left.status()).reasons.find(({ code }) => code === 'volume.lost') ?? {};
+    const [remove = [], restore = []] = Array.from(
+      fix.matchAll(/'holdfast (.*?)'/g),
+      ([, line = '']) => line.split(' '),
+    );
+    await left.holdfast(...remove);
+    await left.holdfast(...restore, ...secret);
+    await until('the chunks of the lost volume are freed', async () => (await freed()) > 0);
+    for (const place of [volume, gone])
+      expect(await stateOf(join(place, 'old'), data)).toBe('whole');
+  },
+);

@@ -3,6 +3,8 @@ import type { RecoveryReport } from '@holdfast/node';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
+import { checkVolumes } from '../fsck/check-volumes.ts';
+import { type FsckReport, reportLines } from '../fsck/report.ts';
 import { findingLines, outcomeLines } from '../recovery-lines.ts';
 
 /** Milliseconds for the survivors to restart and elect leaders, and between two looks. */
@@ -51,8 +53,11 @@ async function recover(context: CommandContext, report: RecoveryReport): Promise
   }
   output.progress('waiting for the peers to restart, and for all shards to serve');
   const lostVolumes = await untilResumed(context).catch(stoppedHalfway);
+  const check = await checkAll(context).catch(stoppedHalfway);
   await admin('POST', '/v1/recovery/finish', { incarnation }).catch(stoppedHalfway);
-  output.result({ ...report, stage: 'finished', isRecovered: true, lostVolumes }, () => [
+  output.result({ ...report, stage: 'finished', isRecovered: true, lostVolumes, check }, () => [
+    ...reportLines(check),
+    '',
     ...outcomeLines(report, lostVolumes),
   ]);
 }
@@ -72,6 +77,14 @@ async function untilResumed({ admin, output }: CommandContext): Promise<readonly
       output.progress(`still waiting: ${describeFailure(error)}`);
     }
   }
+}
+
+/** Names the files that lack data. Throws UNREACHABLE if a survivor is silent, since it may have that data. */
+async function checkAll(context: CommandContext): Promise<FsckReport> {
+  const check = await checkVolumes(context, { readData: false });
+  const [silent] = check.volumes.flatMap(({ silentPeers }) => silentPeers);
+  if (silent === undefined) return check;
+  throw new HoldfastError('UNREACHABLE', `${silent} did not answer while the volumes were checked`);
 }
 
 /** An outage must not read as if nothing had happened. */
