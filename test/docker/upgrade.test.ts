@@ -70,7 +70,8 @@ describe('three hosts of an earlier commit', { tags: 'long', timeout: 1_500_000 
       console.log(`${way}, ${step}: the writers waited for ${pauses.join(', ')} ms at most`);
     };
     const step = async (host: Host, build: 'earlier' | 'new'): Promise<void> => {
-      expect(await upgrade(way, host, build)).toMatchObject({ status: 0 });
+      const { status, stderr } = await upgrade(way, host, build);
+      expect(status, `it said: ${stderr}`).toBe(0);
       for (const one of way === 'stack' ? lab.hosts : [host]) await expectBuild(one, build);
       await goOn(`${host.name} to the ${build} build`);
     };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run } from '../lab/processes.ts';
 
 /** A commit of main, in full. After a release, this becomes that release's commit. */
-export const EARLIER_COMMIT = 'e97add1c4517448341d2c146ebc8764956528c7b';
+export const EARLIER_COMMIT = 'bd1b056320f89fdaa748857447be84cdf689a77f';
 
 const ROOT = join(import.meta.dirname, '../..');
 
