@@ -88,8 +88,10 @@ export class VolumeChanges {
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => this.refused(reason),
     });
-    // Send an earlier process's changes before anything else.
-    if (this.#sender.hasUnsent) void this.#gate.exclusively(() => this.#sendAll());
+    // Send an earlier process's changes before anything else. The gate closes now, but sending must
+    // not begin yet: it calls back into the owners of this object, which are still being constructed.
+    if (this.#sender.hasUnsent)
+      void this.#gate.exclusively(() => Promise.resolve().then(() => this.#sendAll()));
   }
 
   get address(): VolumeAddress {

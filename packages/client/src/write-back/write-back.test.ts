@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -69,6 +69,26 @@ async function makeThreeFiles(client: Client): Promise<void> {
   await client.volume.changes.view({ view: 'attributes', ino: ROOT_INODE });
   for (const id of [4, 6]) await client.volume.changes.execute(create(`f${id}`), request(id));
 }
+
+it("sends an earlier process's changes although the log has no space from the start", async () => {
+  const shard = new SessionShard();
+  const killed = begin(false, undefined, shard);
+  await makeThreeFiles(killed);
+  killed.volumes.abandon();
+  const writeTo = (): never => {
+    throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+  };
+  const { volume } = startClient({ shard, directory, writeTo });
+  const marks: string[] = [];
+  shard.before = async () => {
+    marks.push(...readdirSync(directory).filter((name) => name.startsWith('abandoned.')));
+  };
+  const view = { view: 'read-directory', ino: ROOT_INODE, after: 0, count: 100 } as const;
+  const { entries } = await volume.changes.view(view);
+  expect(entries.map(({ name }) => name)).toEqual(['sent at once', 'f4', 'f6']);
+  // Had this process been killed meanwhile, the next one would have known that the log is incomplete.
+  expect(marks).not.toEqual([]);
+});
 
 it('takes no write delegation for a process without a successor', async () => {
   const client = begin(true);
