@@ -1,5 +1,5 @@
 // @module-tag long
-import type { PeerNumber } from '@holdfast/protocol';
+import { DELEGATION_TUNING, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { type PathHost, withTwoHosts } from './path-host.ts';
 import type { TestShard } from './shard.ts';
@@ -92,3 +92,20 @@ describe('many tasks on each host', () => {
       expect((await a.stat('/jobs')).attributes.isNoCache).toBeUndefined();
     }));
 });
+
+it('delegates a new directory to a host whose finished tasks have left it the most subtrees', () =>
+  withTwoHosts(async (a, b) => {
+    const { delegation } = a.mount.volume;
+    const own = Array.from({ length: LIMITS.delegatedDirectoriesMax }, (_, task) => `/${task}`);
+    for (const path of [...own, '/later']) await b.make(path, 'directory');
+    // The other host keeps using the root, so that the volume is never delegated as a whole.
+    let made = 0;
+    const round = async (directories: readonly string[]): Promise<void> => {
+      await b.make(`/b${made++}`);
+      await Promise.all([...directories.map((one) => a.make(`${one}/${made}`)), pause(STEP_MS)]);
+    };
+    while (delegation.directories.size < own.length) await round(own);
+    await pause(2 * DELEGATION_TUNING.windowMs);
+    for (let step = 0; step < SETTLING_STEPS; step++) await round(['/later']);
+    expect(delegation.covers((await a.node('/later')).ino)).toBe(true);
+  }));

@@ -243,3 +243,16 @@ describe('the leader', () => {
     });
   });
 });
+
+it('keeps the code cached beside a log that hosts lock and write in turn', () =>
+  onTwoHosts(async ({ a, b }) => {
+    for (let line = 0; line < 16; line++) {
+      const host = line % 2 === 0 ? a : b;
+      await host.flock('/var/file', 'write');
+      await host.write('/var/file', 'line');
+      await host.flock('/var/file', 'unlock');
+      await Promise.all([a.stat('/app/code'), b.stat('/app/code'), pause(250)]);
+    }
+    expect((await a.stat('/var/file')).attributes.isNoCache).toBe(true);
+    for (const host of [a, b]) expect((await host.stat('/app/code')).validMs).toBeGreaterThan(0);
+  }));

@@ -156,10 +156,15 @@ export class Delegator {
     answer: OperationAnswer,
   ): OperationAnswer {
     const { volume, session } = command;
-    const { state, nowMs, notify } = this.#options;
+    const { state, nowMs } = this.#options;
     const { delegation } = answer;
     if (delegation?.granted !== true) {
-      if (mode === 'write') this.#refused(command, wanted);
+      if (mode === 'read') return answer;
+      this.#refused(command, wanted);
+      // Its own idle subtrees may be in the way, because their number is limited.
+      const own = subtreesBelow(state, volume, ROOT_INODE).filter((one) => one.session === session);
+      const tops = own.map(({ directory }) => directory);
+      this.#recallSurplus(command, tops);
       return answer;
     }
     const policy = this.#of(volume);
@@ -170,9 +175,14 @@ export class Delegator {
     }
     const { directories = [ROOT_INODE] } = delegation;
     for (const top of wanted) if (directories.includes(top)) policy.granted(session, top, nowMs());
-    for (const directory of policy.surplusAmong(directories, nowMs()))
-      notify(session, { notice: 'recall', volume, directory });
+    this.#recallSurplus(command, directories);
     return answer;
+  }
+
+  #recallSurplus({ volume, session }: Command, subtrees: readonly InodeNumber[]): void {
+    const { nowMs, notify } = this.#options;
+    for (const directory of this.#of(volume).surplusAmong(subtrees, nowMs()))
+      notify(session, { notice: 'recall', volume, directory });
   }
 
   #returned({ volume, session }: Command, scopes: readonly InodeNumber[] = [ROOT_INODE]): void {

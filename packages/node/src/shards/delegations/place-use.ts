@@ -39,9 +39,11 @@ export class PlaceUse {
   #usedAtMs = NEVER;
   /** The last use by another session than `#user`. */
   #otherAtMs = NEVER;
-  /** The changes of `#user` since then. */
+  /** The changes and locks of `#user` since then. */
   #changes = 0;
   #wasChanged = false;
+  /** Whether it has passed from one session to another since its last change. */
+  #isContended = false;
   #backoffMs: number = TUNING.backoffMinMs;
   #retryAtMs = NEVER;
   #grant: { readonly session: SessionId; readonly atMs: number; changes: number } | undefined;
@@ -56,23 +58,30 @@ export class PlaceUse {
       this.#user = session;
       this.#otherAtMs = this.#usedAtMs;
       this.#changes = 0;
+      this.#isContended = this.#wasChanged;
     }
     this.#usedAtMs = nowMs;
   }
 
   /** Returns true for a conflict: another session has used the place since its last change. */
   changed(session: SessionId, count: number, nowMs: number): boolean {
+    this.worked(session, count, nowMs);
+    const isConflict = this.#isContended;
+    this.#isContended = false;
+    this.#wasChanged = true;
+    return isConflict;
+  }
+
+  /** Counts changes or locks. A lock leaves a conflict to the change that follows it. */
+  worked(session: SessionId, count: number, nowMs: number): void {
     this.used(session, nowMs);
     const before = this.#changes;
-    const isConflict = before === 0 && this.#wasChanged;
-    this.#wasChanged = true;
     this.#changes += count;
     if (this.#grant?.session === session) this.#grant.changes += count;
     if (before < TUNING.aloneChanges && this.#changes >= TUNING.aloneChanges) {
       this.conflicts.clear();
       this.#backoffMs = TUNING.backoffMinMs;
     }
-    return isConflict;
   }
 
   granted(session: SessionId, nowMs: number): void {

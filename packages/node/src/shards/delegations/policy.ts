@@ -69,10 +69,14 @@ export class DelegationPolicy {
   /** Records a change as it arrives. Returns the subtree that should no longer be cached, if any. */
   changed({ session, positions, kind }: Change, nowMs: number): NoCacheSubtree | undefined {
     this.#changedAtMs = nowMs;
+    if (kind !== 'files') {
+      for (const ino of positions.flatMap(wayOf)) this.#at(ino).worked(session, 1, nowMs);
+      return undefined;
+    }
     let contended: NoCacheSubtree | undefined;
     for (const position of positions) {
       const conflicts = wayOf(position).filter((ino) => this.#at(ino).changed(session, 1, nowMs));
-      if (kind === 'files') contended = this.#count(position, conflicts, nowMs) ?? contended;
+      contended = this.#count(position, conflicts, nowMs) ?? contended;
     }
     return contended;
   }
