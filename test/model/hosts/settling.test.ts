@@ -11,7 +11,7 @@ const COUNTED_STEPS = 200;
 type Step = (host: PathHost, own: string, index: number) => Promise<void>;
 
 /** What a step costs after two tasks have had time to find their places. `paths` are made first, with each task's name for `*`. */
-async function costOf(paths: readonly string[], step: Step) {
+async function costOf(paths: readonly string[], step: Step, settlingSteps = SETTLING_STEPS) {
   const cost = { commits: 0, returns: 0 };
   await withTwoHosts(async (a, b, shard) => {
     const all = paths.flatMap((path) => ['a', 'b'].map((own) => path.replace('*', own)));
@@ -25,9 +25,9 @@ async function costOf(paths: readonly string[], step: Step) {
           }
         }),
       );
-    await work(0, SETTLING_STEPS);
+    await work(0, settlingSteps);
     const [commits, returns] = [shard.commits, a.returns + b.returns];
-    await work(SETTLING_STEPS, COUNTED_STEPS);
+    await work(settlingSteps, COUNTED_STEPS);
     cost.commits = (shard.commits - commits) / (2 * COUNTED_STEPS);
     cost.returns = (a.returns + b.returns - returns) / (2 * COUNTED_STEPS);
   });
@@ -108,7 +108,8 @@ describe('tasks on two hosts', () => {
   it('give up no directory that is in use for another', async () => {
     const paths = Array.from({ length: 18 }, (_, task) => `/*${task}`);
     const step: Step = (host, own, index) => host.make(`/${own}${index % 18}/${index}`);
-    expect((await costOf(paths, step)).returns).toBe(0);
+    // Renewing the first grant's inode numbers looks like a return, so that has to be over.
+    expect((await costOf(paths, step, 1.5 * SETTLING_STEPS)).returns).toBe(0);
   });
 
   it('give up the directories of finished tasks for many new ones side by side', async () => {
