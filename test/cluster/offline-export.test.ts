@@ -1,4 +1,3 @@
-// @module-tag long
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -164,7 +163,9 @@ describe('holdfast volume export --offline, after kill -9 of all peers', () => {
     const both = await unpacked('files', [one, two]);
     expect([both.status, both.read('large').equals(LARGE)]).toEqual([0, true]);
     for (const file of segmentsOf(one)) rmSync(file);
-    expect(await unpacked('files', [one])).toMatchObject({ status: 1, names: ['small'] });
+    // The small file may share a chunk with the others.
+    const stdout = expect.stringMatching(/"\/large" left out.*\n"\/other" left out/);
+    expect(await unpacked('files', [one])).toMatchObject({ status: 1, stdout });
   });
 
   it('does without a state or a log, and says when changes may be missing', async () => {
