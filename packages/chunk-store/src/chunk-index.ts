@@ -44,24 +44,24 @@ export interface ChunkPlace {
 }
 
 /** A chunk that was here and must not come back from an older segment. */
-export interface Grave {
-  /** tombstone: freed in the whole cluster; departure: other peers keep it now. */
-  readonly kind: 'tombstone' | 'departure';
+export interface DeletionMarker {
+  /** tombstone: freed in the whole cluster; migration: other peers keep it now. */
+  readonly kind: 'tombstone' | 'migration';
   /** Where the record that says so is. */
   readonly segment: number;
   /** Where the chunk's own record was; 0 when it was not here. */
-  readonly victim: number;
+  readonly originalSegment: number;
   /** Of a tombstone: when it was written, in seconds since the epoch. */
   readonly freedAt?: number;
   /** Of a tombstone: the chunk's own record, which is there as long as its segment is. */
   readonly place?: ChunkPlace;
 }
 
-/** One chunk's new state; neither place nor grave: it is forgotten. */
+/** One chunk's new state; neither place nor marker: it is forgotten. */
 export interface IndexChange {
   readonly chunk: ChunkId;
   readonly place?: ChunkPlace;
-  readonly grave?: Grave;
+  readonly marker?: DeletionMarker;
 }
 
 /** What a flushed batch of records changes, and where in which segment it ends. */
@@ -72,7 +72,7 @@ export interface IndexedBatch {
 }
 
 const CHUNK = 'c/';
-const GRAVE = 'g/';
+const MARKER = 'g/';
 const SCANNED = 's/';
 const FLUSHED = 'f/';
 const TALLY = 'tally';
@@ -86,7 +86,7 @@ interface Range {
   readonly limit?: number;
 }
 
-/** What all places and graves amount to: another one when any is missing, changed or too much. */
+/** What all places and markers amount to: another one when any is missing, changed or too much. */
 interface Tally {
   readonly count: number;
   /** XOR of their seals. */
@@ -149,8 +149,8 @@ export class ChunkIndex {
     return this.#read<ChunkPlace>(CHUNK + chunk);
   }
 
-  grave(chunk: ChunkId): Grave | undefined {
-    return this.#read<Grave>(GRAVE + chunk);
+  marker(chunk: ChunkId): DeletionMarker | undefined {
+    return this.#read<DeletionMarker>(MARKER + chunk);
   }
 
   #read<T>(key: string): T | undefined {
@@ -268,7 +268,7 @@ export class ChunkIndex {
     const stored = this.#level.getSync(TALLY);
     let tally = stored === undefined ? NOTHING : opened<Tally>(TALLY, stored);
     for (const [key, { value }] of last) {
-      if (!(key.startsWith(CHUNK) || key.startsWith(GRAVE))) continue;
+      if (!(key.startsWith(CHUNK) || key.startsWith(MARKER))) continue;
       const before = this.#level.getSync(key);
       if (before !== undefined) tally = counted(tally, before, -1);
       if (value !== undefined) tally = counted(tally, value, 1);
@@ -281,7 +281,7 @@ export class ChunkIndex {
     const iterators: LevelIterator<unknown, string, Uint8Array>[] = [];
     try {
       const stored = atOneMoment(this.#level, (snapshot) => {
-        for (const prefix of [CHUNK, GRAVE])
+        for (const prefix of [CHUNK, MARKER])
           iterators.push(this.#level.iterator({ gt: prefix, lt: `${prefix}g`, snapshot }));
         return this.#level.getSync(TALLY, { snapshot });
       });
@@ -332,16 +332,16 @@ export class ChunkIndex {
     this.#isBroken = false;
   }
 
-  /** Forgets the graves of these chunks that still lie in a segment; answers them. */
-  forgetGraves(segment: number, chunks: Iterable<ChunkId>): Promise<Grave[]> {
+  /** Forgets the markers of these chunks that still lie in a segment; answers them. */
+  forgetMarkers(segment: number, chunks: Iterable<ChunkId>): Promise<DeletionMarker[]> {
     return this.#inTurn(async () => {
-      const found: Grave[] = [];
+      const found: DeletionMarker[] = [];
       const batch: Change[] = [];
       for (const chunk of new Set(chunks)) {
-        const grave = this.grave(chunk);
-        if (grave?.segment !== segment) continue;
-        found.push(grave);
-        batch.push({ type: 'del', key: GRAVE + chunk });
+        const marker = this.marker(chunk);
+        if (marker?.segment !== segment) continue;
+        found.push(marker);
+        batch.push({ type: 'del', key: MARKER + chunk });
       }
       await this.#batch(batch);
       return found;
@@ -399,9 +399,9 @@ export class ChunkIndex {
     return found;
   }
 
-  /** Every grave. */
-  graves(): AsyncIterable<[ChunkId, Grave]> {
-    return this.#entries(GRAVE, { gt: GRAVE, lt: `${GRAVE}g` });
+  /** Every marker. */
+  markers(): AsyncIterable<[ChunkId, DeletionMarker]> {
+    return this.#entries(MARKER, { gt: MARKER, lt: `${MARKER}g` });
   }
 
   async *#entries<T>(prefix: string, range: Range): AsyncIterable<[ChunkId, T]> {
@@ -446,13 +446,13 @@ async function* merged(
 }
 
 function changesOf(changes: readonly IndexChange[]): Change[] {
-  return changes.flatMap(({ chunk, place, grave }) => [
+  return changes.flatMap(({ chunk, place, marker }) => [
     change(CHUNK + chunk, place),
-    change(GRAVE + chunk, grave),
+    change(MARKER + chunk, marker),
   ]);
 }
 
-function change(key: string, value: ChunkPlace | Grave | undefined): Change {
+function change(key: string, value: ChunkPlace | DeletionMarker | undefined): Change {
   return value === undefined ? { type: 'del', key } : put(key, value);
 }
 

@@ -12,7 +12,7 @@ import { RECORD_ALIGNMENT, recordBytes } from './record.ts';
 import { type FoundRecord, scanSegment } from './scan.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { compactionCandidate, type SegmentSpace } from './segment-space.ts';
-import { departure, type SegmentWriter, tombstone } from './segment-writer.ts';
+import { migrationMarker, type SegmentWriter, tombstone } from './segment-writer.ts';
 
 /** What {@link Compaction} works with. */
 export interface CompactionParts {
@@ -130,7 +130,7 @@ export class Compaction {
       return this.#putOff(segment);
     await this.#moveAll(segment, records);
     if (this.#stop.signal.aborted) return false;
-    await this.#forgetGraves(segment, records);
+    await this.#forgetMarkers(segment, records);
     if (space.of(segment).live > 0) await this.#handleUnreadable(segment);
     // Damaged records cannot be moved: they stay until repair has written their chunks anew.
     const { live } = space.of(segment);
@@ -176,7 +176,7 @@ export class Compaction {
     }
   }
 
-  /** What the index still has in a segment could not be read. Repair replaces such chunks; graves are written anew from the index. */
+  /** What the index still has in a segment could not be read. Repair replaces such chunks; markers are written anew from the index. */
   async #handleUnreadable(segment: number): Promise<void> {
     const { index, noteDamage } = this.#parts;
     const { signal } = this.#stop;
@@ -185,14 +185,16 @@ export class Compaction {
       if (place.segment === segment) noteDamage(chunk, place);
     }
     const records: FoundRecord[] = [];
-    for await (const [chunk, grave] of index.graves()) {
-      if (grave.segment !== segment) continue;
+    for await (const [chunk, marker] of index.markers()) {
+      if (marker.segment !== segment) continue;
       const { head } =
-        grave.kind === 'departure' ? departure(chunk) : tombstone(chunk, grave.freedAt ?? 0);
+        marker.kind === 'migration'
+          ? migrationMarker(chunk)
+          : tombstone(chunk, marker.freedAt ?? 0);
       records.push({ head: { ...head, isFirst: false }, offset: 0, isWhole: true });
     }
     await this.#moveAll(segment, records);
-    if (!signal.aborted) await this.#forgetGraves(segment, records);
+    if (!signal.aborted) await this.#forgetMarkers(segment, records);
   }
 
   /** Whether the freed chunks of a segment may go for good. Passes over those in `asked`, and adds the others. */
@@ -204,7 +206,7 @@ export class Compaction {
     const { index, beforeLoss } = this.#parts;
     const freed: ChunkId[] = [];
     for await (const { head, offset } of oneByOne(records)) {
-      const place = index.grave(head.chunk)?.place;
+      const place = index.marker(head.chunk)?.place;
       if (place?.segment !== segment || place.offset !== offset || asked.has(head.chunk)) continue;
       asked.add(head.chunk);
       freed.push(head.chunk);
@@ -261,18 +263,21 @@ export class Compaction {
       const place = index.get(head.chunk);
       return isWhole && place?.segment === segment && place.offset === offset;
     }
-    const grave = index.grave(head.chunk);
-    if (grave?.segment !== segment || grave.kind !== head.kind) return false;
-    return this.#endedEarly.has(segment) || (grave.victim !== segment && space.has(grave.victim));
+    const marker = index.marker(head.chunk);
+    if (marker?.segment !== segment || marker.kind !== head.kind) return false;
+    return (
+      this.#endedEarly.has(segment) ||
+      (marker.originalSegment !== segment && space.has(marker.originalSegment))
+    );
   }
 
   /** Of tombstones that were not moved. */
-  async #forgetGraves(segment: number, records: readonly FoundRecord[]): Promise<void> {
+  async #forgetMarkers(segment: number, records: readonly FoundRecord[]): Promise<void> {
     const { index, space } = this.#parts;
     for await (const part of inParts(records)) {
       const chunks = part.filter(({ head }) => head.kind !== 'chunk').map(({ head }) => head.chunk);
       if (chunks.length === 0) continue;
-      for (const grave of await index.forgetGraves(segment, chunks)) space.removeGrave(grave);
+      for (const marker of await index.forgetMarkers(segment, chunks)) space.removeMarker(marker);
     }
   }
 

@@ -100,7 +100,7 @@ export class FreeSpace {
     const look = await this.#recentLook();
     const { space } = this.#parts;
     const { freeBytes } = this.#spaceBy(look);
-    const liveBytes = Math.max(0, space.liveBytes - space.graveBytes);
+    const liveBytes = Math.max(0, space.liveBytes - space.markerBytes);
     return {
       totalBytes: look.totalBytes,
       freeBytes,

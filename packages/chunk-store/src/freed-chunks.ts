@@ -2,7 +2,7 @@
 import { type ChunkId, HoldfastError } from '@holdfast/protocol';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { RecordReader } from './record-reader.ts';
-import { departure, type SegmentWriter } from './segment-writer.ts';
+import { migrationMarker, type SegmentWriter } from './segment-writer.ts';
 
 /** What {@link FreedChunks} works with. */
 export interface FreedChunksParts {
@@ -30,7 +30,7 @@ export class FreedChunks {
     length: number,
   ): Promise<{ bytes: Uint8Array; chunkLength: number; copies: number }> {
     const { index, reader, onRead } = this.#parts;
-    const place = index.grave(chunk)?.place;
+    const place = index.marker(chunk)?.place;
     const isWithin = place !== undefined && offset >= 0 && offset + length <= place.length;
     const bytes = isWithin ? await reader.bytes(place, offset, length) : undefined;
     if (place === undefined || bytes === undefined)
@@ -42,13 +42,13 @@ export class FreedChunks {
   /** As ChunkStore.undelete, for one. */
   async undelete(chunk: ChunkId): Promise<void> {
     const { index, reader, writer, checkSpace, onUndeleted } = this.#parts;
-    const place = index.grave(chunk)?.place;
+    const place = index.marker(chunk)?.place;
     const bytes = place && (await reader.unlessLost(place, index.witness));
     if (bytes !== undefined) await checkSpace(bytes.length);
     // Brought back by another call meanwhile.
-    if (index.grave(chunk)?.kind !== 'tombstone') return;
+    if (index.marker(chunk)?.kind !== 'tombstone') return;
     if (place === undefined || bytes === undefined) {
-      await writer.append(departure(chunk));
+      await writer.append(migrationMarker(chunk));
       return;
     }
     const { length, copies, blocks } = place;

@@ -11,7 +11,7 @@ it('counts a replaced chunk as sound, though a reader met the old record while t
     changesNow();
     damaged.add(chunk);
   };
-  const index = { get: () => undefined, grave: () => undefined, enter } as never;
+  const index = { get: () => undefined, marker: () => undefined, enter } as never;
   const ledger = new Ledger({
     index,
     damaged,

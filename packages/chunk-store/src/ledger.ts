@@ -1,9 +1,9 @@
 /** Notes each durable record in the index, in the counts of live and dead bytes, and in the digests. */
 import { type ChunkId, HoldfastError } from '@holdfast/protocol';
-import type { ChunkIndex, ChunkPlace, Grave, IndexChange } from './chunk-index.ts';
+import type { ChunkIndex, ChunkPlace, DeletionMarker, IndexChange } from './chunk-index.ts';
 import type { PartitionDigests } from './digests.ts';
 import { recordBytes } from './record.ts';
-import { graveOf } from './recovery.ts';
+import { markerOf } from './recovery.ts';
 import type { SegmentSpace } from './segment-space.ts';
 import type { Appended } from './segment-writer.ts';
 
@@ -17,7 +17,7 @@ export interface LedgerParts {
 
 interface Known {
   readonly place: ChunkPlace | undefined;
-  readonly grave: Grave | undefined;
+  readonly marker: DeletionMarker | undefined;
 }
 
 /** Enters durable records: index, live and dead bytes, digests. */
@@ -39,10 +39,10 @@ export class Ledger {
       for (const appended of batch) {
         const { chunk } = appended.append.head;
         const change = changes.get(chunk);
-        const { place, grave } = change ?? known.get(chunk) ?? {};
+        const { place, marker } = change ?? known.get(chunk) ?? {};
         if (change === undefined) copiesBefore.set(chunk, place?.copies);
-        this.#leave({ place, grave });
-        changes.set(chunk, this.#arrive(appended, { place, grave }));
+        this.#leave({ place, marker });
+        changes.set(chunk, this.#arrive(appended, { place, marker }));
       }
       return { changes: [...changes.values()], ...endOf(batch) };
     });
@@ -56,16 +56,16 @@ export class Ledger {
 
   #known(chunk: ChunkId): [ChunkId, Known] {
     const { index } = this.#parts;
-    return [chunk, { place: index.get(chunk), grave: index.grave(chunk) }];
+    return [chunk, { place: index.get(chunk), marker: index.marker(chunk) }];
   }
 
   /** What stood for the chunk until now does so no more. */
-  #leave({ place, grave }: Known): void {
+  #leave({ place, marker }: Known): void {
     const { space } = this.#parts;
     if (place !== undefined) space.died(place.segment, recordBytes(place.length));
-    if (grave === undefined) return;
-    space.removeGrave(grave);
-    space.drop(grave);
+    if (marker === undefined) return;
+    space.removeMarker(marker);
+    space.drop(marker);
   }
 
   #arrive({ append, segment, offset }: Appended, before: Known): IndexChange {
@@ -77,11 +77,11 @@ export class Ledger {
       space.lived(segment, recordBytes(length));
       return { chunk, place: { segment, offset, length, copies, blocks } };
     }
-    const grave = graveOf({ kind, ...(freedAt !== undefined && { freedAt }) }, segment, before);
-    space.retain(grave);
+    const marker = markerOf({ kind, ...(freedAt !== undefined && { freedAt }) }, segment, before);
+    space.retain(marker);
     // Counted as dead, a tombstone that is needed would have its segment rewritten for ever.
-    if (!space.addGrave(grave)) space.dead(segment, recordBytes(0));
-    return { chunk, grave };
+    if (!space.addMarker(marker)) space.dead(segment, recordBytes(0));
+    return { chunk, marker };
   }
 }
 

@@ -17,7 +17,7 @@ it('lets other work run while it compacts a segment of many records', async () =
   const idOf = (counter: number) => makeChunkId(3 as PartitionId, 'abcdefabcdef', counter);
   const chunks = Array.from({ length: TOMBSTONES }, (_, counter) => idOf(counter));
   await store.delete(chunks);
-  const lookups = [vi.spyOn(ChunkIndex.prototype, 'get'), vi.spyOn(ChunkIndex.prototype, 'grave')];
+  const lookups = [vi.spyOn(ChunkIndex.prototype, 'get'), vi.spyOn(ChunkIndex.prototype, 'marker')];
   let mostInOneTurn = 0;
   let turn = setImmediate(function count() {
     for (const spy of lookups) {

@@ -25,7 +25,7 @@ describe("a record's head", () => {
 
   it('comes back, of every kind', () => {
     expect(decodeHead(encodeHead(head, true))).toEqual({ ...head, isFirst: true });
-    for (const kind of ['tombstone', 'departure'] as const) {
+    for (const kind of ['tombstone', 'migration'] as const) {
       const time = kind === 'tombstone' ? { freedAt: 2 ** 32 - 1 } : {};
       const farewell = { kind, chunk: head.chunk, length: 0, copies: 0, blocks: [], ...time };
       expect(decodeHead(encodeHead(farewell, false))).toEqual({ ...farewell, isFirst: false });

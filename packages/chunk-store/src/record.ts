@@ -4,7 +4,7 @@
  * | offset | bytes | what                                                        |
  * | 0      | 4     | magic "HFCK"                                                |
  * | 4      | 1     | version, 1                                                  |
- * | 5      | 1     | kind: 1 chunk, 2 tombstone, 3 departure, 4 gap              |
+ * | 5      | 1     | kind: 1 chunk, 2 tombstone, 3 migration, 4 gap              |
  * | 6      | 2     | number of 64 KiB blocks, 0 … 64 (little endian, as all)     |
  * | 8      | 16    | chunk id                                                    |
  * | 24     | 4     | length of the chunk in bytes                                |
@@ -19,7 +19,7 @@
  * Kind 4 has no id, checksums or bytes: it says that the bytes up to 512 + length hold nothing (any
  * more), not even where they look like records.
  *
- * A tombstone says that the chunk was freed and must never come back; a departure, that other peers
+ * A tombstone says that the chunk was freed and must never come back; a migration marker, that other peers
  * keep it now. Both undo the records of the chunk that lie before them.
  */
 import { crc32 } from 'node:zlib';
@@ -33,7 +33,7 @@ const CRC_OFFSET = 508;
 const TIME_OFFSET = 504;
 const BLOCKS_OFFSET = 32;
 const GAP = 4;
-const KINDS = ['chunk', 'tombstone', 'departure'] as const;
+const KINDS = ['chunk', 'tombstone', 'migration'] as const;
 
 export type RecordKind = (typeof KINDS)[number];
 

@@ -1,6 +1,6 @@
 /** Brings the index up to date at a start, from what the segments hold. */
 import type { ChunkId } from '@holdfast/protocol';
-import type { ChunkIndex, ChunkPlace, Grave, IndexChange } from './chunk-index.ts';
+import type { ChunkIndex, ChunkPlace, DeletionMarker, IndexChange } from './chunk-index.ts';
 import type { PartitionDigests } from './digests.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { encodeGap, RECORD_ALIGNMENT, recordBytes } from './record.ts';
@@ -58,7 +58,7 @@ export async function recover(parts: RecoveryParts): Promise<{ segment: number; 
   await account(parts, sizes, last, end);
   await note(parts, lost);
   const vanishedChunks = forgotten.filter(
-    (chunk) => !index.get(chunk) && !index.grave(chunk),
+    (chunk) => !index.get(chunk) && !index.marker(chunk),
   ).length;
   if (vanishedChunks > 0)
     parts.onDamage({ vanishedChunks, during: 'the start: segments are missing or too short' });
@@ -119,7 +119,7 @@ async function replay(
     const present = changes.get(chunk) ?? {
       chunk,
       ...known('place', index.get(chunk)),
-      ...known('grave', index.grave(chunk)),
+      ...known('marker', index.marker(chunk)),
     };
     // A damaged record must not hide a sound one of before; alone, it says which chunk is bad here.
     if (record.isWhole || present.place === undefined) {
@@ -170,19 +170,19 @@ function stateAfter(
     if (place?.segment === segment && place.offset === offset) return { chunk, place };
     return { chunk, place: { segment, offset, length, copies, blocks } };
   }
-  return { chunk, grave: graveOf({ ...head, kind }, segment, before) };
+  return { chunk, marker: markerOf({ ...head, kind }, segment, before) };
 }
 
-/** The grave that a tombstone or departure digs. */
-export function graveOf(
-  { kind, freedAt = 0 }: { readonly kind: Grave['kind']; readonly freedAt?: number },
+/** What the index keeps of a tombstone or migration marker. */
+export function markerOf(
+  { kind, freedAt = 0 }: { readonly kind: DeletionMarker['kind']; readonly freedAt?: number },
   segment: number,
-  before: { readonly place?: ChunkPlace | undefined; readonly grave?: Grave | undefined },
-): Grave {
-  const place = before.place ?? before.grave?.place;
-  const victim = place?.segment ?? before.grave?.victim ?? 0;
-  if (kind === 'departure') return { kind, segment, victim };
-  return { kind, segment, victim, freedAt, ...(place !== undefined && { place }) };
+  before: { readonly place?: ChunkPlace | undefined; readonly marker?: DeletionMarker | undefined },
+): DeletionMarker {
+  const place = before.place ?? before.marker?.place;
+  const originalSegment = place?.segment ?? before.marker?.originalSegment ?? 0;
+  if (kind === 'migration') return { kind, segment, originalSegment };
+  return { kind, segment, originalSegment, freedAt, ...(place !== undefined && { place }) };
 }
 
 /**
@@ -201,8 +201,8 @@ async function forgetMissing(
     if (!sizes.has(segment)) scanned.set(segment, 0);
   }
   const lost: IndexChange[] = chunks.map((chunk) => ({ chunk }));
-  for await (const [chunk, grave] of index.graves()) {
-    if (!sizes.has(grave.segment)) lost.push({ chunk });
+  for await (const [chunk, marker] of index.markers()) {
+    if (!sizes.has(marker.segment)) lost.push({ chunk });
   }
   await index.write(lost, { scanned });
   return chunks;
@@ -222,10 +222,10 @@ async function account(
     const isCut = place.offset + RECORD_ALIGNMENT + place.length > (sizes.get(place.segment) ?? 0);
     if (isCut && damaged.size < CHUNK_STORE_LIMITS.damagedMax) damaged.add(chunk);
   }
-  for await (const [, grave] of index.graves()) {
+  for await (const [, marker] of index.markers()) {
     // One whose chunk's record is gone is needed no more: dead, as the rest of the segment.
-    space.addGrave(grave);
-    space.retain(grave);
+    space.addMarker(marker);
+    space.retain(marker);
   }
   for (const [segment, size] of sizes) {
     const used = segment === last ? end : size;

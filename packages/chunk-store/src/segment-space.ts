@@ -1,5 +1,5 @@
 /** Counts live and dead bytes for each segment, and says which segment to compact next. */
-import type { Grave } from './chunk-index.ts';
+import type { DeletionMarker } from './chunk-index.ts';
 import { recordBytes } from './record.ts';
 
 /** Bytes in use and not in use any more, by segment. */
@@ -7,8 +7,8 @@ export class SegmentSpace {
   readonly #segments = new Map<number, { live: number; dead: number }>();
   /** Records of freed chunks, which can be brought back: their bytes are among the dead ones. */
   readonly #retained = new Map<number, { bytes: number; freedAt: number }>();
-  /** For each segment: the segments with graves of its chunks, and how many each has. */
-  readonly #graves = new Map<number, Map<number, number>>();
+  /** For each segment: the segments with markers of its chunks, and how many each has. */
+  readonly #markers = new Map<number, Map<number, number>>();
 
   lived(segment: number, bytes: number): void {
     this.#of(segment).live += bytes;
@@ -31,18 +31,18 @@ export class SegmentSpace {
     return this.#segments.has(segment);
   }
 
-  /** A grave's record is live while its victim exists. False: that is gone, and nothing was counted. */
-  addGrave({ segment, victim }: Grave): boolean {
-    if (!this.has(victim)) return false;
-    const counts = this.#graves.get(victim) ?? new Map<number, number>();
-    this.#graves.set(victim, counts.set(segment, (counts.get(segment) ?? 0) + 1));
+  /** A marker's record is live while the original segment of its chunk exists. False: that is gone, and nothing was counted. */
+  addMarker({ segment, originalSegment }: DeletionMarker): boolean {
+    if (!this.has(originalSegment)) return false;
+    const counts = this.#markers.get(originalSegment) ?? new Map<number, number>();
+    this.#markers.set(originalSegment, counts.set(segment, (counts.get(segment) ?? 0) + 1));
     this.lived(segment, recordBytes(0));
     return true;
   }
 
-  /** The opposite of {@link addGrave}. */
-  removeGrave({ segment, victim }: Grave): void {
-    const counts = this.#graves.get(victim);
+  /** The opposite of {@link addMarker}. */
+  removeMarker({ segment, originalSegment }: DeletionMarker): void {
+    const counts = this.#markers.get(originalSegment);
     const count = counts?.get(segment);
     if (counts === undefined || count === undefined) return;
     if (count > 1) counts.set(segment, count - 1);
@@ -50,17 +50,17 @@ export class SegmentSpace {
     this.died(segment, recordBytes(0));
   }
 
-  /** The segment was deleted, so the graves of its chunks are dead. */
+  /** The segment was deleted, so the markers of its chunks are dead. */
   forget(segment: number): void {
-    for (const [other, count] of this.#graves.get(segment) ?? [])
+    for (const [other, count] of this.#markers.get(segment) ?? [])
       if (this.has(other)) this.died(other, count * recordBytes(0));
-    this.#graves.delete(segment);
+    this.#markers.delete(segment);
     this.#segments.delete(segment);
     this.#retained.delete(segment);
   }
 
   /** A chunk was freed, and its record is still there. */
-  retain({ place, freedAt = 0 }: Grave): void {
+  retain({ place, freedAt = 0 }: DeletionMarker): void {
     if (place === undefined || !this.has(place.segment)) return;
     const retained = this.#retained.get(place.segment) ?? { bytes: 0, freedAt: 0 };
     retained.bytes += recordBytes(place.length);
@@ -69,7 +69,7 @@ export class SegmentSpace {
   }
 
   /** The opposite of {@link retain}. */
-  drop({ place }: Grave): void {
+  drop({ place }: DeletionMarker): void {
     const retained = place && this.#retained.get(place.segment);
     if (place === undefined || retained === undefined) return;
     retained.bytes -= recordBytes(place.length);
@@ -114,9 +114,9 @@ export class SegmentSpace {
   }
 
   /** The part of the live bytes that only says that chunks are gone. */
-  get graveBytes(): number {
+  get markerBytes(): number {
     let sum = 0;
-    for (const counts of this.#graves.values())
+    for (const counts of this.#markers.values())
       for (const [segment, count] of counts) if (this.has(segment)) sum += count;
     return sum * recordBytes(0);
   }

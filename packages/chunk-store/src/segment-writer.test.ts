@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SegmentFiles } from './segment-files.ts';
 import {
   type Appended,
-  departure,
+  migrationMarker,
   type NewRecord,
   SegmentWriter,
   tombstone,
@@ -107,8 +107,8 @@ describe('the segment writer', () => {
     expect(batches[1]?.[0]?.append.movedFrom).toBeUndefined();
   });
 
-  it('leaves out a moved departure behind its chunk, which has come back', async () => {
-    const moved = { ...departure(record('a').head.chunk), movedFrom: 1 };
+  it('leaves out a moved migration marker behind its chunk, which has come back', async () => {
+    const moved = { ...migrationMarker(record('a').head.chunk), movedFrom: 1 };
     await Promise.all([writer.append(record('a')), writer.append(moved)]);
     expect(written()).toEqual([['chunk a']]);
   });

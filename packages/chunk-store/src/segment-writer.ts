@@ -326,6 +326,6 @@ export function tombstone(chunk: ChunkId, freedAt: number): NewRecord {
 }
 
 /** The append that says that other peers keep a chunk now. */
-export function departure(chunk: ChunkId): NewRecord {
-  return { head: { kind: 'departure', chunk, length: 0, copies: 0, blocks: [] }, bytes: NO_BYTES };
+export function migrationMarker(chunk: ChunkId): NewRecord {
+  return { head: { kind: 'migration', chunk, length: 0, copies: 0, blocks: [] }, bytes: NO_BYTES };
 }

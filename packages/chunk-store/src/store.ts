@@ -32,8 +32,8 @@ import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
 import { SegmentSpace } from './segment-space.ts';
 import {
   type Appended,
-  departure,
   isNoSpace,
+  migrationMarker,
   type NewRecord,
   SegmentWriter,
   tombstone,
@@ -366,7 +366,7 @@ export class ChunkStore {
 
   /** Whether the chunk was deleted here not long ago: it must not be brought back. */
   isFreed(chunk: ChunkId): boolean {
-    return this.#parts.index.grave(chunk)?.kind === 'tombstone';
+    return this.#parts.index.marker(chunk)?.kind === 'tombstone';
   }
 
   /**
@@ -392,7 +392,7 @@ export class ChunkStore {
   /** Forgets chunks that other peers keep now, durably; they may come back. Unknown ones are passed over. */
   async release(chunks: readonly ChunkId[]): Promise<void> {
     const known = chunks.filter((chunk) => this.#parts.index.get(chunk) !== undefined);
-    await Promise.all(known.map((chunk) => this.#writer.append(departure(chunk))));
+    await Promise.all(known.map((chunk) => this.#writer.append(migrationMarker(chunk))));
     this.#compaction.soon();
   }
 
@@ -455,7 +455,7 @@ export class ChunkStore {
 
   #isCurrent({ head, movedFrom }: NewRecord): boolean {
     const { index } = this.#parts;
-    const there = head.kind === 'chunk' ? index.get(head.chunk) : index.grave(head.chunk);
+    const there = head.kind === 'chunk' ? index.get(head.chunk) : index.marker(head.chunk);
     return there?.segment === movedFrom;
   }
 
