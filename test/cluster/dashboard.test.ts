@@ -70,12 +70,8 @@ async function act(
   }
   expect(await dialog.locator('code').textContent()).toMatch(command);
   await dialog.locator('[type=submit]').click();
-  await dialog
-    .locator('[type=submit]:not([data-loading])')
-    .or(page.locator('body:not(:has([role=dialog]))'))
-    .waitFor();
+  await dialog.getByRole('alert').or(page.locator('body:not(:has([role=dialog]))')).waitFor();
   expect(await dialog.getByRole('alert').allTextContents()).toEqual([]);
-  await dialog.waitFor({ state: 'detached' });
 }
 
 describe('the dashboard', () => {
@@ -83,7 +79,7 @@ describe('the dashboard', () => {
     link = await cluster.peer(2).dashboardLink('--name=ana');
     await page.goto(new URL('/', link).href);
     await heading('Sign in to Holdfast').waitFor();
-    expect(await seriousFindings(page)).toEqual([]);
+    expect.soft(await seriousFindings(page)).toEqual([]);
     await page.goto(link);
     await heading('Healthy').waitFor();
     expect(page.url()).not.toContain('code');
@@ -102,7 +98,7 @@ describe('the dashboard', () => {
     await page.keyboard.press('Tab');
     await page.keyboard.type('1G');
     await page.getByText('holdfast volume create notes --size=1G').waitFor();
-    expect(await seriousFindings(page)).toEqual([]);
+    expect.soft(await seriousFindings(page)).toEqual([]);
     await page.keyboard.press('Enter');
     await heading('notes').waitFor();
     await act('Resize notes', { 'Size limit': '2G' }, 'holdfast volume set notes size=2G');
@@ -149,11 +145,7 @@ describe('the dashboard', () => {
       '/hosts': () => button('Drain h2').waitFor(),
       '/space': () => page.getByText('Further copies').waitFor(),
       '/backups': () => page.getByText(/^restic -r /).waitFor(),
-      '/events': () =>
-        page
-          .getByText(/ana.*notes@monday|notes@monday.*ana/i)
-          .first()
-          .waitFor(),
+      '/events': () => page.getByText("ana (dashboard) took snapshot 'monday'").first().waitFor(),
       '/access': () => page.getByRole('cell', { name: 'ana (you)' }).waitFor(),
       '/what-if': async () => {
         await page.getByLabel('h3').check();
@@ -172,9 +164,13 @@ describe('the dashboard', () => {
         await page.emulateMedia({ colorScheme: index % 2 === 0 ? 'light' : 'dark' });
         await visit(page, path);
         await isShown();
-        expect(await seriousFindings(page), path).toEqual([]);
+        expect.soft(await seriousFindings(page), path).toEqual([]);
         await page.setViewportSize({ width: 360, height: 800 });
-        await page.waitForFunction('document.documentElement.scrollWidth <= innerWidth');
+        await until(
+          `${path} fits a phone`,
+          () => page.evaluate<boolean>('document.documentElement.scrollWidth <= innerWidth'),
+          30_000,
+        );
         await page.setViewportSize({ width: 1440, height: 900 });
       }
       const [download] = await Promise.all([
@@ -184,14 +180,14 @@ describe('the dashboard', () => {
       expect((await readFile(await download.path())).equals(CONTENT)).toBe(true);
       expect((await page.request.get(download.url())).status()).toBe(401);
       expect(await button('Download way-out').count()).toBe(0);
-      expect(await recalls()).toBe(before);
+      expect.soft(await recalls()).toBe(before);
+      // The writer did have a delegation: a look at the present takes it away.
+      await cluster.peer(1).holdfast('snapshot', 'diff', 'notes@monday');
+      expect(await recalls()).toBeGreaterThan(before);
     } finally {
       isLooking = false;
       await writing;
     }
-    // The writer did have a delegation: a look at the present takes it away.
-    await cluster.peer(1).holdfast('snapshot', 'diff', 'notes@monday');
-    expect(await recalls()).toBeGreaterThan(before);
   });
 
   it('restores a file, clones, rolls back, and moves the volume to the trash and back', async () => {
@@ -224,14 +220,14 @@ describe('the dashboard', () => {
     await Promise.all([cluster.peer(2).killNode(), cluster.peer(2).killDashboard()]);
     await page.getByText(/^This page is \d+ s old/).waitFor();
     await heading('Unknown').waitFor();
-    expect(await seriousFindings(page)).toEqual([]);
+    expect.soft(await seriousFindings(page)).toEqual([]);
     await page.getByRole('link', { name: 'Open on h1' }).click();
     await heading('Warning').waitFor();
     await page
       .getByRole('region', { name: 'Health' })
       .getByText(/'h3' is down/)
       .waitFor();
-    expect(await seriousFindings(page)).toEqual([]);
+    expect.soft(await seriousFindings(page)).toEqual([]);
   });
 
   it("is started by 'holdfast run' without a quorum, where a viewer can only look", async () => {

@@ -15,7 +15,7 @@ import { withLivelyCluster } from './lively-cluster.ts';
 const ROOT = join(import.meta.dirname, '..', '..');
 const FOLDER = join(ROOT, '.build', 'screenshots');
 /** Milliseconds of load that the charts get to show. */
-const HISTORY_MS = 75_000;
+const HISTORY_MS = 60_000;
 const SCREENS = { wide: { width: 1440, height: 900 }, phone: { width: 390, height: 844 } };
 const PAGES = {
   overview: '/',

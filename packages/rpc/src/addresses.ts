@@ -162,7 +162,7 @@ export function listenFailure(
   if (code === 'EADDRINUSE') {
     return new HoldfastError(
       'PORT_IN_USE',
-      `port ${port} on ${host} is taken; choose five free ones with --port (HOLDFAST_PORT), or stop what uses it`,
+      `port ${port} on ${host} is taken; choose six free ones with --port (HOLDFAST_PORT), or stop what uses it`,
       { cause, detail: { port } },
     );
   }

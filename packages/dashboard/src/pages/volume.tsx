@@ -2,11 +2,12 @@
 import { bytesText, countText } from '@holdfast/protocol/texts';
 import { POLICY_KEYS, policyField, valueText } from '@holdfast/protocol/volume-policy';
 import { Grid, Group, SimpleGrid, Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { SearchX } from 'lucide-react';
 import { Link } from 'wouter';
 import { TakeSnapshot } from '../actions/snapshot-actions.tsx';
 import { RemoveVolume, ResizeVolume } from '../actions/volume-actions.tsx';
-import type { Shapes } from '../api/client.ts';
+import { api, ask, type Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
 import { RecentEvents } from '../parts/event-list.tsx';
@@ -28,10 +29,17 @@ type Volume = Shapes['Volume'];
 export function VolumePage({ name }: { name: string }) {
   const answer = useLive('/v1/volumes');
   const volume = answer.data?.volumes.find((one) => one.name === name);
+  // The stream may not have a volume yet that was made a moment ago.
+  const { isError: isAbsent } = useQuery({
+    queryKey: ['volume', name],
+    queryFn: () => ask(api.GET('/v1/volumes/{name}', { params: { path: { name } } })),
+    enabled: answer.data !== undefined && volume === undefined,
+    gcTime: 0,
+  });
   if (volume !== undefined) return <KnownVolume volume={volume} />;
   return (
     <Page title={name}>
-      <Loaded of={answer}>
+      <Loaded of={isAbsent ? answer : { error: answer.error }}>
         {() => (
           <div className="panel">
             <Empty icon={SearchX} title="There is no volume of this name">

@@ -80,9 +80,11 @@ export class PeerHistory {
     rpc.handle(RPC.report, ['node'], shape, ({ request, peer }) =>
       this.#take({ name: this.hostOf(peer), isPeer: true }, request),
     );
-    wire.handle(REPORT_METHOD, ['node', 'client', 'admin'], shape, async ({ header, peer }) => ({
-      header: await this.#take({ name: this.hostOf(peer), isPeer: false }, header),
-    }));
+    wire.handle(REPORT_METHOD, ['node', 'client', 'admin'], shape, async ({ header, peer }) => {
+      // The dashboard names who did what, as a peer does. Its certificate is the peer's, which may report anything by gRPC.
+      const isPeer = peer?.role === 'node' && header.source === 'dashboard';
+      return { header: await this.#take({ name: this.hostOf(peer), isPeer }, header) };
+    });
     rpc.handle(RPC.history, ['node'], shapeOf(HISTORY_QUESTION), async ({ request }) =>
       (await this.store()).ask(request),
     );
