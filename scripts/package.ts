@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { checkOnlyShipped } from '../packages/host/src/upgrade/installed-tree.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const FILE = process.argv[2] ?? `holdfast-linux-${process.arch}.tar.gz`;
@@ -22,6 +23,8 @@ try {
   run(process.execPath, 'docker/copy-product.ts', tree, '--own-node');
   for (const folder of ['packaging/systemd', 'docs'])
     cpSync(join(ROOT, folder), join(tree, folder), { recursive: true });
+  // A build that does not know all of its own files would refuse every upgrade.
+  checkOnlyShipped(tree);
   run('tar', '-C', scratch, '--owner=0', '--group=0', '-czf', resolve(ROOT, FILE), 'holdfast');
   console.log(FILE);
 } finally {

@@ -15,6 +15,7 @@ import {
 import { resolve as absolute, dirname, join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { LAUNCHER } from '../launcher.ts';
+import { checkOnlyShipped } from './installed-tree.ts';
 import { firstReport, type Installation, type UpgradeSide, upgrade } from './upgrade.ts';
 
 const SERVICE = 'holdfast.service';
@@ -57,11 +58,7 @@ async function checkService(tree: string): Promise<void> {
     );
   if (process.getuid?.() !== 0)
     throw new HoldfastError('EPERM', 'an upgrade needs root; run it with sudo');
-  if (existsSync(join(tree, '.git')))
-    throw new HoldfastError(
-      'BAD_REQUEST',
-      `${tree} is a clone, which the upgrade would delete; move the containers off this host, and update it with git`,
-    );
+  checkOnlyShipped(tree);
 }
 
 class SystemdService implements Installation {
