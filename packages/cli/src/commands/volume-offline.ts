@@ -65,13 +65,18 @@ async function snapshotsOf(cluster: StoppedCluster, volume: StoppedVolume): Prom
   return all;
 }
 
+function noteOf(volume: Pick<StoppedVolume, 'isTrashed' | 'isFromBeforeRecovery'>): string {
+  if (volume.isFromBeforeRecovery) return 'only in directories from before a recovery';
+  return volume.isTrashed ? 'in the trash' : '';
+}
+
 /** Prints the volumes and their snapshots. The exit status is 1 if some may be missing. */
 export function listOffline(reading: Reading): Promise<void> {
   return withCluster(reading, async (cluster) => {
     const { volumes: found, problems } = await cluster.volumes();
     const volumes = [];
     for (const volume of found) {
-      const { name, isTrashed, usedBytes, usedInodes } = volume;
+      const { name, isTrashed, isFromBeforeRecovery, usedBytes, usedInodes } = volume;
       const all = await snapshotsOf(cluster, volume).catch((error: unknown) => {
         if (codeOf(error) !== 'CORRUPT') throw error;
         problems.push(`the snapshots of volume '${name}' cannot be read`);
@@ -80,10 +85,10 @@ export function listOffline(reading: Reading): Promise<void> {
       const snapshots = all.map((one) => {
         return { name: one.name, createdAt: timeText(one.timeNs), usedBytes: one.usedBytes };
       });
-      volumes.push({ name, isTrashed, usedBytes, usedInodes, snapshots });
+      volumes.push({ name, isTrashed, isFromBeforeRecovery, usedBytes, usedInodes, snapshots });
     }
-    const rows = volumes.flatMap(({ name, isTrashed, usedBytes, snapshots }) => [
-      [name, bytesText(usedBytes), isTrashed ? 'in the trash' : ''],
+    const rows = volumes.flatMap(({ name, usedBytes, snapshots, ...facts }) => [
+      [name, bytesText(usedBytes), noteOf(facts)],
       ...snapshots.map((one) => [
         `${name}@${one.name}`,
         bytesText(one.usedBytes),
@@ -117,7 +122,8 @@ export function exportFromDirectories(
     const at = snapshots.find(({ name }) => name === wanted.name)?.generation;
     if (wanted.name !== undefined && at === undefined)
       throw notFound(`snapshot ${request.name}`, []);
-    if (volume.isTrashed) reading.output.progress(`volume '${volume.name}' is in the trash`);
+    const note = noteOf(volume);
+    if (note !== '') reading.output.progress(`volume '${volume.name}' is ${note}`);
     // No failure: any subset of the peers may lack the last changes, also where nothing shows it.
     for (const doubt of at === undefined ? await cluster.replaySyncedWrites(volume) : [])
       reading.output.progress(`warning: ${doubt}`);

@@ -105,6 +105,16 @@ export async function readIdentity(dataDirectory: string): Promise<Identity | un
   }
 }
 
+/** The number of a directory's peer; undefined if it cannot be read. It needs no key, and mends nothing. */
+export async function readPeerNumber(dataDirectory: string): Promise<PeerNumber | undefined> {
+  const path = join(dataDirectory, DATA_NAMES.identity, FILES.identity);
+  try {
+    return parse(IDENTITY, await readRequired(path), path).number as PeerNumber | undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Replaces a damaged identity by its second copy, if there is one: for those who do not read it by readIdentity. */
 export async function mendIdentity(dataDirectory: string): Promise<void> {
   if (hasIdentityCopy(dataDirectory)) await readIdentity(dataDirectory);

@@ -2,7 +2,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findDamagedTable } from '@holdfast/durable';
-import { codeOf, HoldfastError, isWithheld, type ShardId } from '@holdfast/protocol';
+import { codeOf, HoldfastError, isWithheld, membersOf, type ShardId } from '@holdfast/protocol';
 import { LevelState, LevelStore } from '@holdfast/state-store';
 import { VolumeShard } from '../shards/shard.ts';
 import { STATE_NAMES, type StoppedDirectory } from './stopped-directory.ts';
@@ -63,9 +63,22 @@ export class ShardReader {
     const best = (await this.#bestOf(shard, 'sound')) ?? (await this.#bestOf(shard, 'damaged'));
     if (best === undefined) return undefined;
     const machine = new VolumeShard(best.state);
-    const damage = damageOf(best);
+    const damage = damageOf(best) ?? this.#whyOutdated(best);
     if (isFollowedByLog(best)) await this.#applyLog(machine, best.directory);
     return { machine, damage };
+  }
+
+  /** A peer keeps the log and state of a shard that it has left, however long ago that was. */
+  #whyOutdated({ directory: { path, peer }, state: { shard } }: Replica): string | undefined {
+    const [map] = this.#directories
+      .flatMap((one) => one.map ?? [])
+      .sort((a, b) => b.epoch - a.epoch);
+    const members = membersOf(map, shard);
+    if (map === undefined || peer === undefined || members.includes(peer)) return undefined;
+    const names = map.peers
+      .filter(({ number }) => members.includes(number))
+      .map(({ name }) => name);
+    return `the metadata in ${path} may be old, because its peer had left shard ${shard}; add the directory of one of ${names.join(', ')}`;
   }
 
   async #bestOf(shard: ShardId, tables: Tables): Promise<Replica | undefined> {

@@ -3,9 +3,11 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Wal } from '@holdfast/consensus';
-import { encode, INTERNAL_SESSION, type ShardId } from '@holdfast/protocol';
+import { sealedJson } from '@holdfast/durable';
+import { type ClusterMap, encode, INTERNAL_SESSION, type ShardId } from '@holdfast/protocol';
 import { LevelState, LevelStore } from '@holdfast/state-store';
 import { afterAll, expect, it } from 'vitest';
+import { saveMap } from '../membership/map-cache.ts';
 import { VolumeShard } from '../shards/shard.ts';
 import { StoppedCluster } from './stopped-cluster.ts';
 
@@ -81,6 +83,31 @@ it('takes the log of the newest term, and then the longest, in whichever order t
   const newest = await directoryWith(['a', 'b.2', 'c.2']);
   expect((await listed(deposed, behind, newest)).names).toEqual(['a', 'b.2', 'c.2']);
   expect((await listed(newest, behind, deposed)).names).toEqual(['a', 'b.2', 'c.2']);
+});
+
+/** Makes it the directory of a peer, with a map in which peer 2 is the shard's only member. */
+async function ofPeer(number: number, path: string, more: object = {}): Promise<string> {
+  const clusterId = '0'.repeat(32);
+  const peers = [{ number: 2, name: 'h2' }];
+  const map = { clusterId, epoch: 1, peers, shards: [{ shard: SHARD, members: [2] }], ...more };
+  await saveMap(path, map as unknown as ClusterMap);
+  const identity = { clusterId, clusterName: 'c', name: 'h', role: 'node', number, addresses: [] };
+  mkdirSync(join(path, 'identity'));
+  writeFileSync(join(path, 'identity', 'identity.json'), sealedJson(identity));
+  return path;
+}
+
+it('warns when it has only the metadata of a peer that had left the shard', async () => {
+  const former = await ofPeer(1, await directoryWith(['a']));
+  const member = await ofPeer(2, await directoryWith(['a', 'b']));
+  expect((await listed(former)).problems).toEqual([expect.stringMatching(/may be old.* of h2$/)]);
+  expect(await listed(former, member)).toEqual({ names: ['a', 'b'], problems: [] });
+});
+
+it('takes from a lost host only the volumes that the recovered cluster lacks', async () => {
+  const lost = await ofPeer(2, await directoryWith(['old.5', 'lost.5']));
+  const left = await ofPeer(2, await directoryWith(['kept']), { recovery: { incarnation: 1 } });
+  expect(await listed(lost, left)).toEqual({ names: ['kept', 'lost.5'], problems: [] });
 });
 
 it('reads a damaged log up to the damage and says so, unless another directory has more', async () => {

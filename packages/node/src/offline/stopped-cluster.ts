@@ -27,6 +27,10 @@ import { replaySyncedWrites } from './synced-writes.ts';
 /** A volume that the directories have. */
 export interface StoppedVolume extends VolumeOfShard {
   readonly shard: ShardId;
+  /** Of the directories that have its metadata. */
+  readonly incarnation: number;
+  /** Only directories from before a recovery have it: it was lost then, or has been deleted since. */
+  readonly isFromBeforeRecovery: boolean;
   /** Why its metadata may be incomplete, for people. */
   readonly damage: string | undefined;
 }
@@ -37,6 +41,8 @@ export interface StoppedClusterOptions {
   readonly onProgress: (step: string) => void;
   readonly signal: AbortSignal;
 }
+
+type ShardPlace = Pick<StoppedVolume, 'incarnation' | 'shard'>;
 
 interface OpenShard extends RebuiltShard {
   readonly base: PartialClonesParts;
@@ -51,8 +57,10 @@ export class StoppedCluster {
   readonly #directories: readonly StoppedDirectory[];
   readonly #scratch: string;
   readonly #options: StoppedClusterOptions;
-  readonly #reader: ShardReader;
-  readonly #shards = new Map<ShardId, Promise<OpenShard | undefined>>();
+  /** By incarnation, the newest first. Logs of different incarnations cannot be compared, but all directories give chunks. */
+  readonly #readers: ReadonlyMap<number, ShardReader>;
+  /** By incarnation and shard. */
+  readonly #shards = new Map<string, Promise<OpenShard | undefined>>();
 
   private constructor(
     directories: readonly StoppedDirectory[],
@@ -62,7 +70,14 @@ export class StoppedCluster {
     this.#directories = directories;
     this.#scratch = scratch;
     this.#options = options;
-    this.#reader = new ShardReader(ofNewestIncarnation(directories), scratch, options.signal);
+    const incarnations = [...new Set(directories.map(incarnationOf))].sort((a, b) => b - a);
+    this.#readers = new Map(
+      incarnations.map((one) => [one, new ShardReader(this.#of(one), scratch, options.signal)]),
+    );
+  }
+
+  #of(incarnation: number): StoppedDirectory[] {
+    return this.#directories.filter((directory) => incarnationOf(directory) === incarnation);
   }
 
   /** Throws as StoppedDirectory.open, and CONFLICT for directories of different clusters. */
@@ -83,12 +98,30 @@ export class StoppedCluster {
     }
   }
 
-  /** All volumes by name, those in the trash too, and why others may be missing. Throws NEWER_FORMAT, ENOSPC. */
+  /**
+   * All volumes by name, those in the trash too, and why others may be missing. Each is from the newest incarnation
+   * that has it. Throws NEWER_FORMAT, ENOSPC.
+   */
   async volumes(): Promise<{ volumes: StoppedVolume[]; problems: string[] }> {
+    const [newest = 0, ...earlier] = this.#readers.keys();
+    const { volumes, problems } = await this.#volumesOf(newest, false);
+    for (const incarnation of earlier) {
+      const known = new Set(volumes.map(({ number }) => number));
+      const old = await this.#volumesOf(incarnation, true);
+      volumes.push(...old.volumes.filter(({ number }) => !known.has(number)));
+    }
+    volumes.sort((a, b) => a.name.localeCompare(b.name) || b.number - a.number);
+    return { volumes, problems: [...new Set(problems)] };
+  }
+
+  async #volumesOf(
+    incarnation: number,
+    isFromBeforeRecovery: boolean,
+  ): Promise<{ volumes: StoppedVolume[]; problems: string[] }> {
     const volumes: StoppedVolume[] = [];
     const problems: string[] = [];
     for (const shard of this.#volumeShards()) {
-      const open = await this.#shard(shard);
+      const open = await this.#shard({ incarnation, shard });
       if (open === undefined) {
         problems.push(
           `the volumes of shard ${shard} are missing: its metadata is in no given directory, or cannot be read`,
@@ -97,14 +130,14 @@ export class StoppedCluster {
       }
       const { machine, damage } = open;
       if (damage !== undefined) problems.push(damage);
+      const source = { shard, incarnation, isFromBeforeRecovery, damage };
       for await (const volume of volumesOfShard(machine.state)) {
-        if (!(volume instanceof HoldfastError)) volumes.push({ ...volume, shard, damage });
+        if (!(volume instanceof HoldfastError)) volumes.push({ ...volume, ...source });
         else problems.push(`volumes of shard ${shard} may be missing: ${describeFailure(volume)}`);
       }
     }
     if (this.#volumeShards().length === 0) problems.push('no given directory has any metadata');
-    volumes.sort((a, b) => a.name.localeCompare(b.name) || b.number - a.number);
-    return { volumes, problems: [...new Set(problems)] };
+    return { volumes, problems };
   }
 
   #volumeShards(): ShardId[] {
@@ -115,41 +148,45 @@ export class StoppedCluster {
     return [...new Set(known)].filter((shard) => shard !== SYSTEM_SHARD).sort((a, b) => a - b);
   }
 
-  #shard(shard: ShardId): Promise<OpenShard | undefined> {
+  #shard({ incarnation, shard }: ShardPlace): Promise<OpenShard | undefined> {
     const open = async (): Promise<OpenShard | undefined> => {
       this.#options.onProgress(`reading the metadata of shard ${shard}`);
-      const rebuilt = await this.#reader.rebuild(shard);
+      const rebuilt = await this.#readers.get(incarnation)?.rebuild(shard);
       if (rebuilt === undefined) return undefined;
       const look: PartialClonesParts['look'] = (origin, wanted) =>
-        this.query({ shard: origin.shard, number: origin.volume }, wanted);
+        this.query({ incarnation, shard: origin.shard, number: origin.volume }, wanted);
       return { ...rebuilt, base: { state: rebuilt.machine.state, memory: new BaseMemory(), look } };
     };
-    const known = this.#shards.get(shard) ?? open();
-    this.#shards.set(shard, known);
+    const key = `${incarnation}/${shard}`;
+    const known = this.#shards.get(key) ?? open();
+    this.#shards.set(key, known);
     return known;
   }
 
-  async #shardOrFail(shard: ShardId): Promise<OpenShard> {
-    const open = await this.#shard(shard);
+  async #shardOrFail(place: ShardPlace): Promise<OpenShard> {
+    const open = await this.#shard(place);
     if (open !== undefined) return open;
-    throw new HoldfastError('CORRUPT', `no given directory has the metadata of shard ${shard}`);
+    throw new HoldfastError(
+      'CORRUPT',
+      `no given directory has the metadata of shard ${place.shard}`,
+    );
   }
 
   /** Adds what was synced to a volume but is only in intent logs. Returns what may be missing, for people. */
-  async replaySyncedWrites({ shard, number }: StoppedVolume): Promise<string[]> {
-    const open = await this.#shardOrFail(shard);
-    const directories = ofNewestIncarnation(this.#directories);
-    return replaySyncedWrites({ ...open, directories }, number).catch((error: unknown) => [
+  async replaySyncedWrites(volume: StoppedVolume): Promise<string[]> {
+    const open = await this.#shardOrFail(volume);
+    const directories = this.#of(volume.incarnation);
+    return replaySyncedWrites({ ...open, directories }, volume.number).catch((error: unknown) => [
       `the last synced writes may be missing: ${describeFailure(error)}`,
     ]);
   }
 
   /** Queries a volume, also one in the trash. Throws the query's refusals, and CORRUPT. */
   async query<V extends View>(
-    { shard, number: volume }: Pick<StoppedVolume, 'shard' | 'number'>,
+    { number: volume, ...place }: ShardPlace & Pick<StoppedVolume, 'number'>,
     view: V,
   ): Promise<ViewAnswers[V['view']]> {
-    const { base } = await this.#shardOrFail(shard);
+    const { base } = await this.#shardOrFail(place);
     return viewWithBase(base, { session: INTERNAL_SESSION, volume, view });
   }
 
@@ -170,17 +207,14 @@ export class StoppedCluster {
 
   /** Removes the copy of the metadata, and lets the peers start again. */
   async close(): Promise<void> {
-    await this.#reader.close();
+    for (const reader of this.#readers.values()) await reader.close();
     await rm(this.#scratch, { recursive: true, force: true });
     for (const directory of this.#directories) await directory.close();
   }
 }
 
-/** Logs from before a recovery cannot be compared with later ones. Their directories still give chunks. */
-function ofNewestIncarnation(directories: readonly StoppedDirectory[]): StoppedDirectory[] {
-  const incarnationOf = ({ map }: StoppedDirectory): number => map?.recovery?.incarnation ?? 0;
-  const newest = Math.max(...directories.map(incarnationOf));
-  return directories.filter((directory) => incarnationOf(directory) === newest);
+function incarnationOf({ map }: StoppedDirectory): number {
+  return map?.recovery?.incarnation ?? 0;
 }
 
 function refuseMixed(directories: readonly StoppedDirectory[]): void {

@@ -12,8 +12,10 @@ import {
   codeOf,
   HoldfastError,
   isWithheld,
+  type PeerNumber,
 } from '@holdfast/protocol';
 import { DATA_NAMES } from '../membership/data-directory.ts';
+import { readPeerNumber } from '../membership/identity.ts';
 import { readMap } from '../membership/map-cache.ts';
 
 /** The databases that may have the state of volume shards, best first. */
@@ -25,16 +27,21 @@ export class StoppedDirectory {
   readonly log: StoppedLog;
   /** Undefined if its file is missing or damaged. */
   readonly map: ClusterMap | undefined;
+  /** Likewise. */
+  readonly peer: PeerNumber | undefined;
   readonly #lock: FileHandle | undefined;
   #chunks: Promise<StoppedStore> | undefined;
 
   private constructor(
     path: string,
-    parts: Pick<StoppedDirectory, 'log' | 'map'> & { readonly lock: FileHandle | undefined },
+    parts: Pick<StoppedDirectory, 'log' | 'map' | 'peer'> & {
+      readonly lock: FileHandle | undefined;
+    },
   ) {
     this.path = path;
     this.log = parts.log;
     this.map = parts.map;
+    this.peer = parts.peer;
     this.#lock = parts.lock;
   }
 
@@ -50,7 +57,8 @@ export class StoppedDirectory {
         );
       }
       const map = await readMap(path).catch(() => undefined);
-      return new StoppedDirectory(path, { lock, map, log: await readLog(path) });
+      const peer = await readPeerNumber(path);
+      return new StoppedDirectory(path, { lock, map, peer, log: await readLog(path) });
     } catch (error) {
       await lock?.close();
       throw error;
