@@ -30,7 +30,7 @@ export function findingLines(report: RecoveryReport): string[] {
   const left = `Hosts that are left: ${namesOf(survivors)}`;
   if (stage === 'finished') return [left, 'The cluster has been recovered already.'];
   const begun = stage === 'begun' ? ['An earlier run has begun this recovery.'] : [];
-  if (lost.length === 0) return [left, ...begun];
+  if (stage === 'begun' && lost.length === 0) return [left, ...begun];
   const rows = shards.map(({ shard, outcome, from = '-', lastIndex = '-', volumes }) => [
     shard === 0 ? '0 (system)' : String(shard),
     OUTCOMES[outcome],
@@ -40,7 +40,7 @@ export function findingLines(report: RecoveryReport): string[] {
   ]);
   return [
     left,
-    `Hosts that are lost: ${namesOf(lost)}`,
+    `Hosts that are lost: ${namesOf(lost) || 'none'}`,
     ...begun,
     '',
     ...table(['SHARD', 'METADATA', 'FROM', 'LAST ENTRY', 'VOLUMES'], rows),

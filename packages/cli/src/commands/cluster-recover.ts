@@ -23,7 +23,7 @@ export function addRecover(cluster: Command): void {
     .option('--yes', 'give up the hosts that do not answer, and all that only they had')
     .addHelpText(
       'after',
-      '\nRun it on one host, while Holdfast runs on all that are left. If it is interrupted, run it again.\nSee docs/how-to/recover.md.',
+      '\nRun it on one host, while Holdfast runs on all that are left. If it is interrupted, run it again, first without --yes.\nSee docs/how-to/recover.md.',
     )
     .action(async (options: { yes?: boolean }, command: Command) => {
       const context = contextOf(command);
@@ -90,6 +90,6 @@ async function checkAll(context: CommandContext): Promise<FsckReport> {
 /** An outage must not read as if nothing had happened. */
 function stoppedHalfway(cause: unknown): never {
   if (!(cause instanceof HoldfastError) || cause.kind !== 'outage') throw cause;
-  const message = `the recovery has stopped halfway; see that Holdfast runs on all hosts that are left, and run 'holdfast cluster recover --yes' again (${cause.message})`;
+  const message = `the recovery has stopped halfway; start Holdfast on all hosts that are left, see with 'holdfast cluster recover' that none of them counts as lost, and only then add --yes again (${cause.message})`;
   throw new HoldfastError(cause.code, message, { cause });
 }

@@ -11,7 +11,7 @@ export function unfinishedRecovery({ recovery }: ClusterMap): readonly StatusRea
     {
       code: 'recovery.unfinished',
       message: `the recovery of ${recovery.at} has not checked the volumes yet, so deleted files free no space`,
-      fix: "run 'holdfast cluster recover --yes' again, unless it still runs",
+      fix: "unless it still runs, see with 'holdfast cluster recover' that no host that is left counts as lost, and then add --yes",
     },
   ];
 }
