@@ -2,7 +2,7 @@
 import type uPlot from 'uplot';
 
 /** Pixels left and right of the plot. The marks of events lie between them too. */
-export const PLOT_MARGINS = { left: 68, right: 14 } as const;
+export const PLOT_MARGINS = { left: 68, right: 26 } as const;
 
 /** One line of a chart. */
 export interface ChartLine {
