@@ -1,8 +1,10 @@
+import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import { connect } from 'node:tls';
 import type { Listening } from '@holdfast/node/http/api';
 import { adminDocument } from '@holdfast/node/http/server';
 import { createLog } from '@holdfast/node/log';
@@ -146,6 +148,20 @@ describe('every route', () => {
         'GET /v1/what-if',
       ].sort(),
     );
+  });
+
+  it('cuts off a stranger who piles up requests, since their answers would fill the memory', async () => {
+    const { hostname: host, port } = new URL(origin);
+    const socket = connect({ host, port: Number(port), rejectUnauthorized: false });
+    await once(socket, 'secureConnect');
+    const asked = 'GET / HTTP/1.1\r\nhost: x\r\n';
+    socket.write(`${`${asked}\r\n`.repeat(100)}${asked}connection: close\r\n\r\n`);
+    expect(await text(socket).catch(() => '')).toBe('');
+  });
+
+  it('passes the body of a DELETE on as its body, not as a further request', async () => {
+    const headers = { 'content-length': '2' };
+    expect(await json('DELETE', '/v1/webhook', { key: admin, body: {}, headers })).toEqual({});
   });
 
   it('tells the peer who calls', async () => {

@@ -29,14 +29,19 @@ export function sendLocally(
   { socketPath, absent }: LocalServer,
   { body, headers, ...rest }: LocalRequest,
 ): Promise<IncomingMessage> {
-  const type = body === undefined ? {} : { 'content-type': 'application/json' };
+  const json = body === undefined ? undefined : JSON.stringify(body);
+  // Node.js sends no length with DELETE, so the server would read the body as a further request, which names no caller.
+  const ofBody =
+    json === undefined
+      ? {}
+      : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(json) };
   // No agent: a kept connection may lead to a process that has ended.
   const options = { socketPath, agent: false, timeout: SILENT_MS_MAX };
   return new Promise((resolve, reject) => {
-    const sent = request({ ...rest, ...options, headers: { ...headers, ...type } }, resolve);
+    const sent = request({ ...rest, ...options, headers: { ...headers, ...ofBody } }, resolve);
     sent.on('timeout', () => sent.destroy(new Error('no answer in time')));
     sent.on('error', (cause) => reject(new HoldfastError('UNREACHABLE', absent, { cause })));
-    sent.end(body === undefined ? undefined : JSON.stringify(body));
+    sent.end(json);
   });
 }
 

@@ -28,6 +28,8 @@ import { validSessions } from './routes/session-routes.ts';
 /** Connections at a time, and the bounds of those that have shown no key. */
 const CONNECTIONS_MAX = 512;
 const UNAUTHENTICATED = { connectionsMax: 128, lifeMsMax: 60_000 };
+/** Unanswered requests of one connection. A browser sends one at a time, though the next may come before we have noted the end of the last. */
+const PIPELINED_MAX = 4;
 /** Milliseconds between two looks for a renewed certificate. */
 const RENEWAL_LOOK_MS = 3_600_000;
 
@@ -126,8 +128,25 @@ function browserServer(tls: { cert: Buffer; key: Buffer } | undefined, parts: Da
   api.server.maxConnections = CONNECTIONS_MAX;
   api.server.on('connection', (socket: Socket) => unauthenticated.add(socket));
   api.addHook('preClose', async () => unauthenticated.cut());
+  limitPipelining(api);
   addDashboardRoutes(api, parts, (socket) => unauthenticated.met(socket));
   return api;
+}
+
+/** Node.js begins every request that it has read (RFC 9112, 9.3.2), and keeps the answers until the other side takes them. */
+function limitPipelining(api: Api): void {
+  const unanswered = new WeakMap<Socket, number>();
+  const count = (socket: Socket, change: number): number => {
+    const now = (unanswered.get(socket) ?? 0) + change;
+    unanswered.set(socket, now);
+    return now;
+  };
+  api.addHook('onRequest', async ({ socket }, reply) => {
+    reply.raw.once('close', () => count(socket, -1));
+    if (count(socket, 1) <= PIPELINED_MAX) return;
+    reply.hijack();
+    socket.destroy();
+  });
 }
 
 async function listenControl(

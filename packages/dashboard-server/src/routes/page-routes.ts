@@ -40,7 +40,12 @@ export function addPage(api: Api): void {
       .send(page.replace(NONCE_PLACE, nonce));
   });
   const assets = new URL('assets/', BUILT);
-  const compressed = new Map<string, Promise<Buffer>>();
+  // All answers share these buffers, since anybody may ask and then not read.
+  const contents = new Map<string, Promise<{ plain: Buffer; compressed: Buffer }>>();
+  const read = async (file: string) => {
+    const plain = await readFile(new URL(file, assets));
+    return { plain, compressed: await promisify(gzip)(plain) };
+  };
   const schema = { hide: true, params: z.object({ file: z.string() }) };
   api.get('/assets/:file', { schema, config }, async ({ params: { file }, headers }, reply) => {
     const type = TYPES[extname(file)];
@@ -48,9 +53,10 @@ export function addPage(api: Api): void {
       throw new HoldfastError('NOT_FOUND', 'the dashboard has no such file; load the page again');
     // The name of each has a hash of its content.
     reply.type(type).headers({ 'cache-control': 'max-age=31536000', vary: 'accept-encoding' });
-    const read = (): Promise<Buffer> => readFile(new URL(file, assets));
-    if (!/\bgzip\b/.test(headers['accept-encoding'] ?? '')) return read();
-    if (!compressed.has(file)) compressed.set(file, read().then(promisify(gzip)));
-    return reply.header('content-encoding', 'gzip').send(await compressed.get(file));
+    const content = contents.get(file) ?? read(file);
+    contents.set(file, content);
+    const { plain, compressed } = await content;
+    if (!/\bgzip\b/.test(headers['accept-encoding'] ?? '')) return plain;
+    return reply.header('content-encoding', 'gzip').send(compressed);
   });
 }
