@@ -3986,6 +3986,8 @@ export interface components {
             readonly members: number[];
             /** @description peers that may have the only copies of synced writes of a mount */
             readonly stillNeeded?: number[];
+            /** @description members that have to catch up before they can stand in for another one */
+            readonly behind?: number[];
         };
         BuildInput: {
             host: string;
@@ -4915,6 +4917,8 @@ export interface components {
             readonly members: number[];
             /** @description peers that may have the only copies of synced writes of a mount */
             readonly stillNeeded?: number[];
+            /** @description members that have to catch up before they can stand in for another one */
+            readonly behind?: number[];
         };
         Build: {
             host: string;

@@ -67,6 +67,8 @@ export interface ShardStatus {
   readonly members: readonly PeerNumber[];
   /** Peers of intent logs that are no longer on a majority of the voters: a dead mount does not move its own. */
   readonly stillNeeded?: readonly PeerNumber[];
+  /** Members that could not stand in for another one at once. Only the status of the whole cluster has them. */
+  readonly behind?: readonly PeerNumber[];
 }
 
 /** What a peer says of itself. */

@@ -1,6 +1,6 @@
 /** Who votes in each shard, by what its replicas tell. The map only says who should. */
 import type { PeerNumber, ShardRecord } from '@holdfast/protocol';
-import type { ShardStatus } from './peer-answer.ts';
+import type { LateMember, ShardStatus } from './peer-answer.ts';
 
 /**
  * One status for each shard: the first that was told, with the members of the replica that has applied most. A replica
@@ -20,6 +20,17 @@ export function mergeShards(
     return all[0] ?? { shard, leader: 0, term: 0, commit: 0, applied: 0, members };
   });
   return merged.sort((a, b) => a.shard - b.shard);
+}
+
+/** Adds to each shard its members that are behind, if it has any. */
+export function withLateMembers(
+  shards: readonly ShardStatus[],
+  late: readonly LateMember[],
+): ShardStatus[] {
+  return shards.map((status) => {
+    const behind = new Set(late.flatMap(({ shard, peer }) => (shard === status.shard ? peer : [])));
+    return behind.size === 0 ? status : { ...status, behind: [...behind] };
+  });
 }
 
 /** Whether a peer votes in a shard, or no replica could tell who does. */

@@ -324,3 +324,17 @@ it('is not ok while synced writes are on too few voters', () => {
   const { reasons } = lookAt({ shards: [{ ...shard, stillNeeded: [one] }] });
   expect(reasons.map(({ code }) => code)).toEqual(['synced.thin']);
 });
+
+it('names at each shard the members that are behind with it', () => {
+  const members = [1, 2, 3] as PeerNumber[];
+  const shards = ([0, 1] as ShardId[]).map((shard) => ({
+    shard,
+    leader: 0 as const,
+    term: 1,
+    commit: 1,
+    applied: 1,
+    members,
+  }));
+  const status = lookAt({ shards, behind: [{ shard: 1, peer: 3 } as LateMember] });
+  expect(status.shards.map(({ behind }) => behind)).toEqual([undefined, [3]]);
+});

@@ -50,7 +50,7 @@ import {
 import { leaderFirst, type Silences, unanswering } from './reachability.ts';
 import { unfinishedRecovery } from './recovery-reasons.ts';
 import type { RestoreStatus } from './restore-status.ts';
-import { isNeededBy, mayHaveOnlyLog, mergeShards } from './shard-members.ts';
+import { isNeededBy, mayHaveOnlyLog, mergeShards, withLateMembers } from './shard-members.ts';
 import { hostNamed, shardNumbered } from './subject.ts';
 import {
   blocked,
@@ -201,7 +201,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     epoch: map.epoch,
     answeredBy: input.self,
     nodes: peers,
-    shards,
+    shards: withLateMembers(shards, [...(input.behind ?? []), ...halted]),
     partitions: { settled: map.partitions.length - moving, moving },
     volumes: input.volumes,
     schedules: input.schedules,

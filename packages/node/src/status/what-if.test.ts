@@ -39,6 +39,8 @@ interface Setting {
   /** Voters of the system shard, and of the shard of the volume. */
   readonly voters?: readonly [string, string];
   readonly stillNeeded?: string;
+  /** Voters that are behind with the shard of the volume. */
+  readonly late?: string;
   readonly copies?: readonly [replicas: number, minReplicas: number];
 }
 
@@ -61,6 +63,7 @@ function ask(without: string, setting: Setting = {}): Forecast {
       applied: 1,
       members: numbers(members),
       stillNeeded: shard === 0 ? [] : numbers(setting.stillNeeded ?? ''),
+      behind: shard === 0 ? [] : numbers(setting.late ?? ''),
     }),
   );
   const policy = { replicas, minReplicas };
@@ -78,6 +81,8 @@ function ask(without: string, setting: Setting = {}): Forecast {
 
 describe('the fate of a volume', () => {
   const behind = { repair: { behindPartitions: 1, missingChunks: 1 } };
+  const failed = { state: 'draining', diskFailure: 'EIO' } as const;
+  const full = { space: { totalBytes: GIB, freeBytes: 1_000, usedBytes: GIB } };
   const fetching = { metadata: { fetching: [1 as ShardId] } };
   const five = { peers: '12345', voters: ['12345', '12345'], rows: ['123', '145'] } as const;
   const pair = [2, 2] as const;
@@ -102,8 +107,14 @@ describe('the fate of a volume', () => {
       'stands-still',
     ],
     ['the host may have the last synced writes', '3', { stillNeeded: '3' }, 'stands-still'],
+    ['a voter that has just come back is behind', '3', { late: '1' }, 'stands-still'],
+    ['the voter that is behind dies', '3', { late: '3' }, 'fewer-copies'],
+    ['one of the two that are left is full', '3', { changed: { 1: full } }, 'stops-writing'],
+    ['the full one dies', '1', { changed: { 1: full } }, 'fewer-copies'],
+    ['the disk of one that is left has failed', '3', { changed: { 1: failed } }, 'stops-writing'],
     ['one copy is left', '23', five, 'fewer-copies'],
     ['that copy is behind', '23', { ...five, changed: { 1: behind } }, 'unreadable-data'],
+    ['it is on a failed disk', '23', { ...five, changed: { 1: failed } }, 'unreadable-data'],
     ['both that are left are behind', '3', { changed: { 1: behind, 2: behind } }, 'fewer-copies'],
     ['its data is elsewhere', '45', { ...five, copies: pair, rows: ['123'] }, 'safe'],
     [
@@ -132,6 +143,11 @@ describe('healing', () => {
       volumes: [{ heals: true }],
       healing: { heals: true, bytes: 30 * GIB, startsInMs: 605_000, endsInMs: 705_000 },
     });
+  });
+
+  it('does not count on a peer that is being emptied', () => {
+    const { healing } = ask('3', { ...FOUR, changed: { 4: { state: 'draining' } } });
+    expect(healing.message).toContain('2 peers cannot keep 3 copies');
   });
 
   it('does not happen with three peers, without space, or without a majority', () => {

@@ -7,6 +7,7 @@ import {
   countText,
   durationText,
   HoldfastError,
+  LIMITS,
   type PartitionPlacement,
   type PeerNumber,
   type PeerRecord,
@@ -146,12 +147,17 @@ function isRunning({ state, epoch }: PeerStatus): boolean {
 
 /** Peers that run, and are to have data. */
 function keepersOf({ running }: Scene): PeerStatus[] {
-  return [...running.values()].filter(({ weight }) => weight > 0);
+  return [...running.values()].filter(({ state, weight }) => state === 'up' && weight > 0);
+}
+
+function takesChunks(peer: PeerStatus | undefined): boolean {
+  if (peer === undefined || peer.diskFailure !== undefined) return false;
+  return peer.space === undefined || peer.space.freeBytes >= LIMITS.chunkBytesMax;
 }
 
 function whyStopped(
   { running, nodes }: Scene,
-  { shard, members, stillNeeded = [] }: ShardStatus,
+  { shard, members, stillNeeded = [], behind = [] }: ShardStatus,
 ): string | undefined {
   const what = shard === SYSTEM_SHARD ? 'the system shard' : `shard ${shard}`;
   const left = members.flatMap((member) => running.get(member) ?? []);
@@ -159,6 +165,9 @@ function whyStopped(
     return `${what} has no majority: ${left.length} of its ${countText(members.length, 'voter')} left`;
   if (left.every(({ metadata }) => metadata?.fetching.includes(shard)))
     return `no voter of ${what} that is left has its metadata`;
+  const late = left.filter(({ number }) => behind.includes(number));
+  if (2 * (left.length - late.length) <= members.length)
+    return `${what} has to wait for ${late.map(({ name }) => name).join(', ')} to catch up`;
   const needed = nodes.find(({ number }) => stillNeeded.includes(number) && !running.has(number));
   return needed && `the last synced writes in ${what} may be only on ${needed.name}`;
 }
@@ -185,7 +194,9 @@ function chunkFate(
   { replicas: wanted, minReplicas }: VolumePolicy,
 ): ChunkFate {
   const copiesOn = (holders: readonly PeerNumber[]): number => {
-    const left = holders.flatMap((holder) => running.get(holder) ?? []);
+    const left = holders
+      .flatMap((holder) => running.get(holder) ?? [])
+      .filter(({ diskFailure }) => diskFailure === undefined);
     const whole = left.filter(({ repair }) => (repair?.missingChunks ?? 0) === 0);
     // Peers that are behind count only as far as a write has waited for more copies than are gone.
     const gone = holders.length - left.length;
@@ -201,7 +212,7 @@ function chunkFate(
     if (left === 0) fate.unreadableShare += share;
     // A writer chooses the partition of a new chunk, so one that has enough peers will do.
     fate.canWrite ||= writeQuorum(map, minReplicas, holders).isEnough(
-      holders.filter((holder) => running.has(holder)),
+      holders.filter((holder) => takesChunks(running.get(holder))),
     );
   }
   return fate;
@@ -225,7 +236,7 @@ function volumeFate(
   }
   const heals = keepersOf(scene).length >= copies;
   if (!canWrite) {
-    const why = `too few peers or zones are left for min-replicas ${policy.minReplicas}; it can be read`;
+    const why = `too few peers with space, or zones, are left for min-replicas ${policy.minReplicas}; it can be read`;
     return { ...facts, heals, fate: 'stops-writing', why };
   }
   const why = `${copiesLeft} of ${countText(copies, 'copy', 'copies')} left`;

@@ -248,6 +248,11 @@ const SHARD_STATUS = z
       .readonly()
       .optional()
       .describe('peers that may have the only copies of synced writes of a mount'),
+    behind: z
+      .array(z.int())
+      .readonly()
+      .optional()
+      .describe('members that have to catch up before they can stand in for another one'),
   })
   .meta({ id: 'ShardStatus' });
 
