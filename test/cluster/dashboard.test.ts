@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newPage, seriousFindings, startChromium, visit } from '../dashboard/browser.ts';
 import { reportContainers } from '../dashboard/containers.ts';
@@ -212,6 +212,30 @@ describe('the dashboard', () => {
     expect(
       await page.getByRole('table', { name: 'Volumes' }).getByRole('link').allTextContents(),
     ).toEqual(['notes-restored']);
+  });
+
+  it('takes no volume for a new one, and none that was made anew for the one that it shows', async () => {
+    await visit(page, '/volumes/notes');
+    await button('Clone monday').click();
+    await page.getByText('There is a volume of this name').waitFor();
+    expect(await page.locator('[type=submit]').isDisabled()).toBe(true);
+    await button('Cancel').click();
+    await visit(page, '/volumes/notes-clone');
+    const makeAnew = async (route: Route) => {
+      await cluster.peer(0).holdfast('volume', 'rm', 'notes-clone', '--force');
+      await cluster.volume('notes-clone');
+      await route.continue();
+    };
+    await page.route('**/v1/turn', makeAnew, { times: 1 });
+    await button('Trash notes-clone').click();
+    const [answer] = await Promise.all([
+      page.waitForResponse(/\/v1\/volumes\/notes-clone(\?|$)/),
+      button('Move to trash').click(),
+    ]);
+    expect(answer.request().method()).toBe('GET');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await page.getByText(/^Created/).waitFor();
+    expect(await cluster.peer(0).holdfast('volume', 'ls')).toContain('notes-clone');
   });
 
   it('turns grey when its host is killed, and leads to another one that tells what happened', async () => {

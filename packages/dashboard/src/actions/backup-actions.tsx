@@ -1,8 +1,8 @@
 /** Backing up at once, and making a volume from a backup. */
-import { useState } from 'react';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { holdfast, momentText } from '../parts/texts.ts';
 import { Action, ActionForm, Field } from './action.tsx';
+import { useNewName } from './new-name.ts';
 
 /** `holdfast backup schedule run` */
 export function BackUpNow({ name, repository }: { name: string; repository: string }) {
@@ -36,11 +36,11 @@ export function RestoreBackup(props: OfBackup) {
 }
 
 function RestoreForm({ repository, backup: { id, volume, at } }: OfBackup) {
-  const [name, setName] = useState(`${volume}-restored`);
+  const { name, isFree, field } = useNewName(`${volume}-restored`);
   return (
     <ActionForm
       verb="Restore"
-      isReady={name !== ''}
+      isReady={isFree}
       effect={`A new volume with the default options gets the files that ${volume} had on ${momentText(at)}. No other volume changes. The overview shows how far it is, and containers can use it when it is done.`}
       command={holdfast(
         'volume',
@@ -55,7 +55,7 @@ function RestoreForm({ repository, backup: { id, volume, at } }: OfBackup) {
         return `Volume ${name} is being restored.`;
       }}
     >
-      <Field label="Name of the new volume" value={name} set={setName} />
+      <Field label="Name of the new volume" {...field} />
     </ActionForm>
   );
 }

@@ -2,10 +2,11 @@
 import { Camera } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
-import { api, ask, type Shapes, sinceGeneration, sinceRevision } from '../api/client.ts';
+import { api, ask, type Shapes, sinceGeneration, sinceRevisionOf } from '../api/client.ts';
 import { volumePage } from '../parts/marks.tsx';
 import { holdfast, momentText } from '../parts/texts.ts';
 import { Action, ActionForm, Field, Tick } from './action.tsx';
+import { useNewName } from './new-name.ts';
 
 interface OfSnapshot {
   volume: Shapes['Volume'];
@@ -13,15 +14,16 @@ interface OfSnapshot {
 }
 
 /** `holdfast snapshot create` */
-export function TakeSnapshot({ name }: { name: string }) {
+export function TakeSnapshot({ volume }: { volume: Shapes['Volume'] }) {
   return (
-    <Action label="Snapshot" title={`Snapshot ${name}`} icon={Camera} look="primary">
-      <TakeForm name={name} />
+    <Action label="Snapshot" title={`Snapshot ${volume.name}`} icon={Camera} look="primary">
+      <TakeForm volume={volume} />
     </Action>
   );
 }
 
-function TakeForm({ name }: { name: string }) {
+function TakeForm({ volume }: { volume: Shapes['Volume'] }) {
+  const { name } = volume;
   const [called, setCalled] = useState('');
   return (
     <ActionForm
@@ -29,7 +31,7 @@ function TakeForm({ name }: { name: string }) {
       effect="The volume is kept as it is at this moment, and containers keep running. The snapshot takes space only as the volume changes."
       command={holdfast('snapshot', 'create', called === '' ? name : `${name}@${called}`)}
       run={async () => {
-        const params = { path: { name }, query: await sinceGeneration(name) };
+        const params = { path: { name }, query: await sinceGeneration(volume) };
         const body = called === '' ? {} : { name: called };
         const { snapshot } = await ask(api.POST('/v1/volumes/{name}/snapshots', { params, body }));
         return `Snapshot ${snapshot.name} is taken.`;
@@ -58,7 +60,7 @@ export function SnapshotActions(props: OfSnapshot) {
           effect={`The state of ${momentText(props.snapshot.createdAt)} is gone for good. The volume, its other snapshots and its clones stay as they are.`}
           command={holdfast('snapshot', 'rm', `${path.name}@${path.snapshot}`)}
           run={async () => {
-            const params = { path, query: await sinceGeneration(path.name) };
+            const params = { path, query: await sinceGeneration(props.volume) };
             await ask(api.DELETE('/v1/volumes/{name}/snapshots/{snapshot}', { params }));
             return `Snapshot ${path.snapshot} is removed.`;
           }}
@@ -70,27 +72,28 @@ export function SnapshotActions(props: OfSnapshot) {
 
 function CloneForm({ volume, snapshot }: OfSnapshot) {
   const [, navigate] = useLocation();
-  const [name, setName] = useState(`${volume.name}-clone`);
+  const { name, isFree, field } = useNewName(`${volume.name}-clone`);
   const from = `${volume.name}@${snapshot.name}`;
   return (
     <ActionForm
       verb="Clone"
-      isReady={name !== ''}
+      isReady={isFree}
       effect={`A new volume begins at once with the files that ${volume.name} had on ${momentText(snapshot.createdAt)}. The two share their data until one of them changes.`}
       command={holdfast('volume', 'create', name || 'NAME', `--from=${from}`)}
       run={async () => {
-        const params = { query: await sinceRevision() };
+        const params = { query: await sinceRevisionOf(volume) };
         await ask(api.POST('/v1/volumes', { params, body: { name, from } }));
         navigate(volumePage(name));
         return `Volume ${name} is ready.`;
       }}
     >
-      <Field label="Name of the new volume" value={name} set={setName} />
+      <Field label="Name of the new volume" {...field} />
     </ActionForm>
   );
 }
 
-function RollBackForm({ volume: { name, attachedTo }, snapshot }: OfSnapshot) {
+function RollBackForm({ volume, snapshot }: OfSnapshot) {
+  const { name, attachedTo } = volume;
   const [force, setForce] = useState(false);
   const isInUse = attachedTo.length > 0;
   return (
@@ -102,7 +105,7 @@ function RollBackForm({ volume: { name, attachedTo }, snapshot }: OfSnapshot) {
       command={holdfast('snapshot', 'rollback', `${name}@${snapshot.name}`, force && '--force')}
       run={async () => {
         const path = { name, snapshot: snapshot.name };
-        const request = { params: { path, query: await sinceGeneration(name) }, body: { force } };
+        const request = { params: { path, query: await sinceGeneration(volume) }, body: { force } };
         const kept = await ask(
           api.POST('/v1/volumes/{name}/snapshots/{snapshot}/rollback', request),
         );

@@ -6,10 +6,11 @@ import { NativeSelect, SimpleGrid } from '@mantine/core';
 import { Plus, Scaling, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
-import { api, ask, type Shapes, sinceRevision } from '../api/client.ts';
+import { api, ask, type Shapes, sinceRevision, sinceRevisionOf } from '../api/client.ts';
 import { volumePage } from '../parts/marks.tsx';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Field, Tick } from './action.tsx';
+import { useNewName } from './new-name.ts';
 
 type Volume = Shapes['Volume'];
 
@@ -32,7 +33,7 @@ export function CreateVolume() {
 
 function CreateForm() {
   const [, navigate] = useLocation();
-  const [name, setName] = useState('');
+  const { name, isFree, field } = useNewName('');
   const [size, setSize] = useState('');
   const [replicas, setReplicas] = useState(DEFAULT_POLICY.replicas);
   const [isSingle, setSingle] = useState(false);
@@ -52,7 +53,7 @@ function CreateForm() {
   return (
     <ActionForm
       verb="Create"
-      isReady={name !== '' && quotaBytes !== undefined}
+      isReady={isFree && quotaBytes !== undefined}
       effect={`An empty volume appears on every host, for Docker and in /mnt/cluster. It takes space only as it fills${quotaBytes ? `, up to ${bytesText(quotaBytes)}` : ''}, and keeps ${countText(replicas, 'copy', 'copies')} of its data.${replicas === 1 ? ' The loss of any one disk loses data.' : ''}`}
       command={holdfast(
         'volume',
@@ -64,7 +65,7 @@ function CreateForm() {
       )}
       run={run}
     >
-      <Field label="Name" value={name} set={setName} />
+      <Field label="Name" {...field} />
       <SimpleGrid cols={2}>
         <Field
           label="Size limit"
@@ -98,10 +99,8 @@ export function ResizeVolume(props: { volume: Volume; usedBytes: number | undefi
   );
 }
 
-function ResizeForm({
-  volume: { name, policy },
-  usedBytes = 0,
-}: Parameters<typeof ResizeVolume>[0]) {
+function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0]) {
+  const { name, policy } = volume;
   const [size, setSize] = useState('');
   const quotaBytes = size === 'none' ? 0 : quotaOf(size);
   const isReady = size !== '' && quotaBytes !== undefined;
@@ -123,7 +122,7 @@ function ResizeForm({
       }
       command={holdfast('volume', 'set', name, `size=${size || 'SIZE'}`)}
       run={async () => {
-        const params = { path: { name }, query: await sinceRevision() };
+        const params = { path: { name }, query: await sinceRevisionOf(volume) };
         await ask(api.PATCH('/v1/volumes/{name}', { params, body: { policy: { quotaBytes } } }));
         return `The size limit of ${name} is ${after}.`;
       }}
@@ -140,7 +139,8 @@ function ResizeForm({
 }
 
 /** `holdfast volume rm` */
-export function RemoveVolume({ volume: { name, policy, attachedTo } }: { volume: Volume }) {
+export function RemoveVolume({ volume }: { volume: Volume }) {
+  const { name, policy, attachedTo } = volume;
   const [, navigate] = useLocation();
   const { trashMs = POLICY_FIELDS.trashMs.absent } = policy;
   const label = trashMs === 0 ? 'Delete' : 'Trash';
@@ -159,7 +159,10 @@ export function RemoveVolume({ volume: { name, policy, attachedTo } }: { volume:
         effect={attachedTo.length === 0 ? fate : `${fate} ${inUse}`}
         command={holdfast('volume', 'rm', name, '--force')}
         run={async () => {
-          const params = { path: { name }, query: { force: 'true', ...(await sinceRevision()) } };
+          const params = {
+            path: { name },
+            query: { force: 'true', ...(await sinceRevisionOf(volume)) },
+          };
           const { until } = await ask(api.DELETE('/v1/volumes/{name}', { params }));
           navigate('/volumes');
           return `Volume ${name} is ${until === undefined ? 'deleted' : 'in the trash'}.`;

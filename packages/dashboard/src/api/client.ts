@@ -56,7 +56,24 @@ export async function sinceRevision(): Promise<{ since: number }> {
   return { since: (await ask(api.GET('/v1/turn'))).turn };
 }
 
-/** The same for a change of a volume's snapshots. */
-export function sinceGeneration(name: string): Promise<{ number: number; since: number }> {
-  return ask(api.GET('/v1/volumes/{name}/since', { params: { path: { name } } }));
+/** The same for a change of the volume that the page shows. Throws if another one has its name by now. */
+export async function sinceRevisionOf({
+  name,
+  number,
+}: Shapes['Volume']): Promise<{ since: number }> {
+  const query = await sinceRevision();
+  const { volume } = await ask(api.GET('/v1/volumes/{name}', { params: { path: { name } } }));
+  if (volume.number === number) return query;
+  throw new Error(
+    `volume '${name}' was removed, and another one has its name now; nothing was changed`,
+  );
+}
+
+/** The same for a change of its snapshots. By the number, the peer refuses another volume of that name. */
+export async function sinceGeneration({
+  name,
+  number,
+}: Shapes['Volume']): Promise<{ number: number; since: number }> {
+  const { since } = await ask(api.GET('/v1/volumes/{name}/since', { params: { path: { name } } }));
+  return { number, since };
 }

@@ -36,7 +36,8 @@ export function VolumePage({ name }: { name: string }) {
     enabled: answer.data !== undefined && volume === undefined,
     gcTime: 0,
   });
-  if (volume !== undefined) return <KnownVolume volume={volume} />;
+  // The key closes an open dialog when the volume is made anew.
+  if (volume !== undefined) return <KnownVolume key={volume.number} volume={volume} />;
   return (
     <Page title={name}>
       <Loaded of={isAbsent ? answer : { error: answer.error }}>
@@ -75,7 +76,7 @@ function KnownVolume({ volume }: { volume: Volume }) {
     <>
       <ResizeVolume volume={volume} usedBytes={usedBytes} />
       <RemoveVolume volume={volume} />
-      <TakeSnapshot name={name} />
+      <TakeSnapshot volume={volume} />
     </>
   );
   return (

@@ -27,8 +27,18 @@ export function momentText(at: string | number): string {
 export function commandLine(...words: readonly (string | false | undefined)[]): string {
   return words
     .filter((word) => typeof word === 'string')
-    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
+    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : quoted(word)))
     .join(' ');
+}
+
+/** A terminal obeys pasted control characters even within quotes, so they are written as $'\ooo' (POSIX.1-2024, 2.2.4). */
+function quoted(word: string): string {
+  const escaped = (letter: string): string =>
+    Array.from(new TextEncoder().encode(letter), (byte) => `\\${byte.toString(8)}`).join('');
+  const inner = word
+    .replaceAll("'", "'\\''")
+    .replaceAll(/[\p{Cc}\p{Bidi_Control}]+/gu, (letters) => `'$'${escaped(letters)}''`);
+  return `'${inner}'`;
 }
 
 /** The same for a command of Holdfast. */
