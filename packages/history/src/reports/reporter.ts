@@ -11,6 +11,9 @@ export const REPORT_MS_MAX = 2_000;
 /** Milliseconds in which a burst of events is gathered into one report. */
 const GATHER_MS = 100;
 
+/** Milliseconds for which a process that stops waits for a peer to take its last events. */
+const LAST_TRY_MS = 300;
+
 /** How reports get to peers. */
 export interface ReportRoute {
   /** Undefined while there is none. */
@@ -46,9 +49,10 @@ export class Reporter {
     this.#events.start();
   }
 
-  /** Gives up the reports under way. */
+  /** Gives up the reports under way, and tries once more to send the last events. */
   async close(): Promise<void> {
     await Promise.all([this.#load.stop(), this.#events.stop()]);
+    await this.#deliver(AbortSignal.timeout(LAST_TRY_MS));
   }
 
   async #sendLoad(signal: AbortSignal): Promise<number> {
@@ -62,9 +66,10 @@ export class Reporter {
     return Math.max(0, startedMs + HISTORY_LIMITS.reportMs - performance.now());
   }
 
-  async #sendEvents(signal: AbortSignal): Promise<number> {
+  /** Sends each peer the events that it lacks. Tells for each whether there were any. */
+  #deliver(signal: AbortSignal): Promise<PromiseSettledResult<boolean>[]> {
     const { source, outbox, map, send } = this.#options;
-    const sent = await Promise.allSettled(
+    return Promise.allSettled(
       historyPeers(map()).map(async (peer) => {
         const { events, revision } = outbox.after(this.#delivered.get(peer) ?? 0);
         if (events.length === 0) return false;
@@ -73,6 +78,10 @@ export class Reporter {
         return true;
       }),
     );
+  }
+
+  async #sendEvents(signal: AbortSignal): Promise<number> {
+    const sent = await this.#deliver(signal);
     if (sent.every((one) => one.status === 'fulfilled' && !one.value))
       return HISTORY_LIMITS.reportMs;
     await pause(GATHER_MS, signal);

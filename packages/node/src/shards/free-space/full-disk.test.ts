@@ -13,7 +13,7 @@ const failures: unknown[] = [];
 let directory: string;
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'holdfast-room-'));
+  directory = mkdtempSync(join(tmpdir(), 'holdfast-full-'));
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', directory]);
   failures.length = 0;
 });
@@ -97,7 +97,11 @@ describe('state on a disk that others fill', () => {
 
   it('of the system shard waits for free space, and closes without', async () => {
     const path = join(directory, 'system');
-    const entry = (index: number) => ({ index, data: encode(null) });
+    const change = { op: 'activate-peer', peer: 1 };
+    const entry = (index: number) => ({
+      index,
+      data: encode({ v: 1, id: `c${index}`, time: '2026-01-01T00:00:00.000Z', change }),
+    });
     let shard = await SystemShard.open(path);
     let giveBack = fill();
     shard.apply([entry(1)]);
