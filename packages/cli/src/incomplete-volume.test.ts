@@ -13,7 +13,9 @@ const volume = {
 
 async function inspect(line: string, completeness: object): Promise<string> {
   const others = [{ volume }, { snapshots: [], left: 0 }, { copyChanges: [] }];
-  return (await runLine(await answering(...others, completeness, { files: [] }), line)).out;
+  // Shared memory is asked for only if the shard answers, and the load after it.
+  const last = [...('code' in completeness ? [] : [{ files: [] }]), { volumes: [] }];
+  return (await runLine(await answering(...others, completeness, ...last), line)).out;
 }
 
 it.each([
