@@ -97,7 +97,7 @@ export class Rings {
     }
   }
 
-  /** Undefined while there are far too many. The next save makes room. */
+  /** Undefined while there are far too many. The next save makes space. */
   #ringOf(subject: RingSubject): Ring | undefined {
     const isFull = this.#rings.size >= 2 * HISTORY_LIMITS.volumesMax;
     if (isFull && !this.#rings.has(subject)) return undefined;
@@ -131,7 +131,8 @@ export class Rings {
       ([slot, amounts]) =>
         slot >= range.first &&
         slot <= range.last &&
-        coveredSeconds(amounts) > coveredSeconds(ours.get(slot)) + MORE_SECONDS,
+        (!ours.has(slot) ||
+          coveredSeconds(amounts) > coveredSeconds(ours.get(slot)) + MORE_SECONDS),
     );
     const ring = better.length === 0 ? undefined : this.#ringOf(subject);
     if (ring === undefined) return false;
