@@ -1,11 +1,18 @@
 import { queryOptions } from '@tanstack/react-query';
-import { api, ask } from './client.ts';
+import { api, ask, queries } from './client.ts';
 
 /** The backups in a repository. A listing reads from the store, so it is made again only when `newest` is another. */
 export function backupsIn(name: string, newest: string | undefined) {
+  const list = () =>
+    ask(api.GET('/ui/repositories/{name}/backups', { params: { path: { name } } }));
   return queryOptions({
     queryKey: ['backups', name, newest],
-    queryFn: () => ask(api.GET('/ui/repositories/{name}/backups', { params: { path: { name } } })),
+    queryFn: list,
+    // The earlier rows stay meanwhile, or a dialog that is open in one of them would vanish.
+    placeholderData: () =>
+      queries
+        .getQueriesData<Awaited<ReturnType<typeof list>>>({ queryKey: ['backups', name] })
+        .findLast(([, listing]) => listing !== undefined)?.[1],
     staleTime: 60_000,
   });
 }
