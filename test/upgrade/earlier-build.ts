@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run } from '../lab/processes.ts';
 
 /** A commit of main, in full. After a release, this becomes that release's commit. */
-export const EARLIER_COMMIT = 'bd1b056320f89fdaa748857447be84cdf689a77f';
+export const EARLIER_COMMIT = '9363aabf5364d625bd9e3e3a2888fd945a8c783e';
 
 const ROOT = join(import.meta.dirname, '../..');
 
