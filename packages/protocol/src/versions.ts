@@ -5,9 +5,10 @@ import { HoldfastError } from './errors/errors.ts';
  * The highest feature level that this build supports. It supports all lower ones too, and uses nothing above the level that the
  * cluster has committed.
  *
- * 1. The formats of the first release.
+ * 1. Shared file volumes on one disk for each peer.
+ * 2. Block volumes and close-to-open; disk classes, compression and the archive; rights by volume, witnesses and added shards.
  */
-export const FEATURE_LEVEL: number = 1;
+export const FEATURE_LEVEL: number = 2;
 
 /** The feature level of a cluster, by its map. It is 1 while there is no map. */
 export function levelOf(map: { readonly level?: number } | undefined): number {

@@ -1,13 +1,7 @@
 import { INTERNAL_SESSION } from '@holdfast/protocol';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { TestShard } from '../test-shard.ts';
 import { shardLevel } from './levels.ts';
-
-// So that there is a level to go to.
-vi.mock('../../../protocol/src/versions.ts', async (original) => ({
-  ...(await original<object>()),
-  FEATURE_LEVEL: 2,
-}));
 
 const LEADER = { session: INTERNAL_SESSION, answeredBelow: 0 };
 const ACQUIRE = { op: 'acquire-delegation', mode: 'write' } as const;
