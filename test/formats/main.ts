@@ -15,6 +15,7 @@ import {
 import { initCluster } from '../../packages/node/src/index.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import { writeHostState } from './host-state.ts';
+import { writePeerNotes } from './peer-notes.ts';
 import { readSamples } from './read-samples.ts';
 import { CALLER, command, formsAt, samplesOf, startSamplePeer } from './samples.ts';
 import { writeTransfers } from './stored-shards.ts';
@@ -141,6 +142,7 @@ async function writeArchive(scratch: string): Promise<string> {
     await peer.close();
   }
   await writeHostState(root);
+  await writePeerNotes(root);
   await writeTransfers(root, join(scratch, 'state'));
   // Logs and segments are mostly zeros.
   execFileSync('cp', ['-a', '--sparse=always', root, packed]);

@@ -15,6 +15,7 @@ import {
 import { eventually } from '../../packages/node/src/testing/peers.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import { readHostState } from './host-state.ts';
+import { readPeerNotes } from './peer-notes.ts';
 import { CALLER, command, startSamplePeer } from './samples.ts';
 import { replayShards } from './stored-shards.ts';
 
@@ -32,7 +33,8 @@ export async function readSamples(archive: string): Promise<SampleContents> {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-samples-'));
   try {
     execFileSync('tar', ['-C', root, '--no-same-owner', '-xzf', archive]);
-    const [entries, host] = [await replayShards(root), await readHostState(root)];
+    const entries = await replayShards(root);
+    const host = [...(await readHostState(root)), ...(await readPeerNotes(root))];
     const port = await freePorts();
     const peer = await startSamplePeer(root, port);
     try {

@@ -1,0 +1,69 @@
+/** Samples of what a peer stores only after some time or in rare cases: its history, and the note of a recovery. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { PeerNumber, ShardId } from '@holdfast/protocol';
+import { HistoryStore } from '../../packages/history/src/history-store.ts';
+import { BUCKETS } from '../../packages/history/src/limits.ts';
+import {
+  readRecoveryNote,
+  writeRecoveryNote,
+} from '../../packages/node/src/membership/incarnation.ts';
+import { QuietLog } from '../../packages/volume-driver/src/testing/quiet-log.ts';
+
+/** History expires, so it is written and read by a clock of its own. */
+const START_MS = Date.UTC(2024, 0, 1);
+const PEER = 1 as PeerNumber;
+
+function historyIn(notes: string, now: () => number): Promise<HistoryStore> {
+  return HistoryStore.open({ directory: join(notes, 'history'), now, log: new QuietLog() });
+}
+
+/** Writes them into `root`/notes. */
+export async function writePeerNotes(root: string): Promise<void> {
+  const notes = join(root, 'notes');
+  mkdirSync(notes);
+  let nowMs = START_MS + 5_000;
+  const history = await historyIn(notes, () => nowMs);
+  const none = Array.from({ length: BUCKETS }, () => 0);
+  const traffic = { readBytes: 50, writtenBytes: 100, operations: 5, waitedSeconds: 1 };
+  const rest = { cpuShare: 0.5, failures: 0, requests: none, flushes: none };
+  const at = new Date(START_MS).toISOString();
+  history.take(
+    { name: 'sample', isPeer: true },
+    {
+      source: 'peer',
+      load: { ms: 5_000, ...traffic, ...rest, volumes: [{ name: 'files', ...traffic }] },
+      events: [{ id: 'one', at, count: 2, kind: 'mount.served', level: 'info', text: 'An event.' }],
+    },
+  );
+  nowMs += 60_000;
+  await history.save();
+  await writeRecoveryNote(notes, {
+    cluster: { incarnation: 1, survivors: [PEER], firstPeer: 4 as PeerNumber },
+    plan: {
+      at,
+      term: 9,
+      shards: [{ shard: 0 as ShardId, members: [PEER], source: PEER }],
+      peers: [],
+    },
+    isApplied: true,
+  });
+}
+
+/** What is read from them, a line for each fact. The samples of level 1 have none. */
+export async function readPeerNotes(root: string): Promise<string[]> {
+  const notes = join(root, 'notes');
+  if (!existsSync(notes)) return [];
+  const history = await historyIn(notes, () => START_MS + 65_000);
+  const written = async (subject: object): Promise<unknown> => {
+    const question = { ask: 'history', sinceMs: START_MS, points: 100, ...subject } as const;
+    return (await history.ask(question)).series.writtenBytesPerSecond[0];
+  };
+  const recovery = await readRecoveryNote(notes);
+  return [
+    `written by the host: ${await written({ host: 'sample' })} bytes a second`,
+    `written to the volume: ${await written({ volume: 'files' })} bytes a second`,
+    ...history.events.find({ limit: 9 }).events.map((one) => `${one.count} times: ${one.text}`),
+    `incarnation ${recovery?.cluster.incarnation} from term ${recovery?.plan?.term}, applied ${recovery?.isApplied}`,
+  ];
+}
