@@ -25,6 +25,7 @@ const VALUES: Readonly<Record<PolicyKey, string>> = {
   replicas: '2',
   minReplicas: '1',
   access: 'single',
+  consistency: 'close-to-open',
   trashMs: '30d',
   uid: '999',
   gid: '998',

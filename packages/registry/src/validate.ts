@@ -75,6 +75,7 @@ const policy = fieldsOf<VolumePolicy>({
   replicas: option('replicas'),
   minReplicas: option('minReplicas'),
   access: option('access'),
+  consistency: FIELD_CHECKS.since(2, option('consistency')),
   trashMs: option('trashMs'),
   uid: option('uid'),
   gid: option('gid'),

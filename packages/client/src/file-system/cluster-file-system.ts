@@ -218,7 +218,9 @@ export class ClusterFileSystem implements FileSystem {
       else if (!isThere) await this.getAttributes(node, context);
       if (options.write) return { isAlone: false };
       const record = await this.#volumes.recordOf(node, context);
-      return { isAlone: await this.#volumes.of(record).isAlone(record) };
+      const isAlone = await this.#volumes.of(record).isAlone(record);
+      const isCloseToOpen = !isAlone && record.policy.consistency === 'close-to-open';
+      return { isAlone, ...(isCloseToOpen && { isCloseToOpen }) };
     } catch (error) {
       void this.#inUse.closed(node);
       throw staleWhenGone(error);

@@ -1233,6 +1233,11 @@ export interface paths {
                              * @enum {string}
                              */
                             access?: "single" | "many";
+                            /**
+                             * @description when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files
+                             * @enum {string}
+                             */
+                            consistency?: "strict" | "close-to-open";
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
                             /** @description owner of the volume's root */
@@ -1435,6 +1440,11 @@ export interface paths {
                              * @enum {string}
                              */
                             access?: "single" | "many";
+                            /**
+                             * @description when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files
+                             * @enum {string}
+                             */
+                            consistency?: "strict" | "close-to-open";
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
                             /** @description owner of the volume's root */
@@ -4178,6 +4188,11 @@ export interface components {
                  * @enum {string}
                  */
                 access?: "single" | "many";
+                /**
+                 * @description when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files
+                 * @enum {string}
+                 */
+                consistency?: "strict" | "close-to-open";
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
                 /** @description owner of the volume's root */
@@ -4264,6 +4279,11 @@ export interface components {
                      * @enum {string}
                      */
                     access?: "single" | "many";
+                    /**
+                     * @description when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files
+                     * @enum {string}
+                     */
+                    consistency?: "strict" | "close-to-open";
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
                     /** @description owner of the volume's root */
@@ -5109,6 +5129,11 @@ export interface components {
                  * @enum {string}
                  */
                 access?: "single" | "many";
+                /**
+                 * @description when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files
+                 * @enum {string}
+                 */
+                consistency?: "strict" | "close-to-open";
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
                 /** @description owner of the volume's root */
@@ -5195,6 +5220,11 @@ export interface components {
                      * @enum {string}
                      */
                     access?: "single" | "many";
+                    /**
+                     * @description when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files
+                     * @enum {string}
+                     */
+                    consistency?: "strict" | "close-to-open";
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
                     /** @description owner of the volume's root */

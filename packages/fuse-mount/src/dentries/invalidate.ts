@@ -101,6 +101,7 @@ export class Invalidator {
     },
   });
   readonly #isCached: (node: NodeReference) => boolean;
+  readonly #keepsPages: ((node: NodeReference) => boolean) | undefined;
 
   /** `isRestart`: an earlier daemon has answered on this connection. */
   constructor(
@@ -109,6 +110,8 @@ export class Invalidator {
       readonly handles: OpenHandles;
       /** FileSystem.isCached. */
       readonly isCached: (node: NodeReference) => boolean;
+      /** Whether a file keeps its pages when its volume is invalidated. By default none does. */
+      readonly keepsPages?: (node: NodeReference) => boolean;
       readonly isRestart: boolean;
       /** Milliseconds for which there was no daemon before this one. Earlier replies expire that much sooner. */
       readonly backoffMs: number;
@@ -117,6 +120,7 @@ export class Invalidator {
     this.#channel = options.channel;
     this.#handles = options.handles;
     this.#isCached = options.isCached;
+    this.#keepsPages = options.keepsPages;
     this.#nowMs = options.nowMs;
     this.#watch = options;
     this.#lastFound = new LastFound(options);
@@ -283,7 +287,9 @@ export class Invalidator {
       validMs = Math.max(validMs, metadataCache.validMs);
       generation.delete(volume);
     }
-    const messages = [...nodes.values()].map((node) => encodeInvalidateInode(node, 0));
+    const messages = [...nodes.values()].map((node) =>
+      encodeInvalidateInode(node, this.#keepsPages?.(node) ? NO_PAGES : 0),
+    );
     const acls = [...this.#acls].filter(([, node]) => node.volume === volume);
     for (const [key, node] of acls) {
       this.#acls.delete(key);

@@ -16,8 +16,10 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     if (file?.isBuffered)
       return attributesReply(await forCheckOfPages(request, state), state, encode);
     // The kernel is about to serve a read from its cache, the first one since the file changed.
-    if (file?.isPaged === true) fileSystem.accessed(request.node);
-    return attributesReply(await fileSystem.getAttributes(request.node, request), state, encode);
+    if (file?.isPaged || file?.isCloseToOpen) fileSystem.accessed(request.node);
+    const answer = await fileSystem.getAttributes(request.node, request);
+    const told = file?.isCloseToOpen ? state.closeToOpen.beforeRead(answer) : answer;
+    return attributesReply(told, state, encode);
   },
 
   setattr: async (body, request, state) => {

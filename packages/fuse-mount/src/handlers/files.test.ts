@@ -33,6 +33,7 @@ it('leaves nothing open when an open fails because stored pages cannot be writte
     handles,
     mappedPages,
     ringPollers: new RingPollers(),
+    closeToOpen: { openedOtherwise: () => {} },
   } as unknown as MountState;
   const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, 'open', 0);
   const body = { op: 'open', openFlags: 0, killPrivileges: false } as const;
@@ -65,6 +66,7 @@ function openWhileRevoked(op: 'open' | 'create', openFlags: number) {
     invalidator: { watchDrops: () => (answer: unknown) => answer, nameAnswered: () => {} },
     movedDirectories: { told: () => {} },
     ownerRights: new OwnerRights(),
+    closeToOpen: { openedOtherwise: () => {} },
   } as unknown as MountState;
   const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, op, 0);
   const body = { name: 'f', mode: 0o644, umask: 0, openFlags, killPrivileges: false };

@@ -43,12 +43,12 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const truncate = (openFlags & OPEN_FLAG.truncate) !== 0;
       const age = handles.age(request.node.volume);
       const options = { openFlags, write, truncate, killPrivileges };
-      const isPaged = await open(request.node, options, request, state);
+      const pages = await open(request.node, options, request, state);
       handles.opened(handle, {
         node: request.node,
         write,
         age,
-        ...wayOf(isPaged, openFlags, request, state),
+        ...wayOf(pages, openFlags, request, state),
       });
     }
     try {
@@ -76,12 +76,12 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const write = isForWriting(openFlags);
       const truncate = !answer.created && (openFlags & OPEN_FLAG.truncate) !== 0;
       const options = { openFlags, write, truncate, killPrivileges };
-      const isPaged = await open(answer.node, options, request.secondStep(), state);
+      const pages = await open(answer.node, options, request.secondStep(), state);
       handles.opened(handle, {
         node: answer.node,
         write,
         age,
-        ...wayOf(isPaged, openFlags, request, state),
+        ...wayOf(pages, openFlags, request, state),
       });
     }
     // With O_EXCL a second try would find this very file, and a lock file would stay with nobody to remove it.
@@ -110,8 +110,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const handle = request.requestId;
     if (handles.get(handle) === undefined) {
       const how = { openFlags, write: true, truncate: false, killPrivileges: false };
-      const isPaged = await open(node, how, request.secondStep(), state);
-      const way = wayOf(isPaged, openFlags, request, state);
+      const pages = await open(node, how, request.secondStep(), state);
+      const way = wayOf(pages, openFlags, request, state);
       handles.opened(handle, { node, write: true, age, ...way });
     }
     if (handles.isStale(handle)) return refuseStaleOpen(handle, state);
@@ -232,17 +232,17 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
   },
 };
 
-/**
- * Opens a file; O_TRUNC is a change of its bytes like a write. Resolves to whether the kernel is to read it from its own
- * pages.
- */
+/** Why the kernel may read a file from its own pages, if it may. */
+type PageUse = 'alone' | 'close-to-open' | 'none';
+
+/** Opens a file; O_TRUNC is a change of its bytes like a write. */
 async function open(
   node: NodeReference,
   how: { openFlags: number; write: boolean; truncate: boolean; killPrivileges: boolean },
   context: RequestContext,
   state: MountState,
-): Promise<boolean> {
-  const { fileSystem, handles, invalidator, writeOrder } = state;
+): Promise<PageUse> {
+  const { closeToOpen, fileSystem, handles, invalidator, writeOrder } = state;
   const { openFlags, ...options } = how;
   const act = (): Promise<Opened> => fileSystem.open(node, options, context);
   if (options.truncate) {
@@ -259,12 +259,35 @@ async function open(
       throw error;
     }
     if (options.killPrivileges) invalidator.privilegesDropped(node);
-    return false;
+    closeToOpen.openedOtherwise(node);
+    return 'none';
   }
-  const { isAlone } = await act();
-  if (!isAlone || options.write || (openFlags & PAST_PAGES) !== 0) return false;
+  const { isAlone, isCloseToOpen } = await act();
   // With each change of the file the kernel drops all of its pages: reads would cost more requests, not fewer.
-  return state.hasDirectIo && !handles.inodes.get(node)?.isWritten;
+  const isWritten = options.write || handles.inodes.get(node)?.isWritten;
+  const mayUsePages = state.hasDirectIo && !isWritten && (openFlags & PAST_PAGES) === 0;
+  if (mayUsePages && isCloseToOpen && (await checkPages(node, context, state)))
+    return 'close-to-open';
+  closeToOpen.openedOtherwise(node);
+  return mayUsePages && isAlone ? 'alone' : 'none';
+}
+
+/** Drops the outdated pages of a file that was just opened, and resolves to whether it may be read through the page cache. */
+async function checkPages(
+  node: NodeReference,
+  context: RequestContext,
+  { closeToOpen, fileSystem }: MountState,
+): Promise<boolean> {
+  try {
+    const answer = await fileSystem.getAttributes(node, context);
+    if (closeToOpen.hasOtherSize(answer)) return false;
+    await closeToOpen.check(answer);
+    return true;
+  } catch (error) {
+    // The kernel sends no RELEASE for an open that has failed.
+    await fileSystem.release(node, { write: false });
+    throw error;
+  }
 }
 
 /** Counts a file as no longer open. */
@@ -300,11 +323,13 @@ const PAST_PAGES = OPEN_FLAG.direct | OPEN_FLAG.noAccessTime;
  * mmap(2) would fail otherwise.
  */
 function wayOf(
-  isPaged: boolean,
+  pages: PageUse,
   openFlags: number,
   { pid }: RequestContext,
   { hasDirectIo, ringPollers }: MountState,
-): Pick<OpenFile, 'isPaged' | 'isBuffered'> {
+): Pick<OpenFile, 'isPaged' | 'isBuffered' | 'isCloseToOpen'> {
+  const isPaged = pages === 'alone';
+  if (pages === 'close-to-open') return { isPaged, isCloseToOpen: true };
   const mayBeMapped = (openFlags & OPEN_FLAG.accessMode) !== OPEN_FLAG.writeOnly;
   if (mayBeMapped && !hasDirectIo) return { isPaged, isBuffered: true };
   if (isPaged || (openFlags & (OPEN_FLAG.direct | OPEN_FLAG.append)) !== 0) return { isPaged };
@@ -316,6 +341,7 @@ function replyFlagsOf(handle: number, { handles, mappedPages }: MountState): num
   if (handles.isStale(handle)) return OPEN_REPLY.directIo;
   const file = handles.get(handle);
   if (file?.isBuffered) return 0;
+  if (file?.isCloseToOpen) return OPEN_REPLY.keepCache;
   if (file?.isPaged !== true) return OPEN_REPLY.directIo;
   return mappedPages.openedForPages(file.node) ? OPEN_REPLY.keepCache : 0;
 }

@@ -66,6 +66,7 @@ describe.each([
         isExchange: false,
       })),
       ownerRights: new OwnerRights(),
+      closeToOpen: { openedOtherwise: () => {} },
       ringPollers: new RingPollers(),
       hasDirectIo: true,
     }) as unknown as MountState;

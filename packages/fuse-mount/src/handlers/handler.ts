@@ -11,6 +11,7 @@ import { emptyReply, encodeAttributes, encodeEntry } from '../kernel/encode.ts';
 import type { BodyOf, RequestName } from '../kernel/requests.ts';
 import type { DeferredRelease } from '../locks/deferred-release.ts';
 import type { LockOwners } from '../locks/lock-owners.ts';
+import type { CloseToOpen } from '../page-cache/close-to-open.ts';
 import type { MappedPages } from '../page-cache/mapped-pages.ts';
 import type { SlowDrops } from '../page-cache/slow-drops.ts';
 import type { UnlockedStores } from '../page-cache/unlocked-stores.ts';
@@ -28,6 +29,7 @@ export interface MountState {
   readonly lockOwners: LockOwners;
   readonly endedLocks: DeferredRelease;
   readonly mappedPages: MappedPages;
+  readonly closeToOpen: CloseToOpen;
   readonly unlockedStores: UnlockedStores;
   readonly slowDrops: SlowDrops;
   /** Dispatcher.released. */

@@ -44,6 +44,8 @@ async function setLock(
       request.node,
       state.fileSystem.delegationEpochOf(request.node, true),
     );
+  if (isLocking && inodes.get(request.node)?.isCloseToOpen)
+    await state.closeToOpen.check(await state.fileSystem.getAttributes(request.node, request));
   return done();
 }
 

@@ -21,6 +21,8 @@ export interface OpenFile {
   readonly isPaged: boolean;
   /** Reads and writes go through the kernel's pages though others may change the file: docs/decisions/0023-older-kernels.md. */
   readonly isBuffered?: true;
+  /** The kernel answers reads from its own pages though others may change the file: see CloseToOpen. Since feature level 2. */
+  readonly isCloseToOpen?: true;
   /** The volume's {@link OpenHandles.age} at the open. Once that has changed, the handle is stale and can only be closed. */
   readonly age: number;
 }
@@ -171,8 +173,8 @@ export class OpenHandles {
   }
 
   #markStalePages(): void {
-    for (const [handle, { node, isPaged, isBuffered, age }] of this.#files) {
-      if ((isPaged || isBuffered) && age !== this.age(node.volume))
+    for (const [handle, { node, isPaged, isBuffered, isCloseToOpen, age }] of this.#files) {
+      if ((isPaged || isBuffered || isCloseToOpen) && age !== this.age(node.volume))
         this.inodes.ensure(node).markStale(handle);
     }
   }
@@ -193,7 +195,7 @@ export class OpenHandles {
 
   #apply(line: string): void {
     const match =
-      /^(?:\+(\d+) (\d+) (\d+) ([rw][pb]?|d) (\d+)|-(\d+)|!(\d+) (\d+)|~(\d+ \d+) (\d+))$/.exec(
+      /^(?:\+(\d+) (\d+) (\d+) ([rw][pbc]?|d) (\d+)|-(\d+)|!(\d+) (\d+)|~(\d+ \d+) (\d+))$/.exec(
         line,
       );
     if (match === null) {
@@ -212,6 +214,7 @@ export class OpenHandles {
         write: mode.startsWith('w'),
         isPaged: mode.endsWith('p'),
         ...(mode.endsWith('b') && { isBuffered: true as const }),
+        ...(mode.endsWith('c') && { isCloseToOpen: true as const }),
       };
       if (mode === 'd') this.#directories.set(Number(opened), { node, age: Number(age) });
       else this.#files.set(Number(opened), { node, ...how, age: Number(age) });
@@ -219,8 +222,9 @@ export class OpenHandles {
   }
 }
 
-function openLine(handle: number, { node, write, isPaged, isBuffered, age }: OpenFile): string {
-  const way = isPaged ? 'p' : isBuffered ? 'b' : '';
+function openLine(handle: number, file: OpenFile): string {
+  const { node, write, isPaged, isBuffered, isCloseToOpen, age } = file;
+  const way = isPaged ? 'p' : isBuffered ? 'b' : isCloseToOpen ? 'c' : '';
   return `+${handle} ${keyOf(node)} ${write ? 'w' : 'r'}${way} ${age}`;
 }
 

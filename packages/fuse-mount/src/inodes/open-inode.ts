@@ -8,6 +8,7 @@ import type { PageTwins } from '../page-cache/twins.ts';
 interface OpenMode {
   readonly write: boolean;
   readonly isBuffered?: true;
+  readonly isCloseToOpen?: true;
 }
 
 /**
@@ -34,6 +35,7 @@ export class OpenInode {
   #opens = 0;
   #writers = 0;
   #buffered = 0;
+  #closeToOpen = 0;
   /** Stale handles that read through the page cache. */
   #staleHandles: Set<number> | undefined;
 
@@ -53,6 +55,11 @@ export class OpenInode {
   /** Whether any handle is buffered: see OpenFile. */
   get isBuffered(): boolean {
     return this.#buffered > 0;
+  }
+
+  /** Whether any handle reads pages that are checked only at an open: see OpenFile. */
+  get isCloseToOpen(): boolean {
+    return this.#closeToOpen > 0;
   }
 
   /** Whether any handle is not buffered. */
@@ -86,10 +93,11 @@ export class OpenInode {
     this.writeLocks.closed(handle);
   }
 
-  #count({ write, isBuffered }: OpenMode, by: 1 | -1): void {
+  #count({ write, isBuffered, isCloseToOpen }: OpenMode, by: 1 | -1): void {
     this.#opens += by;
     if (write) this.#writers += by;
     if (isBuffered) this.#buffered += by;
+    if (isCloseToOpen) this.#closeToOpen += by;
   }
 }
 

@@ -100,7 +100,8 @@ export class MappedPages {
     offset: number,
     read: () => Promise<readonly Uint8Array[]>,
   ): Promise<readonly Uint8Array[]> {
-    if (this.#withPages(node).isAlone) return read();
+    const { isAlone, isCloseToOpen, isWritten } = this.#withPages(node);
+    if (isAlone || (isCloseToOpen && !isWritten)) return read();
     const wasCached = this.#options.isCached(node);
     const data = await read();
     const isDelegated = wasCached && this.#isDelegated(node);

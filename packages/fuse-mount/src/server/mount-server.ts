@@ -40,6 +40,7 @@ import type { InitRequest, RequestHeader } from '../kernel/requests.ts';
 import { MOUNT_LIMITS } from '../limits.ts';
 import { DeferredRelease } from '../locks/deferred-release.ts';
 import { LockOwners } from '../locks/lock-owners.ts';
+import { CloseToOpen } from '../page-cache/close-to-open.ts';
 import { MappedPages, UNPROTECTED_MS_MAX } from '../page-cache/mapped-pages.ts';
 import { SlowDrops } from '../page-cache/slow-drops.ts';
 import { UnlockedStores } from '../page-cache/unlocked-stores.ts';
@@ -102,6 +103,7 @@ export class MountServer {
   readonly #endedLocks: DeferredRelease;
   readonly #invalidator: Invalidator;
   readonly #mappedPages: MappedPages;
+  readonly #closeToOpen: CloseToOpen;
   readonly #writeOrder: WriteOrder;
   readonly #slowDrops = new SlowDrops({
     flush: () => this.#flushPages(),
@@ -135,6 +137,7 @@ export class MountServer {
       channel: this.#channel,
       handles: this.#handles,
       isCached: (node) => options.fileSystem.isCached(node),
+      keepsPages: (node) => this.#closeToOpen.outlastsRecall(node),
       isRestart: saved !== undefined,
       backoffMs: options.backoffMs ?? 0,
       runnableTicksOf,
@@ -148,6 +151,11 @@ export class MountServer {
       readFrozen: (...what) => options.fileSystem.readFrozen(...what),
       directory: directory && memoryDirectory(directory, 'pages'),
       onFailure: (event, error) => options.observer.onProblem?.(event, { error }),
+    });
+    this.#closeToOpen = new CloseToOpen({
+      inodes,
+      dropPages: (node) => this.#invalidator.dropPages(node, WHOLE_FILE),
+      dropAttributes: (node) => this.#invalidator.dropAttributes(node),
     });
     this.#unlockedStores = new UnlockedStores({
       inodes,
@@ -249,6 +257,7 @@ export class MountServer {
   async #invalidate(what: Invalidation): Promise<void> {
     if (what.what === 'handles') {
       this.#mappedPages.shared(what.volume);
+      this.#closeToOpen.forget(what.volume);
       return this.#handles.markAllStale(what.volume, what.why);
     }
     if (what.what === 'delegation-ends')
@@ -305,6 +314,7 @@ export class MountServer {
       endedLocks: this.#endedLocks,
       invalidator: this.#invalidator,
       mappedPages: this.#mappedPages,
+      closeToOpen: this.#closeToOpen,
       unlockedStores: this.#unlockedStores,
       slowDrops: this.#slowDrops,
       released: (node, request) => this.#dispatcher.released(node, request),

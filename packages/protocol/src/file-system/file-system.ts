@@ -150,6 +150,11 @@ export interface Opened {
    * for files that are opened for reading.
    */
   readonly isAlone: boolean;
+  /**
+   * Others may change the file, but its volume asks only that an open sees what was written before it
+   * (`consistency=close-to-open`). Only set for files that are opened for reading.
+   */
+  readonly isCloseToOpen?: true;
 }
 
 /** The inodes that the kernel has in memory. It refers to some without opening them: for a bind mount, O_PATH or a FIFO. */

@@ -124,6 +124,17 @@ export const POLICY_FIELDS = {
     isChoiceKept: true,
     usually: 'many, until a database is found there',
   },
+  /** When a read sees what another host has written. Absent: strict. Since feature level 2. */
+  consistency: {
+    option: 'consistency',
+    aliases: [],
+    kind: 'choice',
+    value: 'kind',
+    help: "when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files",
+    choices: { strict: 'at once', 'close-to-open': 'after the next open' },
+    absent: 'strict',
+    usually: 'strict',
+  },
   /** Milliseconds for which the volume can be brought back after its removal; 0: not at all. Absent: a week. */
   trashMs: {
     option: 'trash',
