@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { checkDashboard } from '../dashboard/installed.ts';
 import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
@@ -120,6 +121,8 @@ describe('Docker volumes on three hosts', () => {
     const df = await inContainer(host(3), "df -P /data | tail -1 | awk '{print $2}'");
     expect(Number(df.stdout)).toBe(1024 * 1024);
   });
+
+  it('serves the dashboard to who has a link', () => checkDashboard(host(2), host(1)));
 
   it('keeps a second host from a database whose volume was made without access=single', () =>
     expectDatabaseKeptToOneHost(lab, BASE));

@@ -1,4 +1,5 @@
 /** `pnpm guides [PAGE...]`: follows guides on fresh hosts; those that go on from another one, after it. */
+import { checkDashboard } from '../dashboard/installed.ts';
 import type { Lab } from '../lab/lab.ts';
 import { damagePhotos } from './damage.ts';
 import { follow, type Tell } from './follow.ts';
@@ -8,10 +9,18 @@ import { onFreshHosts, pathOf, WAYS, type Way } from './ways.ts';
 
 /** The pages that are followed on the same hosts after the guide of a way. */
 const SEQUELS: Readonly<Record<Way, readonly string[]>> = {
-  container: ['upgrade', 'check', 'export-offline', 'recover', 'replace-host', 'leaving'],
-  stack: ['upgrade', 'recover'],
-  plugin: ['recover'],
-  systemd: ['upgrade', 'compose', 'database', 'recover'],
+  container: [
+    'dashboard',
+    'upgrade',
+    'check',
+    'export-offline',
+    'recover',
+    'replace-host',
+    'leaving',
+  ],
+  stack: ['dashboard', 'upgrade', 'recover'],
+  plugin: ['dashboard', 'recover'],
+  systemd: ['dashboard', 'upgrade', 'compose', 'database', 'recover'],
 };
 
 /** The section of the guide to upgrading for each way. */
@@ -37,9 +46,10 @@ async function followPage(lab: Lab, way: Way, page: string): Promise<void> {
   const began = performance.now();
   const seconds = (): string => `${((performance.now() - began) / 1000).toFixed(0)} s`;
   const tell: Tell = ({ at, text }) => console.log(`${seconds().padStart(7)}  ${at}  ${text}`);
-  await (page === 'recover'
-    ? followRecover(lab, way, tell)
-    : follow(lab, pathOf(page), tell, others));
+  if (page === 'dashboard')
+    for (const host of lab.hosts.slice(0, 3)) await checkDashboard(host, lab.host(1));
+  else if (page === 'recover') await followRecover(lab, way, tell);
+  else await follow(lab, pathOf(page), tell, others);
   console.log(`${page}: followed in ${seconds()}\n`);
 }
 
