@@ -39,6 +39,8 @@ export interface LocalClusterOptions {
   readonly address?: string;
   /** Of the peers in their order; by default each is a zone of its own. */
   readonly zones?: readonly string[];
+  /** The name of the peer that joins as a witness, such as 'h3'. */
+  readonly witness?: string;
   /** Told what is going on, a line each. */
   readonly report?: (line: string) => void;
   /** Parent of the temporary directory; /var/tmp by default since /tmp may be memory. */
@@ -270,6 +272,7 @@ export class LocalCluster {
   readonly #report: (line: string) => void;
   readonly #address: string;
   readonly #zones: readonly string[];
+  readonly #witness: string | undefined;
   readonly #mounts: boolean;
   readonly #discovery: boolean;
   readonly #detached: boolean;
@@ -277,6 +280,7 @@ export class LocalCluster {
   constructor(root: string, options: LocalClusterOptions) {
     this.root = root;
     this.#zones = options.zones ?? [];
+    this.#witness = options.witness;
     this.#address = options.address ?? '127.0.0.1';
     this.#detached = options.detached ?? false;
     this.#discovery = options.discovery ?? false;
@@ -320,7 +324,8 @@ export class LocalCluster {
 
   async #join(peer: LocalPeer, by: LocalPeer): Promise<void> {
     const other = joinAddress(this.#address, by.port);
-    await peer.holdfast('join', this.token, '--peer', other, ...this.#placeOf(peer));
+    const flags = peer.name === this.#witness ? ['--witness'] : [];
+    await peer.holdfast('join', this.token, '--peer', other, ...this.#placeOf(peer), ...flags);
   }
 
   /** What a peer says of itself when it becomes a member. */

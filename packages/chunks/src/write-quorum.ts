@@ -2,6 +2,7 @@
 import {
   type ClusterMap,
   hasPeerFailed,
+  lonePeer,
   type PeerNumber,
   type PeerRecord,
 } from '@holdfast/protocol';
@@ -17,12 +18,16 @@ export interface WriteQuorum {
   readonly isEnough: (peers: readonly PeerNumber[]) => boolean;
 }
 
-/** For a chunk whose replicas are `row`. */
+/** For a chunk whose replicas are `row`. `isRewrite`: see CopyPolicy. */
 export function writeQuorum(
   map: ClusterMap,
   minReplicas: number,
   row: readonly PeerNumber[],
+  isRewrite = false,
 ): WriteQuorum {
+  const lone = isRewrite ? undefined : lonePeer(map.peers, minReplicas)?.number;
+  if (lone !== undefined && row.includes(lone))
+    return { needed: 1, isEnough: (peers) => peers.includes(lone) };
   const needed = copiesNeeded(map, minReplicas, row);
   const recordsOf = (peers: readonly PeerNumber[]): PeerRecord[] =>
     map.peers.filter(({ number }) => peers.includes(number));

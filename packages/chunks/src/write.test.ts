@@ -356,3 +356,39 @@ it('promises no chunk while one of two peers is down', () => {
   };
   expect(['up', 'down', 'out'].map(mayPromise)).toEqual([true, false, false]);
 });
+
+/** Peers 1 and 2 keep data, and 3 is a witness. Only those in `storing` answer. */
+function witnessedWriter(second: string, storing: readonly number[]): ChunkWriter {
+  const peers = [
+    { number: 1, state: 'up' },
+    { number: 2, state: second },
+    { number: 3, state: 'up', isWitness: true },
+  ];
+  const partitions = Array.from({ length: PARTITION_COUNT }, () => ({ replicas: [1, 2] }));
+  const to = (peer: number) => ({
+    call: async () => {
+      if (!storing.includes(peer)) throw new HoldfastError('UNREACHABLE');
+      return { header: {}, body: new Uint8Array() };
+    },
+  });
+  const map = { epoch: 1, peers, partitions };
+  const cluster = { ...threePeers().cluster, map, operationWaitMs: 100, connections: { to } };
+  return new ChunkWriter(cluster as unknown as ChunkCluster);
+}
+
+it.each([
+  ['the other is down', 'down', [1], {}, true],
+  ['the other is silent, but up in the map', 'up', [1], {}, false],
+  ['it is on the peer that is down', 'down', [2], {}, false],
+  ['the volume asks for three', 'down', [1], { minReplicas: 3 }, false],
+  ['the bytes are only moved', 'down', [1], { isRewrite: true }, false],
+])(
+  'beside a witness, is content with one copy or not, if %s',
+  async (_, second, storing, more, is) => {
+    const policy = { replicas: 3, minReplicas: 2, ...more };
+    const [written] = await Promise.allSettled([
+      witnessedWriter(second, storing).write(Buffer.from('bytes'), policy),
+    ]);
+    expect(written.status).toBe(is ? 'fulfilled' : 'rejected');
+  },
+);

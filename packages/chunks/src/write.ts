@@ -9,12 +9,14 @@ import {
   HoldfastError,
   hasEnoughPeers,
   LIMITS,
+  lonePeer,
   makeChunkId,
   PARTITION_COUNT,
   type PartitionId,
   type PeerNumber,
   partitionOf,
   placementOf,
+  takesData,
 } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/waiting';
 import type { ChunkCluster } from './cluster.ts';
@@ -40,6 +42,8 @@ export interface ReservationHolder {
 export interface CopyPolicy {
   readonly replicas: number;
   readonly minReplicas: number;
+  /** The bytes are durable elsewhere, and will be dropped there. They must not end up on a lone peer: see `lonePeer`. */
+  readonly isRewrite?: boolean;
 }
 
 /** A chunk's bytes, and their `blockChecksums`. */
@@ -191,12 +195,14 @@ export class ChunkWriter {
    */
   mayPromise({ minReplicas }: CopyPolicy): boolean {
     if (minReplicas <= 2) return hasEnoughPeers(this.#cluster.map.peers, minReplicas);
-    return this.#cluster.map.peers.filter(({ state }) => state === 'up').length > minReplicas;
+    return this.#cluster.map.peers.filter(takesData).length > minReplicas;
   }
 
   /** False when a chunk would have to wait for a peer that has failed. */
-  hasPeersFor({ minReplicas }: CopyPolicy): boolean {
-    return hasEnoughPeers(this.#cluster.map.peers, minReplicas);
+  hasPeersFor({ minReplicas, isRewrite }: CopyPolicy): boolean {
+    const { peers } = this.#cluster.map;
+    if (isRewrite === true && lonePeer(peers, minReplicas) !== undefined) return false;
+    return hasEnoughPeers(peers, minReplicas);
   }
 
   /** Only those that said so count: one that is full stores nothing, and so says nothing. */
@@ -209,7 +215,9 @@ export class ChunkWriter {
       const agoMs = nowMs - (this.#ampleAtMs.get(number) ?? Number.NEGATIVE_INFINITY);
       return state === 'up' && agoMs >= 0 && agoMs <= LIMITS.spaceKnownMs;
     });
-    const keepers = peers.filter(({ state }) => state === 'up' || state === 'down');
+    const keepers = peers.filter(
+      (peer) => takesData(peer) || (peer.state === 'down' && !peer.isWitness),
+    );
     return areZonesEnough(ample, keepers) ? ample.length : Math.min(1, ample.length);
   }
 
@@ -233,7 +241,7 @@ export class ChunkWriter {
    */
   #place(
     map: ClusterMap,
-    { replicas, minReplicas }: CopyPolicy,
+    { replicas, minReplicas, isRewrite }: CopyPolicy,
     full: ReadonlySet<PeerNumber>,
     { isLastResort = false, isAfterOutage = false } = {},
   ): Place {
@@ -252,7 +260,7 @@ export class ChunkWriter {
       const alive = row.filter((peer) => up.has(peer));
       // Enough that are up come first, then many that are in time.
       const worth =
-        alive.length < row.length && !writeQuorum(map, minReplicas, row).isEnough(alive)
+        alive.length < row.length && !writeQuorum(map, minReplicas, row, isRewrite).isEnough(alive)
           ? alive.length - replicas
           : this.#promptAmong(alive);
       if (best === undefined || worth > best.worth)
@@ -263,7 +271,7 @@ export class ChunkWriter {
     if (best === undefined || best.row.length === 0) {
       throw new HoldfastError('NO_REPLICA', 'the cluster map places no replica for new chunks');
     }
-    const quorum = writeQuorum(map, minReplicas, best.row);
+    const quorum = writeQuorum(map, minReplicas, best.row, isRewrite);
     return {
       chunk: this.#newChunk(best.partition as PartitionId),
       // A peer that is down would only be waited for; repair gives it its copy when it is back.
@@ -395,10 +403,11 @@ export class ChunkWriter {
 }
 
 /** Where a chunk of this id goes. */
-function placeOf(map: ClusterMap, { replicas, minReplicas }: CopyPolicy, chunk: ChunkId): Place {
+function placeOf(map: ClusterMap, policy: CopyPolicy, chunk: ChunkId): Place {
+  const { replicas, minReplicas, isRewrite } = policy;
   const row = placementOf(map, partitionOf(chunk)).replicas.slice(0, replicas);
   const up = row.filter((peer) => map.peers.some((n) => n.number === peer && n.state === 'up'));
-  const quorum = writeQuorum(map, minReplicas, row);
+  const quorum = writeQuorum(map, minReplicas, row, isRewrite);
   return { chunk, peers: quorum.isEnough(up) ? up : row, ...quorum, copies: replicas };
 }
 

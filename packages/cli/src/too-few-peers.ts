@@ -10,7 +10,7 @@ export async function tellOfTooFewPeers(
 ): Promise<void> {
   if (replicas === undefined) return;
   const status = await admin<ClusterStatus>('GET', '/v1/status').catch(() => undefined);
-  const peers = status?.nodes.filter(({ isDrained }) => isDrained !== true).length;
+  const peers = status?.nodes.filter(({ isDrained, isWitness }) => !isDrained && !isWitness).length;
   if (peers !== undefined && peers < replicas)
     output.progress(`each copy needs a peer of its own: it has ${peers} until more peers join`);
 }

@@ -13,6 +13,7 @@ import {
   type ShardId,
   type SharedMemoryUse,
   SYSTEM_SHARD,
+  takesData,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/waiting';
@@ -341,14 +342,16 @@ export class ClusterClient {
     return { volumes, contents };
   }
 
-  /** The voters of a shard: this host's peer first, then those that are up. */
+  /** The voters of a shard: this host's peer first, then those that are up. A witness may be slow or far away. */
   #votersOf(shard: ShardId): readonly PeerNumber[] {
     const { map, identity } = this.cluster;
     const known = this.#voters.get(shard);
     if (known?.map === map) return known.peers;
     const rank = (peer: PeerNumber): number => {
       if (peer === identity.number) return 0;
-      return map.peers.find(({ number }) => number === peer)?.state === 'up' ? 1 : 2;
+      const record = map.peers.find(({ number }) => number === peer);
+      if (record?.state !== 'up') return 3;
+      return record.isWitness === true ? 2 : 1;
     };
     const peers = membersOf(map, shard).toSorted((one, other) => rank(one) - rank(other));
     this.#voters.set(shard, { map, peers });
@@ -366,7 +369,7 @@ export class ClusterClient {
   /** Bytes that files may use on the present peers when kept in three copies (or as many as there are peers). */
   async space(): Promise<{ totalBytes: number; freeBytes: number }> {
     await this.cluster.ready();
-    const peers = this.cluster.map.peers.filter((peer) => peer.state === 'up');
+    const peers = this.cluster.map.peers.filter(takesData);
     const spaces = await Promise.allSettled(peers.map((peer) => this.#spaceOf(peer.number)));
     const known = spaces
       .filter((result) => result.status === 'fulfilled')

@@ -5,15 +5,20 @@ import { HoldfastError } from '@holdfast/protocol';
 
 /**
  * Joins and starts a host (`user@host`) on which Holdfast is installed. The token goes through standard input: other users
- * of both hosts can see command lines. Throws UNREACHABLE.
+ * of both hosts can see command lines. `flags` are further options of `join`. Throws UNREACHABLE.
  */
-export async function joinBySsh(target: string, token: string, peer: string): Promise<void> {
+export async function joinBySsh(
+  target: string,
+  token: string,
+  peer: string,
+  flags: readonly string[] = [],
+): Promise<void> {
   const child = spawn('ssh', ['--', target, 'sh -s'], {
     stdio: ['pipe', process.stderr, 'inherit'],
   });
   child.stdin.on('error', () => {}); // its exit status says more
   child.stdin.end(`
-    HOLDFAST_JOIN_TOKEN=${quoted(token)} holdfast join --peer ${quoted(peer)} || exit
+    HOLDFAST_JOIN_TOKEN=${quoted(token)} holdfast join --peer ${[peer, ...flags].map(quoted).join(' ')} || exit
     if systemctl cat holdfast.service >/dev/null 2>&1; then systemctl enable --now holdfast; fi
   `);
   const [status] = (await once(child, 'close').catch((error: unknown) => {

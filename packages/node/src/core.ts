@@ -391,7 +391,7 @@ async function openConsensus(
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
     onHalted: (shard, index) => log.error({ event: 'shard.halted', shard, index, message: HALTED }),
     onRefused: (shard, from, reason) => log.warn({ event: 'raft.refused', shard, from, reason }),
-    isReluctant: () => holder.leadership?.reach.isUnreachable ?? false,
+    isReluctant: () => holder.leadership?.isReluctant ?? false,
     isLeaving: (shard) => holder.leadership?.isLeaving(shard) ?? false,
     needsFullFollower: (shard) => holder.leadership?.needsFullFollower(shard) ?? false,
   });
@@ -417,6 +417,7 @@ function leadershipOf(
     self: identity.number,
     host,
     isUp: (peer) => map.peer(peer)?.state === 'up',
+    isWitness: (peer) => map.peer(peer)?.isWitness === true,
     isDraining: () => map.peer(identity.number)?.state === 'draining',
     spaceHere,
     spaceAt: async (peer) => (await ask({ peers }, peer, { isBrief: true }))?.leaderDiskSpace,

@@ -34,14 +34,15 @@ export function openInlineDestination(parts: InlineParts): InlineDestination {
   const reader = new ChunkReader(cluster);
   return {
     chunks: {
-      write: (...asked) => writer.write(...asked),
+      write: (bytes, policy, ...rest) =>
+        writer.write(bytes, { ...policy, isRewrite: true }, ...rest),
       fenced: (before) => writer.fenced(before),
       read: (...asked) => reader.read(...asked),
     },
     policyOf: async (volume) => {
       const policy = await policies.of(volume);
       await cluster.ready();
-      return policy !== undefined && writer.hasPeersFor(policy) ? policy : undefined;
+      return policy && writer.hasPeersFor({ ...policy, isRewrite: true }) ? policy : undefined;
     },
     metrics: new InlineMetrics(metrics),
     onError: (shard, error) => log.warn({ event: 'inline.move.failed', shard, error }),

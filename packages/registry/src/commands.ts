@@ -37,10 +37,11 @@ export type PeerFacts = Pick<
   | 'zone'
   | 'weight'
   | 'incarnation'
+  | 'isWitness'
 >;
 
 /** What of {@link PeerFacts} may change in a peer's life. */
-export type PeerChanges = Partial<Omit<PeerFacts, 'name' | 'incarnation'>>;
+export type PeerChanges = Partial<Omit<PeerFacts, 'name' | 'incarnation' | 'isWitness'>>;
 
 /** A repository as it is told to the registry. */
 export type KnownRepository = Pick<

@@ -1,9 +1,11 @@
 /** Peers that an administrator has emptied, before they are stopped for long or leave for good. */
 import {
+  hasWitness,
   holdingsOf,
   isEmpty,
   notEmptyText,
   type PeerRecord,
+  takesData,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { ChangeOf, RegistryResult } from './commands.ts';
@@ -13,8 +15,11 @@ import { done, refuse, unchanged } from './results.ts';
 
 /** Peers that keep copies and metadata, below which the loss of one more could stop the cluster. */
 const KEEPERS_MIN = 3;
+/** The same where a witness is the third. */
+const KEEPERS_WITH_WITNESS = 2;
 
 function mayHaveData(records: RegistryRecords, peer: PeerRecord): boolean {
+  if (peer.isWitness === true) return false;
   return isGivenUp(peer) || holdingsOf(peer.number, records.partitions, []).partitions > 0;
 }
 
@@ -78,7 +83,7 @@ function whyDangerous(
   const others = [...records.peers.values()]
     .map(({ record }) => record)
     .filter((other) => other.number !== number && other.isDrained !== true);
-  const keepers = others.filter(({ state }) => state === 'up');
+  const keepers = others.filter(takesData);
   if (keepers.length === 0) return `no other peer is up to take the data of '${name}'`;
   if (force) return undefined;
   // It would count as empty at once, though nobody has fetched anything from it.
@@ -91,10 +96,14 @@ function whyDangerous(
     .filter(({ record }) => record.state !== 'removing')
     .map(({ record }) => ({ volume: volumeText(record), replicas: record.policy.replicas }))
     .sort((a, b) => b.replicas - a.replicas);
-  const wanted = Math.max(KEEPERS_MIN, widest?.replicas ?? 0);
+  const hasThird = hasWitness(others.filter(({ state }) => state === 'up'));
+  // No copy leaves with a witness. And who has one has settled for two copies instead of the usual three.
+  const replicas = peer.isWitness === true ? 0 : (widest?.replicas ?? 0);
+  const wanted =
+    hasThird && replicas <= KEEPERS_MIN ? KEEPERS_WITH_WITNESS : Math.max(KEEPERS_MIN, replicas);
   if (keepers.length >= wanted) return undefined;
   const why =
-    widest !== undefined && widest.replicas > keepers.length
+    widest !== undefined && replicas > keepers.length
       ? `${widest.volume} is to have ${widest.replicas} copies`
       : 'the loss of one more could stop the cluster';
   return `without '${name}' only ${keepers.length} of at least ${wanted} peers would keep data, and ${why}: add a peer first, or force it (--force)`;

@@ -252,6 +252,12 @@ export function removePeer(
   if (records.peers.size === 1) {
     return refuse('CONFLICT', 'the last peer of a cluster cannot be removed');
   }
+  const others = [...records.peers.values()].filter((other) => other !== peer);
+  if (others.every(({ record }) => record.isWitness === true))
+    return refuse(
+      'CONFLICT',
+      'the last peer that keeps data cannot be removed: a witness keeps none',
+    );
   if (peer.record.state === 'up' && !change.force) {
     return refuse(
       'CONFLICT',

@@ -47,7 +47,8 @@ export interface ClusterRecord {
 
 /** Peers that are to hold nothing show a weight of 0; their own is kept for when they come back. */
 function asSeen({ record }: StoredPeer): PeerRecord {
-  const isEmpty = record.state === 'draining' || record.state === 'out';
+  const isEmpty =
+    record.state === 'draining' || record.state === 'out' || record.isWitness === true;
   return isEmpty ? { ...record, weight: 0 } : record;
 }
 

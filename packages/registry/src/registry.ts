@@ -38,6 +38,7 @@ import { whyNotReplaced } from './replacements.ts';
 import { putRepository, removeRepository, setUpkeep } from './repositories.ts';
 import { claimRestore, endRestore, noteRestore } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
+import { awaitSecondCopies } from './single-copies.ts';
 import { changeTrash } from './trash.ts';
 import * as volumes from './volumes.ts';
 import { setWebhook } from './webhook.ts';
@@ -240,11 +241,13 @@ export class RegistryState {
   /** Peers changed: so does the map, and when their shares of data did, the partition table. */
   #onPeers(operate: () => RegistryResult): RegistryResult {
     const before = this.#shares();
+    const peersBefore = this.#records.map?.peers ?? [];
     const result = operate();
     if (!result.ok || !result.answer.changed) return result;
     this.#records.advanceEpoch();
     if (this.#shares() !== before) this.#placePartitions();
     awaitLastKeepers(this.#records);
+    awaitSecondCopies(this.#records, peersBefore);
     return result;
   }
 

@@ -109,7 +109,11 @@ function best(
 ): PeerRecord {
   const inZone = ({ number }: PeerRecord): number => inZoneOf(number, members, byNumber);
   const [first] = [...candidates].sort(
-    (a, b) => inZone(a) - inZone(b) || load(a.number) - load(b.number) || a.number - b.number,
+    (a, b) =>
+      inZone(a) - inZone(b) ||
+      Number(a.isWitness === true) - Number(b.isWitness === true) ||
+      load(a.number) - load(b.number) ||
+      a.number - b.number,
   );
   return first as PeerRecord;
 }

@@ -97,6 +97,7 @@ const FACTS: ChecksOf<PeerFacts> = {
   zone: text,
   weight: number,
   incarnation: text,
+  isWitness: FIELD_CHECKS.since(2, maybeFlag),
 };
 const peerFacts = object(FACTS);
 const peerChanges = fieldsOf<PeerChanges>({

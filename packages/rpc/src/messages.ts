@@ -54,7 +54,7 @@ export const JOIN_REQUEST = z.strictObject({
   role: z.enum(['node', 'client', 'admin']),
   name: z.string().min(1).max(253),
   /** Of a peer. */
-  facts: FACTS.optional(),
+  facts: FACTS.extend({ isWitness: z.literal(true).exactOptional() }).optional(),
 });
 
 /** See {@link JOIN_REQUEST}. */

@@ -14,7 +14,7 @@ const MEANINGS: Readonly<Record<Part, string>> = {
   overwritten: 'unused parts of chunks that are in use',
   freed: 'deleted chunks, kept for a day unless space is short',
   metadata: 'logs, state, and small writes that are not packed yet',
-  reserve: 'kept free by Holdfast or the file system, or beyond --capacity',
+  reserve: 'kept free by Holdfast or the file system, beyond --capacity, or on a witness',
   other: 'other files on the same disks',
   unexplained: 'chunks that no volume accounts for, such as the newest',
   free: 'free for data, with all its copies',

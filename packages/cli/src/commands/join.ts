@@ -13,6 +13,7 @@ import {
 interface JoinOptions extends PeerCommandOptions {
   readonly peer: string;
   readonly role?: 'node' | 'client';
+  readonly witness?: boolean;
 }
 
 /** `holdfast join` */
@@ -33,13 +34,17 @@ export function addJoin(program: Command): void {
         'node',
         'client',
       ]),
+    )
+    .option(
+      '--witness',
+      'vote and keep metadata, but no data: the small third machine beside two hosts',
     );
   withPeerOptions(join).action(
     async (token: string | undefined, options: JoinOptions, command: Command) => {
       const given = token ?? process.env['HOLDFAST_JOIN_TOKEN'] ?? '';
       const joined = await joinHere(command, given, options);
       const role = options.role ?? 'node';
-      const member = `cluster ${joined.clusterId} as ${role} '${joined.name}'`;
+      const member = `cluster ${joined.clusterId} as ${options.witness ? 'witness' : role} '${joined.name}'`;
       contextOf(command).output.result(joined, () => [
         `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
       ]);
@@ -72,6 +77,7 @@ export async function joinHere(
     token,
     peer: options.peer.split(','),
     role: options.role ?? 'node',
+    isWitness: options.witness === true,
     ...peerFields(options),
   });
 }

@@ -34,13 +34,14 @@ export function addReplace(node: Command): void {
       const context = contextOf(command);
       const { admin, output } = context;
       const { nodes, answeredBy } = await admin<ClusterStatus>('GET', '/v1/status');
-      const { number, name } = peerIn(nodes, peer);
+      const { number, name, isWitness } = peerIn(nodes, peer);
+      const flags = isWitness ? ['--witness'] : [];
       const force = options.force === true;
       const made = await admin<{ token: string }>('POST', `/v1/nodes/${number}/replace`, { force });
       const by = nodes.find((other) => other.number === answeredBy)?.grpcAddress ?? 'HOST:7400';
       if (options.ssh === undefined)
-        tellJoin(context, name, `${made.token} --peer ${hostPortForShell(by)}`);
-      else await joinBySsh(options.ssh, made.token, by);
+        tellJoin(context, name, [...flags, made.token, '--peer', hostPortForShell(by)].join(' '));
+      else await joinBySsh(options.ssh, made.token, by, flags);
       if (!options.wait) return;
       const known = nodes.map((other) => other.number);
       const successor = await untilReplaced(context, number, known);

@@ -236,10 +236,15 @@ function restoreLines({ restores }: ShownStatus): string[] {
   ];
 }
 
-function peerStateText({ state, left, parts = [] }: ShownPeer): string {
+function peerStateText({ state, isWitness, left, parts = [] }: ShownPeer): string {
   const rest = left === undefined ? [] : [isEmpty(left) ? 'empty' : `${holdingsText(left)} left`];
   const failing = parts.filter((part) => part.state !== 'up');
-  return [state, ...rest, ...failing.map((part) => `${part.name} ${part.state}`)].join(', ');
+  return [
+    state,
+    ...(isWitness ? ['witness'] : []),
+    ...rest,
+    ...failing.map((part) => `${part.name} ${part.state}`),
+  ].join(', ');
 }
 
 /** What `holdfast node ls` prints. `-`: nobody could tell. */

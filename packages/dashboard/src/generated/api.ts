@@ -3921,6 +3921,11 @@ export interface components {
              * @constant
              */
             isDrained?: true;
+            /**
+             * @description it votes and keeps metadata, but no chunks
+             * @constant
+             */
+            isWitness?: true;
             incarnation: string;
         };
         PartInput: {
@@ -3956,6 +3961,11 @@ export interface components {
              * @constant
              */
             isDrained?: true;
+            /**
+             * @description it votes and keeps metadata, but no chunks
+             * @constant
+             */
+            isWitness?: true;
             incarnation: string;
             /** @description what 'holdfast run' runs beside the peer to serve volumes */
             readonly parts?: components["schemas"]["PartInput"][];
@@ -4862,6 +4872,11 @@ export interface components {
              * @constant
              */
             isDrained?: true;
+            /**
+             * @description it votes and keeps metadata, but no chunks
+             * @constant
+             */
+            isWitness?: true;
             incarnation: string;
         };
         Part: {
@@ -4897,6 +4912,11 @@ export interface components {
              * @constant
              */
             isDrained?: true;
+            /**
+             * @description it votes and keeps metadata, but no chunks
+             * @constant
+             */
+            isWitness?: true;
             incarnation: string;
             /** @description what 'holdfast run' runs beside the peer to serve volumes */
             readonly parts?: components["schemas"]["Part"][];

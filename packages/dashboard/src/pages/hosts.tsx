@@ -28,6 +28,7 @@ function State({ host }: { host: Row }) {
   return (
     <Stack gap={4} align="flex-start">
       <Pill tone={HOST_TONES[host.state]}>{host.state}</Pill>
+      {host.isWitness && <Muted>witness</Muted>}
       {host.parts
         ?.filter((part) => part.state !== 'up')
         .map((part) => (
@@ -76,7 +77,7 @@ function columnsOf(
       from: 'md',
       isNumber: true,
       sortBy: ({ space }) => space?.usedBytes ?? -1,
-      cell: ({ space }) => (space ? bytesText(space.usedBytes) : none),
+      cell: ({ space, isWitness }) => (space && !isWitness ? bytesText(space.usedBytes) : none),
     },
     {
       title: 'Full in',

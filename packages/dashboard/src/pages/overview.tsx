@@ -137,7 +137,7 @@ function Reason({
 function Figures({ status: { nodes } }: { status: Status }) {
   const load = useLive('/v1/load').data?.cluster;
   const sum = (of: 'freeBytes' | 'totalBytes'): number =>
-    nodes.reduce((bytes, { space }) => bytes + (space?.[of] ?? 0), 0);
+    nodes.reduce((bytes, { space, isWitness }) => bytes + (isWitness ? 0 : (space?.[of] ?? 0)), 0);
   const none = <Muted>{load ? 'Idle' : 'Unknown'}</Muted>;
   return (
     <SimpleGrid cols={{ base: 2, md: 4 }}>

@@ -26,14 +26,17 @@ export function isSpaceLow(spaces: readonly PeerDataSpace[]): boolean {
   return spaces.some((space) => lacking(space, WARNED_TIMES) > 0);
 }
 
-/** Of the peers that say it and take data: a drained one gains nothing by what is deleted. */
+/** Of the peers that say it and take data: a drained one or a witness gains nothing by what is deleted. */
 export function spacesOf(
   peers: readonly {
     readonly space?: PeerDataSpace | undefined;
     readonly isDrained?: boolean | undefined;
+    readonly isWitness?: boolean | undefined;
   }[],
 ): readonly PeerDataSpace[] {
-  return peers.filter(({ isDrained }) => isDrained !== true).flatMap(({ space }) => space ?? []);
+  return peers
+    .filter(({ isDrained, isWitness }) => isDrained !== true && isWitness !== true)
+    .flatMap(({ space }) => space ?? []);
 }
 
 /** Adds to what is told of a volume that was removed just now that it may not get its whole time. */

@@ -18,6 +18,7 @@ function leaderOf(followers: readonly Follower[]): Leadership {
   return new Leadership({
     self: 0 as PeerNumber,
     host,
+    isWitness: () => false,
     isUp: (peer: number) => followers[peer - 1] !== 'down',
     spaceAt: async (peer: number) => {
       const how = followers[peer - 1];
@@ -70,7 +71,7 @@ describe('a leader of two shards', () => {
   type Voter = 'ready' | 'behind' | 'checking' | 'silent' | 'failing' | 'slow';
 
   /** The peers to which peer 0 tries to hand SHARD. */
-  async function triesOf(act: Act, voters: readonly Voter[]): Promise<number[]> {
+  async function triesOf(act: Act, voters: readonly Voter[], witness?: number): Promise<number[]> {
     const tries: number[] = [];
     const leaders = new Map<number, number>();
     const host = {
@@ -102,6 +103,7 @@ describe('a leader of two shards', () => {
       spaceAt,
       spaceHere,
       log: { warn: () => {} },
+      isWitness: (peer: number) => peer === witness,
       isUp: () => true,
       isDraining: () => act === 'drain',
     };
@@ -130,6 +132,20 @@ describe('a leader of two shards', () => {
   ])('in %s, beside voters that are %j, tries %j', async (act, voters, tries) => {
     expect(await triesOf(act, voters)).toEqual(tries);
   });
+
+  it.each<[Act, Voter[], number, number[]]>([
+    ['handOver', ['ready', 'ready'], 1, [2]],
+    ['handOver', ['ready', 'behind'], 1, [1]],
+    ['spread', ['ready', 'ready'], 1, [2]],
+    ['spread', ['ready', 'slow'], 1, []],
+    ['spread', ['checking', 'ready'], 0, [2]],
+    ['spread', ['slow', 'silent'], 0, []],
+  ])(
+    'in %s, beside %j, with peer %i as the witness, tries %j',
+    async (act, voters, witness, tries) => {
+      expect(await triesOf(act, voters, witness)).toEqual(tries);
+    },
+  );
 });
 
 describe('a leader near a full disk', () => {
@@ -160,6 +176,7 @@ describe('a leader near a full disk', () => {
       spaceAt,
       spaceHere: () => spaceAt(0),
       log: { warn: () => {} },
+      isWitness: () => false,
       isUp: () => true,
       isDraining: () => false,
     } as unknown as LeadershipOptions).spread();
@@ -181,6 +198,7 @@ it('a leader whose disk does not tell its space logs that, when it is asked whet
     host,
     spaceHere: () => Promise.reject(error),
     log: { warn: logged.resolve },
+    isWitness: () => false,
     isUp: () => true,
   } as unknown as LeadershipOptions);
   leadership.isLeaving(SHARD);

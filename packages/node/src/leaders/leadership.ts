@@ -27,6 +27,8 @@ export interface LeadershipOptions {
   >;
   /** Whether a peer is up, as far as the map tells. */
   readonly isUp: (peer: PeerNumber) => boolean;
+  /** Whether a peer is a witness, which leads only while no other can. */
+  readonly isWitness: (peer: PeerNumber) => boolean;
   /** Whether this peer is being emptied. */
   readonly isDraining: () => boolean;
   readonly spaceHere: () => Promise<LeaderDiskSpace>;
@@ -58,6 +60,11 @@ export class Leadership {
   /** See LeaderDiskSpace.isSlow. */
   get isSlow(): boolean {
     return performance.now() < this.#slowUntilMs || this.stalls.isUnsteady;
+  }
+
+  /** See DriverOptions.isReluctant. */
+  get isReluctant(): boolean {
+    return this.reach.isUnreachable || this.#options.isWitness(this.#options.self);
   }
 
   /** See DriverOptions.onSlowDisk. */
@@ -95,13 +102,19 @@ export class Leadership {
 
   /**
    * Hands one shard over when another of its voters leads at least two fewer, and has space; all of them while this
-   * peer is emptied, or keeps stopping. Space for writing behind comes before balance.
+   * peer is emptied, is a witness, or keeps stopping. Space for writing behind comes before balance.
    */
   async spread(): Promise<void> {
     if (this.#options.isDraining()) return this.handOver({ mayWait: true });
     const led = this.#led();
     if (led.length === 0) return;
-    if (this.stalls.keepsStopping) return this.#leaveStoppingPeer(led);
+    const { self, isWitness } = this.#options;
+    if (isWitness(self)) return this.#leaveToFit(led, () => {});
+    // Stops that are shorter than the election timeout bring on no election.
+    if (this.stalls.keepsStopping)
+      return this.#leaveToFit(led, (shard, to) =>
+        this.#options.log.warn({ event: 'shard.leaves-stopping-peer', shard, to }),
+      );
     const isShort = (await this.#options.spaceHere()).freeBytes < WRITE_BACK_FREE_BYTES;
     for (const shard of led) {
       if (isShort && (await this.#leaveShortDisk(shard))) return;
@@ -110,7 +123,7 @@ export class Leadership {
       );
       if (idle.length === 0 || this.#hasMemberBehind(shard)) continue;
       const spaces = await this.#spacesOf(new Set(idle));
-      const to = idle.find((peer) => !isLeftOut(spaces.get(peer)));
+      const to = idle.find((peer) => !isLeftOut(spaces.get(peer)) && !isWitness(peer));
       if (to === undefined) continue;
       const space = spaces.get(to);
       if (!this.#isFit(shard, to, space)) continue;
@@ -144,20 +157,24 @@ export class Leadership {
     }
   }
 
-  /** Stops that are shorter than the election timeout bring on no election. */
-  async #leaveStoppingPeer(led: readonly ShardId[]): Promise<void> {
+  /** Hands each shard to a voter that will not hand it back. */
+  async #leaveToFit(
+    led: readonly ShardId[],
+    tell: (shard: ShardId, to: PeerNumber) => void,
+  ): Promise<void> {
     for (const shard of led) {
       if (this.#hasMemberBehind(shard)) continue;
       const others = this.#others(shard);
       const spaces = await this.#spacesOf(new Set(others));
       const to = others.find((peer) => this.#isFit(shard, peer, spaces.get(peer)));
       if (to === undefined) continue;
-      this.#options.log.warn({ event: 'shard.leaves-stopping-peer', shard, to });
+      tell(shard, to);
       await this.#transfer(shard, to);
     }
   }
 
   #isFit(shard: ShardId, peer: PeerNumber, space: LeaderDiskSpace | undefined): boolean {
+    if (this.#options.isWitness(peer)) return false;
     return this.#isReady(shard, peer, space) && space?.isFull !== true && rankOf(space) === 0;
   }
 
@@ -280,18 +297,21 @@ export class Leadership {
     return host.shards().filter((shard) => host.isLeader(shard));
   }
 
-  /** The other voters of a shard that are up; those that lead least first. */
+  /** The other voters of a shard that are up; those that lead least first, and witnesses last. */
   #others(shard: ShardId): PeerNumber[] {
     return this.#voters(shard).filter((member) => this.#options.isUp(member));
   }
 
   /** The same, up or not. */
   #voters(shard: ShardId): PeerNumber[] {
-    const { host, self } = this.#options;
+    const { host, self, isWitness } = this.#options;
     const voters = (host.status(shard)?.membership.voters ?? []) as readonly PeerNumber[];
     return voters
       .filter((member) => member !== self)
-      .sort((a, b) => this.#leads(a) - this.#leads(b) || a - b);
+      .sort(
+        (a, b) =>
+          Number(isWitness(a)) - Number(isWitness(b)) || this.#leads(a) - this.#leads(b) || a - b,
+      );
   }
 
   #leads(member: PeerNumber): number {

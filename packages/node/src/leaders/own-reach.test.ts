@@ -83,6 +83,7 @@ describe('peer 0, which leads two shards', () => {
       }),
       spaceHere: async () => ({ isFull: true, freeBytes: 0 }),
       reaches: async (peer: number) => !is(peer, 'closed'),
+      isWitness: () => false,
       isUp: (peer: number) => !is(peer, 'down'),
       isDraining: () => false,
       log: { warn: () => {} },

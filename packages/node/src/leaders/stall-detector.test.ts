@@ -26,6 +26,7 @@ function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } 
     spaceAt: async (peer: number) => ({ ...space, isSlow: slow.includes(peer) }),
     spaceHere: async () => space,
     log: { warn: () => {} },
+    isWitness: () => false,
     isUp: () => true,
     isDraining: () => false,
   };

@@ -35,7 +35,7 @@ import { z } from 'zod';
 import { checkSocketPath, DATA_NAMES, inspectDirectory } from './data-directory.ts';
 import { type Identity, type PeerSettings, readIdentity, writeIdentity } from './identity.ts';
 import { type PeerOptions, peerSettings, withClaimed } from './init.ts';
-import { saveMap } from './map-cache.ts';
+import { readMap, saveMap } from './map-cache.ts';
 import { parseToken, type Token } from './tokens.ts';
 
 /** Milliseconds for reaching a peer, for its answer, and for all tries together. */
@@ -50,6 +50,8 @@ export interface JoinOptions extends PeerOptions {
   /** host:port of the gRPC of any peer, or of several of which one must answer. */
   readonly peer: string | readonly string[];
   readonly role?: TokenRole;
+  /** The peer is to vote and keep metadata, but no chunks. Only with the role 'node'. */
+  readonly isWitness?: boolean;
   /** Milliseconds after which it gives up when no peer answers. Default: 30,000. */
   readonly waitMs?: number;
 }
@@ -76,6 +78,12 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   const { dataDirectory } = options;
   const token = parseToken(options.token);
   const role = options.role ?? 'node';
+  const isWitness = options.isWitness === true;
+  if (isWitness && role !== 'node')
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      `a witness is a peer, not a ${role}; leave out --role or --witness`,
+    );
   const peers = [options.peer].flat().map((peer) => splitAddress(peer, DEFAULT_PORT));
   if (peers.length === 0)
     throw new HoldfastError('BAD_REQUEST', 'name at least one peer with --peer HOST:PORT');
@@ -87,7 +95,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
     await checkPortsFree(settings.address, Object.values(portsFrom(settings.port)));
   }
   const found = await firstAnswering(peers, token, options.waitMs ?? TRIES_MS_MAX);
-  const joining = { dataDirectory, token, role, name, settings, text: options.token };
+  const joining = { dataDirectory, token, role, isWitness, name, settings, text: options.token };
   return withClaimed(
     dataDirectory,
     // Another command may have made it a member while this one waited for a peer.
@@ -97,7 +105,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
 
 /** The present membership when it is the one asked for. Throws WRONG_CLUSTER or CONFLICT when it is another. */
 async function presentMember(
-  options: PeerOptions,
+  options: JoinOptions,
   token: Token,
   role: TokenRole,
 ): Promise<JoinResult | undefined> {
@@ -127,6 +135,12 @@ async function presentMember(
     );
   }
   if (identity.settings !== undefined) refuseMove(identity.settings, options);
+  const record = (await readMap(dataDirectory))?.peers.find((peer) => peer.number === number);
+  if (record !== undefined && (record.isWitness === true) !== (options.isWitness === true))
+    throw new HoldfastError(
+      'CONFLICT',
+      `this host has joined already, and is ${record.isWitness ? 'a' : 'no'} witness; to change that, drain and remove it, empty ${dataDirectory}, and join again`,
+    );
   return { clusterId, name, role, ...(number === undefined ? {} : { number }), already: true };
 }
 
@@ -239,16 +253,17 @@ interface Joining {
   readonly token: Token;
   readonly text: string;
   readonly role: TokenRole;
+  readonly isWitness: boolean;
   readonly name: string;
   readonly settings: PeerSettings;
 }
 
 async function joinThrough(found: Found, joining: Joining): Promise<JoinResult> {
-  const { dataDirectory, role, name, settings } = joining;
+  const { dataDirectory, role, isWitness, name, settings } = joining;
   const path = join(dataDirectory, DATA_NAMES.joining);
   const { incarnation, key, isNew } = await remembered(path);
   const request = await renewalRequest(key);
-  const facts = factsOf(name, settings, incarnation);
+  const facts = { ...factsOf(name, settings, incarnation), ...(isWitness && { isWitness }) };
   const message: JoinRequest = {
     token: joining.text.trim(),
     request,

@@ -147,7 +147,7 @@ function changesOf(peer: PeerRecord, sign: HeartbeatRequest): PeerChanges {
   const keys = ['grpcAddress', 'wireAddress', 'adminAddress', 'discoveryAddress', 'zone'] as const;
   const changed = keys.filter((key) => peer[key] !== sign[key]);
   const changes: PeerChanges = Object.fromEntries(changed.map((key) => [key, sign[key]]));
-  // A peer that is being emptied shows no weight: nothing to compare with.
-  const isWeighed = peer.state === 'up' || peer.state === 'down';
+  // A witness, and a peer that is being emptied, show no weight: nothing to compare with.
+  const isWeighed = (peer.state === 'up' || peer.state === 'down') && peer.isWitness !== true;
   return isWeighed && peer.weight !== sign.weight ? { ...changes, weight: sign.weight } : changes;
 }

@@ -23,6 +23,7 @@ const PEER_RECORD = z.object({
   weight: z.number().min(0),
   state: z.enum(['up', 'down', 'draining', 'out']),
   incarnation: z.string(),
+  isWitness: z.literal(true).exactOptional(),
 }) satisfies z.ZodType<PeerRecord>;
 
 const SHARD_PLAN = z.strictObject({

@@ -225,6 +225,14 @@ export function checkFeasible(found: RecoveryFindings): void {
       throw new HoldfastError('ENOSPC', message);
     }
   }
+  if (
+    silent.length > 0 &&
+    map.peers.every((peer) => peer.isWitness === true || silent.includes(peer))
+  )
+    throw new HoldfastError(
+      'CONFLICT',
+      `only a witness answers, which keeps no data; start one of ${silent.map(({ name }) => name).join(', ')}, or begin a new cluster and restore your backups`,
+    );
   if (usableReplicas(found, SYSTEM_SHARD).length > 0) return;
   const holders = map.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.members ?? [];
   throw new HoldfastError(

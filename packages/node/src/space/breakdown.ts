@@ -44,7 +44,7 @@ export interface SpaceBreakdown extends DividedSpace {
 
 /** What {@link breakDown} looks at. */
 export interface BreakdownInput {
-  readonly hosts: readonly (Pick<PeerRecord, 'number' | 'name' | 'zone'> & {
+  readonly hosts: readonly (Pick<PeerRecord, 'number' | 'name' | 'zone' | 'isWitness'> & {
     readonly disk: HostDisk | undefined;
   })[];
   readonly volumes: readonly VolumeRecord[];
@@ -81,11 +81,11 @@ export function breakDown({ hosts, volumes, contents, copiesMax }: BreakdownInpu
   const pool = { ...NOTHING };
   for (const part of CHUNK_PARTS) pool[part] = onDisks.take(expected[part]);
   pool.unexplained = onDisks.left;
-  const ofHosts = hosts.map(({ number, name, zone, disk }) => ({
+  const ofHosts = hosts.map(({ number, name, zone, isWitness, disk }) => ({
     number,
     name,
     zone,
-    ...(disk && { space: divided(hostParts(disk, pool)) }),
+    ...(disk && { space: divided(hostParts(isWitness ? withoutFree(disk) : disk, pool)) }),
   }));
   const whole = divided(sumOf(ofHosts.map(({ space }) => space)));
   return { ...whole, hosts: ofHosts, volumes: ofVolumes };
@@ -102,6 +102,11 @@ function volumeParts({ state }: VolumeRecord, counted: ChunkContents, copies: nu
     freed: freed * copies,
     metadata: overhead * copies,
   };
+}
+
+/** What is free on a witness is not free for data. */
+function withoutFree(disk: HostDisk): HostDisk {
+  return { ...disk, freeBytes: 0, reserveBytes: disk.reserveBytes + disk.freeBytes };
 }
 
 /** Takes the host's live chunks out of `pool`. */

@@ -1,5 +1,5 @@
 /** Knows for the status whether data is absent: a search takes too long to make it when asked. */
-import type { PeerRecord } from '@holdfast/protocol';
+import { hasWitness, type PeerRecord } from '@holdfast/protocol';
 import type { AbsentData, FindAbsentData } from '@holdfast/repair';
 import { Rounds } from '@holdfast/waiting';
 import type { Log } from '../process/log.ts';
@@ -8,7 +8,7 @@ import type { Log } from '../process/log.ts';
 export interface AbsentDataWatchParts {
   readonly map: {
     readonly current:
-      | { readonly peers: readonly Pick<PeerRecord, 'number' | 'state'>[] }
+      | { readonly peers: readonly Pick<PeerRecord, 'number' | 'state' | 'isWitness'>[] }
       | undefined;
   };
   readonly registry: { readonly isLeader: boolean };
@@ -27,7 +27,8 @@ const ROUTINE_MS = 24 * 3_600_000;
 
 /**
  * The leader of the system shard searches while a peer is out, and once a day. Any peer does when copies of its own went
- * bad, and after its start: its disk may have lost files meanwhile. A peer that is merely down causes no search.
+ * bad, and after its start: its disk may have lost files meanwhile. A peer that is merely down causes no search, except in a cluster
+ * with a witness, where it may have written alone.
  */
 export class AbsentDataWatch {
   readonly #parts: AbsentDataWatchParts;
@@ -73,8 +74,10 @@ export class AbsentDataWatch {
     const peers = map.current?.peers ?? [];
     if (this.status().length > 0) return true;
     // Once is enough if all was there without these peers: they get nothing new.
-    if (!peers.every(isRunning))
-      return registry.isLeader && !this.#found && peers.some(({ state }) => state === 'out');
+    if (!peers.every(isRunning)) {
+      const mayMiss = hasWitness(peers) || peers.some(({ state }) => state === 'out');
+      return registry.isLeader && !this.#found && mayMiss;
+    }
     if (this.#wholeAtMs === undefined) return true;
     return registry.isLeader && performance.now() - this.#wholeAtMs > ROUTINE_MS;
   }

@@ -16,7 +16,9 @@ export interface CopyChange {
   readonly isCounting: boolean;
 }
 
-type Told = Pick<PeerRecord, 'name' | 'state'> & { readonly copies?: readonly CopyProgress[] };
+type Told = Pick<PeerRecord, 'name' | 'state' | 'isWitness'> & {
+  readonly copies?: readonly CopyProgress[];
+};
 
 /** The volumes where something is left to do, or may be. */
 export function copyChanges(
@@ -24,7 +26,7 @@ export function copyChanges(
   peers: readonly Told[],
 ): readonly CopyChange[] {
   const keepers = peers
-    .filter(({ state }) => state !== 'out')
+    .filter(({ state, isWitness }) => state !== 'out' && isWitness !== true)
     .map((peer) => ({ peer, byVolume: Map.groupBy(peer.copies ?? [], ({ volume }) => volume) }));
   return goals.flatMap(({ volume, name, copies, revision }) => {
     const told = keepers.map(({ peer, byVolume }) => ({

@@ -1,6 +1,6 @@
 /** What the status says of failed disks and damaged metadata. The advice depends on whether other peers are well. */
 
-import type { PeerRecord } from '@holdfast/protocol';
+import { type PeerRecord, takesData } from '@holdfast/protocol';
 import type { PeerCondition, ShardStatus } from './peer-answer.ts';
 import { hostNamed, shardNumbered } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
@@ -11,7 +11,7 @@ type Peer = PeerRecord & Partial<PeerCondition>;
 export function failedDisks(peers: readonly Peer[]): StatusReason[] {
   const failed = peers.filter(({ diskFailure }) => diskFailure !== undefined);
   const canOthersTakeOver =
-    failed.length === 1 && peers.some((peer) => peer.state === 'up' && peer !== failed[0]);
+    failed.length === 1 && peers.some((peer) => takesData(peer) && peer !== failed[0]);
   return failed.map(({ number, name, diskFailure }) => ({
     code: 'disk.failed',
     message: `the disk of peer ${number} '${name}' failed: ${diskFailure}`,

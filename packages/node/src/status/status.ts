@@ -25,6 +25,7 @@ import { distinctBuilds, mixedBuilds } from './builds.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
+import { fewCopies } from './few-copies.ts';
 import { failingParts, type HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import {
@@ -178,7 +179,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     ...growing(map, shards),
     ...thinLogs(peers, shards),
     ...movingReasons(moving),
-    ...thin(map),
+    ...fewCopies(map),
     ...failedDisks(peers),
     ...(lost.length === 0 ? fetchedMetadata(peers) : []),
     ...peers.flatMap((peer) => [...unrepaired(peer), ...crowded(peer), ...catchingUp(peer, input)]),
@@ -256,7 +257,9 @@ function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
 }
 
 function unreadable(data: readonly AbsentData[], peers: readonly PeerStatus[]): StatusReason[] {
-  const away = peers.filter(({ state }) => state === 'down' || state === 'out');
+  const away = peers.filter(
+    ({ state, isWitness }) => (state === 'down' || state === 'out') && isWitness !== true,
+  );
   if (data.length === 0) return [];
   if (away.length === 0) {
     const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
@@ -359,23 +362,6 @@ function movingReasons(moving: number): StatusReason[] {
       code: 'partitions.moving',
       message: `${moving} partitions are being copied to their new replicas`,
       fix: 'nothing: it ends by itself while their old and new peers are up and have space',
-    },
-  ];
-}
-
-/** Fewer than three peers keep fewer copies than the default asks for. */
-function thin(map: ClusterMap): StatusReason[] {
-  const holders = map.peers.filter((peer) => peer.weight > 0).length;
-  if (holders >= 3) return [];
-  return [
-    {
-      code: 'peers.few',
-      message:
-        holders === 2
-          ? 'only two peers keep data: writes stop when one of them is lost'
-          : 'only one peer keeps data: losing its disk loses everything',
-      command: 'holdfast token create',
-      fix: "add peers with 'holdfast join TOKEN'",
     },
   ];
 }
@@ -491,7 +477,7 @@ export async function clusterStatus(
 export async function peerSpaces(
   parts: StatusParts,
   source: ConditionSource,
-): Promise<readonly Pick<PeerStatus, 'space' | 'isDrained'>[]> {
+): Promise<readonly Pick<PeerStatus, 'space' | 'isDrained' | 'isWitness'>[]> {
   const answers = await askAll(parts, source, { isBrief: true });
   return (parts.map.current?.peers ?? []).map((peer) => ({
     ...peer,

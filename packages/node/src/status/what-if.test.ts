@@ -86,9 +86,14 @@ describe('the fate of a volume', () => {
   const fetching = { metadata: { fetching: [1 as ShardId] } };
   const five = { peers: '12345', voters: ['12345', '12345'], rows: ['123', '145'] } as const;
   const pair = [2, 2] as const;
+  const witnessed = { changed: { 3: { isWitness: true, weight: 0 } }, rows: ['12', '21'] } as const;
 
   it.each<[string, string, Setting, string]>([
     ['all hosts run', '', {}, 'safe'],
+    ['the witness dies', '3', witnessed, 'safe'],
+    ['one of two dies beside a witness', '2', witnessed, 'fewer-copies'],
+    ['it asks for both of those two', '2', { ...witnessed, copies: [3, 3] }, 'stops-writing'],
+    ['the one that wrote alone dies', '1', { ...witnessed, rows: ['12<1'] }, 'unreadable-data'],
     ['one of three dies', '3', {}, 'fewer-copies'],
     ['it needs all three copies', '3', { copies: [3, 3] }, 'stops-writing'],
     ['some partitions still have all three', '3', { ...FOUR, copies: [3, 3] }, 'fewer-copies'],

@@ -7,6 +7,7 @@ import {
   countText,
   durationText,
   HoldfastError,
+  hasWitness,
   LIMITS,
   type PartitionPlacement,
   type PeerNumber,
@@ -112,7 +113,12 @@ export function whatIf(input: WhatIfInput): Forecast {
   const { without, nodes, shards, map } = input;
   const others = nodes.filter(({ number }) => !without.includes(number));
   const running = new Map(others.filter(isRunning).map((peer) => [peer.number, peer]));
-  const scene = { ...input, running };
+  // Writers go by the map as it would be then.
+  const peers = map.peers.map(
+    (peer): PeerRecord =>
+      peer.state === 'up' && !running.has(peer.number) ? { ...peer, state: 'down' } : peer,
+  );
+  const scene = { ...input, map: { ...map, peers }, running };
   const stopped = new Map(shards.map((shard) => [shard.shard, whyStopped(scene, shard)]));
   const rows = distinctRows(map.partitions);
   const chunkFates = new Map<string, ChunkFate>();
@@ -193,20 +199,25 @@ function chunkFate(
   rows: readonly Row[],
   { replicas: wanted, minReplicas }: VolumePolicy,
 ): ChunkFate {
-  const copiesOn = (holders: readonly PeerNumber[]): number => {
+  const copiesOn = (holders: readonly PeerNumber[], written: number): number => {
     const left = holders
       .flatMap((holder) => running.get(holder) ?? [])
       .filter(({ diskFailure }) => diskFailure === undefined);
     const whole = left.filter(({ repair }) => (repair?.missingChunks ?? 0) === 0);
     // Peers that are behind count only as far as a write has waited for more copies than are gone.
     const gone = holders.length - left.length;
-    return Math.max(whole.length, Math.min(minReplicas, holders.length) - gone);
+    return Math.max(whole.length, Math.min(written, holders.length) - gone);
   };
   const fate = { copies: 0, copiesLeft: wanted, unreadableShare: 0, canWrite: false };
-  for (const { replicas, previous = replicas, share } of rows) {
+  const mayBeSingle = hasWitness(map.peers);
+  for (const { replicas, previous, share } of rows) {
+    const written = mayBeSingle && previous !== undefined ? 1 : minReplicas;
     const holders = replicas.slice(0, wanted);
     // While a partition moves, its older chunks may be only where they were, and its newer ones only where they go.
-    const left = Math.min(copiesOn(holders), copiesOn(previous.slice(0, wanted)));
+    const left = Math.min(
+      copiesOn(holders, written),
+      copiesOn((previous ?? replicas).slice(0, wanted), written),
+    );
     fate.copies = Math.max(fate.copies, holders.length);
     fate.copiesLeft = Math.min(fate.copiesLeft, left);
     if (left === 0) fate.unreadableShare += share;

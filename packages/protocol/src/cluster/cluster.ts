@@ -26,11 +26,13 @@ export interface PeerRecord {
   readonly discoveryAddress: string;
   /** Failure domain; the peer's name by default. */
   readonly zone: string;
-  /** Relative share of data, > 0; 0 while draining or out. */
+  /** Relative share of data, > 0; 0 while draining or out, and for a witness. */
   readonly weight: number;
   readonly state: PeerState;
   /** An administrator wants it to be emptied, and to stay empty. */
   readonly isDrained?: true;
+  /** It votes and keeps metadata, but no chunks. It leads only while no other peer can. */
+  readonly isWitness?: true;
   /** Changes with each new data directory, which reveals a peer that has lost its disk. */
   readonly incarnation: string;
 }
@@ -274,14 +276,34 @@ export function placementOf(map: ClusterMap, partition: PartitionId): PartitionP
 }
 
 /** Whether a peer takes no data although it was not drained: it is away, or its disk failed. */
-export function hasPeerFailed({ state, isDrained }: PeerRecord): boolean {
-  return state !== 'up' && isDrained !== true;
+export function hasPeerFailed({ state, isDrained, isWitness }: PeerRecord): boolean {
+  return state !== 'up' && isDrained !== true && isWitness !== true;
+}
+
+/** Whether a peer takes new chunks: it is up, and no witness. */
+export function takesData({ state, isWitness }: Pick<PeerRecord, 'state' | 'isWitness'>): boolean {
+  return state === 'up' && isWitness !== true;
+}
+
+/** Whether the cluster has a witness that is to stay. */
+export function hasWitness(peers: readonly Pick<PeerRecord, 'isWitness' | 'isDrained'>[]): boolean {
+  return peers.some(({ isWitness, isDrained }) => isWitness === true && isDrained !== true);
+}
+
+/**
+ * The peer whose copy of a new chunk is enough by itself, which is the exception to P1 (decision 0048). There is one if the
+ * cluster has a witness, and all other peers that keep data have failed. Volumes that ask for more than two copies get no exception.
+ */
+export function lonePeer(peers: readonly PeerRecord[], minReplicas = 2): PeerRecord | undefined {
+  if (minReplicas !== 2 || !hasWitness(peers) || !peers.some(hasPeerFailed)) return undefined;
+  const up = peers.filter(takesData);
+  return up.length === 1 ? up[0] : undefined;
 }
 
 /** Whether chunks with this `minReplicas` can be written. A cluster with fewer peers than that needs all of them. */
 export function hasEnoughPeers(peers: readonly PeerRecord[], minReplicas: number): boolean {
-  const up = peers.filter(({ state }) => state === 'up');
-  return up.length >= minReplicas || !peers.some(hasPeerFailed);
+  if (peers.filter(takesData).length >= minReplicas || !peers.some(hasPeerFailed)) return true;
+  return lonePeer(peers, minReplicas) !== undefined;
 }
 
 /** The order of the trash: the volume that was removed last comes first. */

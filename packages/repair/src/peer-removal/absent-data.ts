@@ -136,7 +136,9 @@ async function absentAmong(
   const map = search.map();
   if (map === undefined)
     throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');
-  const running = map.peers.filter(({ state }) => state === 'up' || state === 'draining');
+  const running = map.peers.filter(
+    ({ state, isWitness }) => (state === 'up' || state === 'draining') && isWitness !== true,
+  );
   const others = running.filter(({ number }) => number !== search.leaving);
   const leaving = running.find(({ number }) => number === search.leaving);
   const left = new Set(listed);

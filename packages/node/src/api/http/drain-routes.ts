@@ -7,6 +7,7 @@ import {
   notEmptyText,
   type PeerNumber,
   type PeerRecord,
+  takesData,
 } from '@holdfast/protocol';
 import { absentText, type FindAbsentData } from '@holdfast/repair';
 import { z } from 'zod';
@@ -115,7 +116,7 @@ export async function refuseForgetting(
   refuseWhileVoting(known, peer);
   const record = known.nodes.find(({ number }) => number === peer);
   // The registry refuses the others.
-  if (record !== undefined && record.state !== 'up')
+  if (record !== undefined && record.state !== 'up' && record.isWitness !== true)
     await refuseLastCopies(findAbsent, record, signal);
 }
 
@@ -209,7 +210,7 @@ export function refuseWithoutSpace({ nodes }: ClusterStatus, number: PeerNumber)
   // Asked for before: the others have part of its data by now, and less space for that.
   if (peer?.isDrained === true) return;
   const usedBytes = peer?.space?.usedBytes ?? 0;
-  const keepers = nodes.filter((node) => node.number !== number && node.state === 'up');
+  const keepers = nodes.filter((node) => node.number !== number && takesData(node));
   const freeBytes = keepers.reduce((sum, { space }) => sum + (space?.freeBytes ?? 0), 0);
   // When no other peer is up, the registry refuses with a better message.
   if (usedBytes <= freeBytes || keepers.length === 0) return;
@@ -245,7 +246,7 @@ function whyOverfilled(
   const peer = nodes.find((node) => node.number === number);
   if (peer?.space === undefined || peer.isDrained === true) return undefined;
   const keepers = nodes
-    .filter((node) => node !== peer && node.state === 'up')
+    .filter((node) => node !== peer && takesData(node))
     .sort((a, b) => b.weight - a.weight);
   const leavingBytes = peer.space.usedBytes;
   let bytes = keepers.reduce((sum, { space }) => sum + (space?.usedBytes ?? 0), leavingBytes);

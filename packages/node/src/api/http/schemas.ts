@@ -181,6 +181,7 @@ const NODE_FIELDS = {
   weight: z.number().describe('relative share of data'),
   state: z.enum(['up', 'down', 'draining', 'out']),
   isDrained: z.literal(true).optional().describe('an administrator wants it to stay empty'),
+  isWitness: z.literal(true).optional().describe('it votes and keeps metadata, but no chunks'),
   incarnation: z.string(),
 };
 const NODE = z.object(NODE_FIELDS).meta({ id: 'Node' });

@@ -1,0 +1,125 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { Acknowledger } from '../applications/processes.ts';
+import {
+  type LocalCluster,
+  type LocalPeer,
+  startLocalCluster,
+  until,
+} from '../demo/local-cluster.ts';
+import { fatesOf, forecast } from './what-if.ts';
+
+const WRITER = fileURLToPath(new URL('./acknowledged-writer.ts', import.meta.url));
+
+describe('two hosts and a witness, under a writer that notes what was acknowledged', () => {
+  let cluster: LocalCluster;
+  let [first, second, witness] = [] as unknown as [LocalPeer, LocalPeer, LocalPeer];
+  let writer: Acknowledger;
+  let round = 0;
+  const folder = (peer: LocalPeer): string => join(peer.mountPath, 'v', `round${round}`);
+
+  beforeAll(async () => {
+    cluster = await startLocalCluster({ peers: 3, witness: 'h3', mounts: false });
+    [first, second, witness] = [cluster.peer(0), cluster.peer(1), cluster.peer(2)];
+    await cluster.volume('v');
+  });
+  afterAll(() => cluster?.close());
+  beforeEach(async () => {
+    // An earlier test may have ended without the first host.
+    if (first.nodePid === undefined) await bringBack(first);
+    if (!existsSync(join(first.mountPath, 'v'))) await first.startMount();
+    await cluster.untilSettled();
+    round++;
+    writer = new Acknowledger(process.execPath, [WRITER, folder(first), '--paced']);
+  });
+  afterEach(() => writer.kill());
+
+  /** Thirty more small synced writes, and three that need chunks. */
+  async function writesOn(): Promise<void> {
+    writer.child.stdin?.write('\n');
+    await writer.atLeast(writer.acknowledged.length + 30);
+  }
+
+  /** All that was acknowledged reads right through a new mount. */
+  async function expectComplete(peer: LocalPeer): Promise<void> {
+    await peer.startMount();
+    const last = writer.acknowledged.length;
+    const lines = readFileSync(join(folder(peer), 'log'), 'utf8').split('\n');
+    for (let i = 1; i <= last; i++) expect(lines[i - 1]).toBe(`line ${i}`);
+    for (let i = 10; i <= last; i += 10) {
+      const bytes = readFileSync(join(folder(peer), `file-${i}`));
+      expect(bytes.equals(Buffer.alloc(100_000, `${i},`))).toBe(true);
+    }
+    await peer.stopMount();
+  }
+
+  async function reasons(): Promise<string[]> {
+    return (await witness.status()).reasons.map(({ code }) => code);
+  }
+
+  async function bringBack(peer: LocalPeer, environment = {}): Promise<void> {
+    peer.startNode(environment);
+    await peer.ready();
+  }
+
+  it('goes on with one copy, makes the second one later, and then outlives the other host', async () => {
+    await writesOn();
+    expect(await first.holdfast('node', 'ls')).toMatch(/h3 +up, witness/);
+    await second.killNode();
+    await writesOn();
+    expect(await reasons()).toContain('copies.single');
+    await bringBack(second);
+    await cluster.untilSettled();
+    // The whole host dies, with what its mount had in intent logs only.
+    await writesOn();
+    const lost = Promise.all([first.loseMount(), first.killNode()]);
+    await Promise.all([writer.kill(), lost]);
+    await expectComplete(second);
+    expect((await witness.status()).nodes[2]?.space?.usedBytes).toBe(0);
+  });
+
+  it('loses nothing and goes on when each of the three dies in turn', {
+    tags: 'long',
+  }, async () => {
+    for (const victim of [witness, first, second]) {
+      await writesOn();
+      await victim.killNode();
+      await writesOn();
+      await bringBack(victim);
+      await cluster.untilSettled();
+    }
+    await writer.kill();
+    await expectComplete(witness);
+    await until('the witness leads nothing', async () =>
+      (await first.status()).shards.every(({ leader }) => leader === 1 || leader === 2),
+    );
+  });
+
+  it('keeps what one host wrote alone when it fails before the other has caught up', {
+    tags: 'long',
+  }, async () => {
+    await writesOn();
+    await second.killNode();
+    await writesOn();
+    await writesOn();
+    await bringBack(second, { HOLDFAST_REPAIR_RATE: '1K' });
+    await until('h2 is up', async () => !(await reasons()).includes('peer.down'));
+    expect(await reasons()).toContain('copies.single');
+    expect(fatesOf(await forecast(witness, '--without', 'h1'))).toEqual({ v: 'unreadable-data' });
+    await first.killNode();
+    await writesOn();
+    await until('the absent data is reported', async () =>
+      (await reasons()).includes('data.absent'),
+    );
+    await expect(witness.holdfast('node', 'rm', 'h1')).rejects.toThrow(/only copy/);
+    await writer.kill();
+    await bringBack(first);
+    await second.stopNode();
+    await bringBack(second);
+    await cluster.untilSettled();
+    await first.killNode();
+    await expectComplete(second);
+  });
+});
