@@ -121,9 +121,9 @@ importers:
 
   packages/backup:
     dependencies:
-      '@aws-sdk/credential-provider-node':
-        specifier: 3.973.5
-        version: 3.973.5
+      '@holdfast/object-store':
+        specifier: workspace:*
+        version: link:../object-store
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -139,12 +139,6 @@ importers:
       '@noble/ciphers':
         specifier: 2.4.0
         version: 2.4.0
-      aws4fetch:
-        specifier: 1.0.20
-        version: 1.0.20
-      fast-xml-parser:
-        specifier: 5.12.2
-        version: 5.12.2
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -611,6 +605,24 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
+  packages/object-store:
+    dependencies:
+      '@aws-sdk/credential-provider-node':
+        specifier: 3.973.5
+        version: 3.973.5
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
+      fast-xml-parser:
+        specifier: 5.12.2
+        version: 5.12.2
+
   packages/placement:
     dependencies:
       '@holdfast/protocol':
@@ -815,6 +827,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/object-store':
+        specifier: workspace:*
+        version: link:../object-store
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -895,6 +910,9 @@ importers:
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../packages/metadata
+      '@holdfast/object-store':
+        specifier: workspace:*
+        version: link:../packages/object-store
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../packages/protocol

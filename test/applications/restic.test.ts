@@ -4,11 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import {
-  AzureStore,
   backup,
-  DirectoryStore,
   findSnapshot,
-  fixedCredentials,
   forget,
   initRepository,
   listSnapshots,
@@ -17,10 +14,15 @@ import {
   prune,
   type Repository,
   restore,
-  S3Store,
-  type Store,
   verify,
 } from '@holdfast/backup';
+import {
+  AzureStore,
+  DirectoryStore,
+  fixedCredentials,
+  S3Store,
+  type Store,
+} from '@holdfast/object-store';
 import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startTestAzure } from '../azure/server.ts';

@@ -3,7 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { DirectoryStore, forget, initRepository, type RetentionPolicy } from '@holdfast/backup';
+import { forget, initRepository, type RetentionPolicy } from '@holdfast/backup';
+import { DirectoryStore } from '@holdfast/object-store';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const PASSWORD = 'pass word';

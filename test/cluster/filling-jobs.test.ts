@@ -2,8 +2,9 @@
 import { existsSync } from 'node:fs';
 import { link, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { backup, DirectoryStore, initRepository, type Repository } from '@holdfast/backup';
+import { backup, initRepository, type Repository } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
+import { DirectoryStore } from '@holdfast/object-store';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';

@@ -1,20 +1,23 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ownSurroundings } from '@holdfast/backup';
 import {
   type AzureOptions,
   AzureStore,
   DirectoryStore,
   fixedCredentials,
-  ownSurroundings,
   type S3Options,
   S3Store,
   type Store,
-} from '@holdfast/backup';
+} from '@holdfast/object-store';
+import { mapInParallel } from '@holdfast/waiting';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { lacksConda } from '../../scripts/conda-programs.ts';
 import { startTestAzure } from '../azure/server.ts';
 import { sharedAccessSignature } from '../azure/signature.ts';
 import { makeCertificate } from '../object-stores/certificate.ts';
+import { REAL_STORES, startRealStore } from '../object-stores/real-stores.ts';
 import type { Fault, ObjectServer, ServerTls } from '../object-stores/server.ts';
 import { startTestS3 } from '../s3/server.ts';
 
@@ -101,7 +104,7 @@ async function listed(store: Store, folder: string): Promise<string[]> {
 }
 
 /** What every store promises. */
-async function keepsTheContract(store: Store): Promise<void> {
+async function keepsTheContract(store: Store, { isConditional = true } = {}): Promise<void> {
   const bytes = Buffer.from('0123456789');
   expect(await store.size('data/ab/abc')).toBeUndefined();
   await expect(store.get('data/ab/abc')).rejects.toMatchObject({ code: 'NOT_FOUND' });
@@ -129,7 +132,8 @@ async function keepsTheContract(store: Store): Promise<void> {
   await store.delete('data/ab/abc');
   expect(await listed(store, 'data/')).toEqual(all.slice(1));
   const puts = await Promise.all(Array.from({ length: 4 }, () => store.put('same', bytes)));
-  expect(puts.toSorted()).toEqual(['created', 'exists', 'exists', 'exists']);
+  if (isConditional) expect(puts.toSorted()).toEqual(['created', 'exists', 'exists', 'exists']);
+  expect(Buffer.from(await store.get('same'))).toEqual(bytes);
 }
 
 describe('an object store in a directory', () => {
@@ -137,6 +141,47 @@ describe('an object store in a directory', () => {
     const root = mkdtempSync(join(tmpdir(), 'holdfast-stores-'));
     await keepsTheContract(new DirectoryStore(join(root, 'directory')));
     rmSync(root, { recursive: true });
+  });
+});
+
+describe.each(REAL_STORES)('a bucket of $name', (real) => {
+  it('keeps the contract, and tells a wrong secret and a missing bucket from a missing object', async (context) => {
+    const lack = lacksConda(real.conda);
+    context.skip(lack !== undefined, lack);
+    const server = await startRealStore(real);
+    onTestFinished(() => server.close());
+    const options = {
+      ...server,
+      prefix: 'a/prefix',
+      surroundings: { ...surroundings, sleep: ownSurroundings().sleep },
+    };
+    const store = new S3Store({ ...options, credentials: fixedCredentials(server.keys) });
+    await keepsTheContract(store, real);
+    const wrong = fixedCredentials({ ...server.keys, secretAccessKey: 'x' });
+    await expect(new S3Store({ ...options, credentials: wrong }).get('same')).rejects.toMatchObject(
+      { code: 'FORBIDDEN' },
+    );
+    const missing = new S3Store({
+      ...options,
+      bucket: 'missing',
+      credentials: fixedCredentials(server.keys),
+    });
+    await expect(listed(missing, '')).rejects.toMatchObject({ detail: { reason: 'NoSuchBucket' } });
+  });
+
+  it('lists more objects than a page has', { tags: 'long' }, async (context) => {
+    const lack = lacksConda(real.conda);
+    context.skip(lack !== undefined, lack);
+    const server = await startRealStore(real);
+    onTestFinished(() => server.close());
+    const store = new S3Store({
+      ...server,
+      credentials: fixedCredentials(server.keys),
+      surroundings,
+    });
+    const keys = Array.from({ length: 1001 }, (_, at) => `many/${at}`);
+    await mapInParallel(keys, 8, (key) => store.put(key, Buffer.from('1')));
+    expect(await listed(store, 'many/')).toEqual(keys.map((key) => `${key} 1`).toSorted());
   });
 });
 
@@ -329,11 +374,16 @@ describe('a bucket of S3', () => {
       // By this code a prune knows that it can only delete, and a restore that it gets no lock.
       code: words === 'is full' ? 'ENOSPC' : 'UNREACHABLE',
     });
-    // With space again it is one conditional put, not a look and a put that could overwrite.
-    server.behaviour.fault = () => undefined;
-    const before = server.requests.length;
-    await store.put('a', Buffer.from('1'));
-    expect(server.requests.slice(before)).toMatchObject([{ method: 'PUT' }]);
+    // With space again the put is conditional as before, so that of two at once only one wins.
+    const held = Promise.withResolvers<void>();
+    let arrived = 0;
+    server.behaviour.fault = ({ method }) => {
+      if (method !== 'PUT') return undefined;
+      if (++arrived === 2) held.resolve();
+      return { what: 'held', until: held.promise };
+    };
+    const puts = await Promise.all(['1', '2'].map((text) => store.put('a', Buffer.from(text))));
+    expect(puts.toSorted()).toEqual(['created', 'exists']);
   });
 });
 

@@ -17,6 +17,7 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectoryStore } from '@holdfast/object-store';
 import { ChangedSource, DirectorySink, DirectorySource, type TreeSource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type BackupOptions, type BackupResult, backup } from './backup.ts';
@@ -27,7 +28,6 @@ import { PackWriter } from './repository/pack-writer.ts';
 import { initRepository, Repository } from './repository/repository.ts';
 import { readSnapshot } from './repository/snapshots.ts';
 import { restore } from './restore.ts';
-import { DirectoryStore } from './store/directory.ts';
 import { quickSurroundings } from './testing/quick-surroundings.ts';
 import { WatchedStore } from './testing/watched-store.ts';
 import { PathFilter } from './tree/patterns.ts';

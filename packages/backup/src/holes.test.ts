@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, open, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectoryStore } from '@holdfast/object-store';
 import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type BackupOptions, backup } from './backup.ts';
@@ -8,7 +9,6 @@ import { BACKUP_LIMITS } from './limits.ts';
 import { PackWriter } from './repository/pack-writer.ts';
 import { initRepository, type Repository } from './repository/repository.ts';
 import { restore } from './restore.ts';
-import { DirectoryStore } from './store/directory.ts';
 import { quickSurroundings } from './testing/quick-surroundings.ts';
 
 const MIB = 1024 * 1024;

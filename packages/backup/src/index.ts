@@ -40,23 +40,4 @@ export {
   restore,
 } from './restore.ts';
 export { SnapshotContent } from './snapshot-content.ts';
-export { type AzureOptions, AzureStore } from './store/azure.ts';
-export { type AzureAccount, azureAccount } from './store/azure-account.ts';
-export {
-  type Bandwidth,
-  type BandwidthSurroundings,
-  limitBandwidth,
-  limitStream,
-} from './store/bandwidth.ts';
-export {
-  type CredentialSource,
-  credentialChain,
-  fixedCredentials,
-  type S3Credentials,
-} from './store/credentials.ts';
-export { DirectoryStore } from './store/directory.ts';
-export { bucketAdvice, type PlacedOptions, storeAt } from './store/place.ts';
-export { RETRY_POLICY, type RetryPolicy, type RetrySurroundings } from './store/retry.ts';
-export { type S3Options, S3Store } from './store/s3.ts';
-export type { PutOptions, Store, StoredObject } from './store/store.ts';
 export { PathFilter } from './tree/patterns.ts';

@@ -11,12 +11,12 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectoryStore } from '@holdfast/object-store';
 import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { backup } from './backup.ts';
 import { initRepository, type Repository } from './repository/repository.ts';
 import { type RestoreOptions, restore } from './restore.ts';
-import { DirectoryStore } from './store/directory.ts';
 import { quickSurroundings } from './testing/quick-surroundings.ts';
 import { PathFilter } from './tree/patterns.ts';
 

@@ -13,6 +13,7 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectoryStore } from '@holdfast/object-store';
 import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { backup } from './backup.ts';
@@ -20,7 +21,6 @@ import type { BackupSnapshot } from './format/snapshot.ts';
 import { BACKUP_LIMITS } from './limits.ts';
 import { initRepository, type Repository } from './repository/repository.ts';
 import { type RestoreCounts, type RestoreOptions, restore } from './restore.ts';
-import { DirectoryStore } from './store/directory.ts';
 import { quickSurroundings } from './testing/quick-surroundings.ts';
 import { PathFilter } from './tree/patterns.ts';
 

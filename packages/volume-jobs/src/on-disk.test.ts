@@ -12,7 +12,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { backup, DirectoryStore, initRepository } from '@holdfast/backup';
+import { backup, initRepository } from '@holdfast/backup';
+import { DirectoryStore } from '@holdfast/object-store';
 import { DirectorySource, syncFileSystem } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { writeArchive } from './archive-files.ts';

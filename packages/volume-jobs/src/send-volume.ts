@@ -1,7 +1,8 @@
 /** Sends snapshots of volumes as streams, without a mount. */
 import { compressed } from '@holdfast/archive';
-import { limitStream, ownSurroundings } from '@holdfast/backup';
+import { ownSurroundings } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
+import { limitStream } from '@holdfast/object-store';
 import {
   HoldfastError,
   parseSnapshotName,

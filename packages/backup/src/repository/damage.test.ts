@@ -1,13 +1,13 @@
 import { chmod, link, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectoryStore } from '@holdfast/object-store';
 import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup } from '../backup.ts';
 import { type IndexedPack, indexDocument } from '../format/index-file.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
 import { restore } from '../restore.ts';
-import { DirectoryStore } from '../store/directory.ts';
 import { quickSurroundings } from '../testing/quick-surroundings.ts';
 import { WatchedStore } from '../testing/watched-store.ts';
 import { forget, forgetNamed } from './forget.ts';

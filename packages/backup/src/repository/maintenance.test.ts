@@ -1,6 +1,8 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Store } from '@holdfast/object-store';
+import { DirectoryStore } from '@holdfast/object-store';
 import { HoldfastError } from '@holdfast/protocol';
 import { type ByteRange, DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -8,8 +10,6 @@ import { backup } from '../backup.ts';
 import { HEADER_LENGTH_BYTES } from '../format/pack.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
 import { restore } from '../restore.ts';
-import { DirectoryStore } from '../store/directory.ts';
-import type { Store } from '../store/store.ts';
 import { quickSurroundings } from '../testing/quick-surroundings.ts';
 import { WatchedStore } from '../testing/watched-store.ts';
 import { forget } from './forget.ts';

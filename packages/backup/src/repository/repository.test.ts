@@ -1,8 +1,8 @@
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectoryStore } from '@holdfast/object-store';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { DirectoryStore } from '../store/directory.ts';
 import { initRepository, openRepository } from './repository.ts';
 
 const COST = { N: 1024, r: 8, p: 1 };

@@ -1,4 +1,6 @@
 /** A repository that is open: its key, its config, and the encrypted objects outside packs. */
+
+import type { Store } from '@holdfast/object-store';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import {
   CIPHER_KEY_BYTES,
@@ -22,7 +24,6 @@ import {
 } from '../format/key-slot.ts';
 import { choosePolynomial } from '../format/polynomial.ts';
 import { timeText } from '../format/time.ts';
-import type { Store } from '../store/store.ts';
 import { ownSurroundings, type Surroundings } from './surroundings.ts';
 
 /** Key slots that are tried with a password, as many as restic tries. */

@@ -1,5 +1,5 @@
+import type { PutOptions, Store, StoredObject } from '@holdfast/object-store';
 import type { ByteRange } from '@holdfast/tree';
-import type { PutOptions, Store, StoredObject } from '../store/store.ts';
 
 /** Runs before a step of a store; what it throws, the step throws. */
 export interface StoreWatch {

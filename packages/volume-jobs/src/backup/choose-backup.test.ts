@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectoryStore, initRepository } from '@holdfast/backup';
+import { initRepository } from '@holdfast/backup';
+import { DirectoryStore } from '@holdfast/object-store';
 import { expect, it, onTestFinished } from 'vitest';
 import { backupHost, snapshotTag } from './backup-volume.ts';
 import { chooseBackup, chooseSource } from './choose-backup.ts';

@@ -2,18 +2,16 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { openRepository, ownSurroundings, type Repository } from '@holdfast/backup';
 import {
   azureAccount,
   type Bandwidth,
   bucketAdvice,
   credentialChain,
   limitBandwidth,
-  openRepository,
-  ownSurroundings,
-  type Repository,
   type Store,
   storeAt,
-} from '@holdfast/backup';
+} from '@holdfast/object-store';
 import {
   HoldfastError,
   isRepositoryName,

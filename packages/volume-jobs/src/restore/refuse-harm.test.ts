@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import {
   type BackupSnapshot,
   backup,
-  DirectoryStore,
   initRepository,
   PathFilter,
   type Repository,
 } from '@holdfast/backup';
+import { DirectoryStore } from '@holdfast/object-store';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { RestoreRequest } from '../backup/backup-volume.ts';

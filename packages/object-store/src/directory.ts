@@ -4,8 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { type FileHandle, link, mkdir, open, opendir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange } from '@holdfast/tree';
-import type { Store, StoredObject } from './store.ts';
+import type { ObjectRange, Store, StoredObject } from './store.ts';
 
 const SCRATCH = 'tmp';
 /** Objects whose removal is not synced: a pack that comes back is pruned again, a lock goes stale. */
@@ -42,7 +41,7 @@ async function makeDirectory(path: string): Promise<void> {
   for (let at = path; at.length >= first.length; at = dirname(at)) await syncDirectory(dirname(at));
 }
 
-async function readWhole(file: FileHandle, key: string, range?: ByteRange): Promise<Uint8Array> {
+async function readWhole(file: FileHandle, key: string, range?: ObjectRange): Promise<Uint8Array> {
   const { offset, length } = range ?? { offset: 0, length: (await file.stat()).size };
   const bytes = Buffer.allocUnsafe(length);
   for (let filled = 0; filled < length; ) {
@@ -88,7 +87,7 @@ export class DirectoryStore implements Store {
     }
   }
 
-  async get(key: string, range?: ByteRange): Promise<Uint8Array> {
+  async get(key: string, range?: ObjectRange): Promise<Uint8Array> {
     try {
       const file = await open(join(this.#root, key), 'r');
       try {

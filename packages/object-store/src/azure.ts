@@ -6,12 +6,10 @@
 
 import { createHash, createHmac } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange } from '@holdfast/tree';
-import { storageIdOf } from '../format/ids.ts';
 import type { AzureAccount } from './azure-account.ts';
 import { errorCodeOf, parseContainerListing } from './documents.ts';
 import type { HttpAnswer, HttpRequest } from './http.ts';
-import type { PutOptions, Store, StoredObject } from './store.ts';
+import type { ObjectRange, PutOptions, Store, StoredObject } from './store.ts';
 import {
   type ConnectionOptions,
   checkPrefix,
@@ -19,6 +17,7 @@ import {
   type StoreCall,
   StoreClient,
   type StoreDialect,
+  sha256Of,
 } from './store-client.ts';
 
 /** Which container, where, as whom. */
@@ -151,11 +150,11 @@ export class AzureStore implements Store {
     if (!isThere) throw error;
     if (attempts === 1) return 'exists';
     // Perhaps ours: the answer to an earlier attempt was lost.
-    const there = storageIdOf(await this.get(key, undefined, options.signal));
-    return there === (options.sha256 ?? storageIdOf(bytes)) ? 'created' : 'exists';
+    const there = sha256Of(await this.get(key, undefined, options.signal));
+    return there === (options.sha256 ?? sha256Of(bytes)) ? 'created' : 'exists';
   }
 
-  get(key: string, range?: ByteRange, signal?: AbortSignal): Promise<Uint8Array> {
+  get(key: string, range?: ObjectRange, signal?: AbortSignal): Promise<Uint8Array> {
     return this.#client.get(key, { range, rangeHeader: 'x-ms-range', signal });
   }
 

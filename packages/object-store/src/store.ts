@@ -1,10 +1,14 @@
 /**
- * Where a repository lies: named objects, written once. Keys are relative (`data/ab/abcd…`), made
+ * Named objects, written once. Keys are relative (`data/ab/abcd…`), made
  * of the letters, digits, `-`, `_`, `.` and `/`. Errors: NOT_FOUND, UNREACHABLE, FORBIDDEN, ENOSPC,
  * CORRUPT (fewer bytes than asked for).
  */
 
-import type { ByteRange } from '@holdfast/tree';
+/** Bytes [offset, offset + length) of an object. */
+export interface ObjectRange {
+  readonly offset: number;
+  readonly length: number;
+}
 
 /** An object as a listing shows it. */
 export interface StoredObject {
@@ -19,7 +23,7 @@ export interface PutOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The seam to object stores; test/contracts of this folder hold every implementation to it. */
+/** The seam to object stores; test/contracts/object-stores.test.ts holds every implementation to it. */
 export interface Store {
   /**
    * Writes an object whole or not at all; durable when resolved. 'exists': one of that name was
@@ -27,7 +31,7 @@ export interface Store {
    */
   put(key: string, bytes: Uint8Array, options?: PutOptions): Promise<'created' | 'exists'>;
   /** All bytes, or exactly those of the range. */
-  get(key: string, range?: ByteRange, signal?: AbortSignal): Promise<Uint8Array>;
+  get(key: string, range?: ObjectRange, signal?: AbortSignal): Promise<Uint8Array>;
   /** Bytes of an object; `undefined` when there is none. */
   size(key: string, signal?: AbortSignal): Promise<number | undefined>;
   /** Every object below a folder (`data/`), in any order. */

@@ -1,6 +1,6 @@
 /** Calls an object store over HTTP: signs requests, repeats them, and names refusals. */
+import { createHash } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange } from '@holdfast/tree';
 import { type HttpAnswer, HttpClient, type HttpOptions, type HttpRequest } from './http.ts';
 import { saysFull } from './lack-of-space.ts';
 import { proxyFromEnvironment } from './proxy.ts';
@@ -11,6 +11,7 @@ import {
   TransientError,
   withRetry,
 } from './retry.ts';
+import type { ObjectRange } from './store.ts';
 
 /** How to connect to a store, and how patiently. */
 export interface ConnectionOptions {
@@ -95,7 +96,7 @@ export class StoreClient {
       rangeHeader,
       signal,
     }: {
-      readonly range: ByteRange | undefined;
+      readonly range: ObjectRange | undefined;
       readonly rangeHeader: string;
       readonly signal: AbortSignal | undefined;
     },
@@ -168,6 +169,11 @@ export class StoreClient {
   }
 }
 
+/** The SHA-256 of some bytes, in hex. */
+export function sha256Of(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex');
+}
+
 /** The base of a store's addresses: BAD_CONFIG when the endpoint is no URL. */
 export function endpointUrl(endpoint: string): URL {
   const url = URL.parse(endpoint);
@@ -182,7 +188,7 @@ export function checkPrefix(prefix: string): string {
 }
 
 /** The bytes of a range out of an answer. CORRUPT when the object ends before. */
-function bytesOfRange({ status, body }: HttpAnswer, range: ByteRange, key: string): Uint8Array {
+function bytesOfRange({ status, body }: HttpAnswer, range: ObjectRange, key: string): Uint8Array {
   // A store that knows no ranges sends everything.
   const end = range.offset + range.length;
   const part = status === 206 ? body : body.subarray(range.offset, end);

@@ -4,14 +4,12 @@
  */
 
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange } from '@holdfast/tree';
 import { AwsV4Signer } from 'aws4fetch';
-import { storageIdOf } from '../format/ids.ts';
 import { type CredentialSource, credentialChain } from './credentials.ts';
 import { errorCodeOf, parseBucketListing } from './documents.ts';
 import type { HttpAnswer, HttpRequest } from './http.ts';
 import { withSpaceAdvice } from './lack-of-space.ts';
-import type { PutOptions, Store, StoredObject } from './store.ts';
+import type { ObjectRange, PutOptions, Store, StoredObject } from './store.ts';
 import {
   type ConnectionOptions,
   checkPrefix,
@@ -19,6 +17,7 @@ import {
   type StoreCall,
   StoreClient,
   type StoreDialect,
+  sha256Of,
 } from './store-client.ts';
 
 /** Which bucket, where, as whom. */
@@ -40,7 +39,7 @@ interface ObjectToPut extends PutOptions {
   readonly sha256: string;
 }
 
-const EMPTY_SHA256 = storageIdOf(new Uint8Array(0));
+const EMPTY_SHA256 = sha256Of(new Uint8Array(0));
 const TRANSIENT_STATUS: ReadonlySet<number> = new Set([408, 409, 425, 429, 500, 502, 503, 504]);
 
 class S3Dialect implements StoreDialect {
@@ -102,7 +101,9 @@ export class S3Store implements Store {
     bytes: Uint8Array,
     options: PutOptions = {},
   ): Promise<'created' | 'exists'> {
-    const object = { ...options, sha256: options.sha256 ?? storageIdOf(bytes), key, bytes };
+    const object = { ...options, sha256: options.sha256 ?? sha256Of(bytes), key, bytes };
+    // Some stores, such as Garage, accept `If-None-Match` and overwrite all the same. Nothing in their answer shows that.
+    if ((await this.size(key, options.signal)) !== undefined) return 'exists';
     try {
       return await this.#put(object, !this.#isUnconditional);
     } catch (error) {
@@ -112,7 +113,6 @@ export class S3Store implements Store {
 
   async #put(object: ObjectToPut, isConditional: boolean): Promise<'created' | 'exists'> {
     const { key, bytes, sha256, signal } = object;
-    if (!isConditional && (await this.size(key, signal)) !== undefined) return 'exists';
     let attempts = 0;
     const call: StoreCall = {
       method: 'PUT',
@@ -126,7 +126,7 @@ export class S3Store implements Store {
     const answer = await this.#client.call(call, () => attempts++);
     if (answer.status === 412) {
       // Perhaps ours: the answer to an earlier attempt was lost.
-      const isOurs = attempts > 1 && storageIdOf(await this.get(key)) === sha256;
+      const isOurs = attempts > 1 && sha256Of(await this.get(key)) === sha256;
       return isOurs ? 'created' : 'exists';
     }
     if (answer.status < 300) return 'created';
@@ -137,7 +137,7 @@ export class S3Store implements Store {
     return result;
   }
 
-  get(key: string, range?: ByteRange, signal?: AbortSignal): Promise<Uint8Array> {
+  get(key: string, range?: ObjectRange, signal?: AbortSignal): Promise<Uint8Array> {
     return this.#client.get(key, { range, rangeHeader: 'range', signal });
   }
 

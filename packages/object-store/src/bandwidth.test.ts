@@ -1,5 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { ownSurroundings } from '../repository/surroundings.ts';
 import { limitBandwidth, limitStream } from './bandwidth.ts';
 import type { Store } from './store.ts';
 
@@ -48,7 +48,10 @@ describe('a limit of bandwidth', () => {
     );
     expect(nowMs).toBe(250);
     const stopped = AbortSignal.abort(new Error('stopped'));
-    const real = { nowMs: () => 0, sleep: ownSurroundings().sleep };
+    const real = {
+      nowMs: () => 0,
+      sleep: (ms: number, signal?: AbortSignal) => delay(ms, undefined, signal && { signal }),
+    };
     const late = limitStream(chunks(), 1, real, stopped);
     await late.next(); // what is sent first has nothing to wait for
     await expect(late.next()).rejects.toThrow('aborted');

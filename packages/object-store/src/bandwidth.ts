@@ -1,7 +1,7 @@
 /** Limits how fast a store sends and fetches, so that backups leave space for other traffic. */
-import type { ByteRange } from '@holdfast/tree';
+
 import { RateLimiter } from '@holdfast/waiting';
-import type { PutOptions, Store, StoredObject } from './store.ts';
+import type { ObjectRange, PutOptions, Store, StoredObject } from './store.ts';
 
 /** Bytes per second; absent: no limit. */
 export interface Bandwidth {
@@ -38,7 +38,7 @@ export function limitBandwidth(
       await toSend(bytes.length, options?.signal);
       return store.put(key, bytes, options);
     },
-    get: async (key: string, range?: ByteRange, signal?: AbortSignal) => {
+    get: async (key: string, range?: ObjectRange, signal?: AbortSignal) => {
       await toFetch(range?.length ?? 0, signal);
       const bytes = await store.get(key, range, signal);
       // Without a range the length is known only now: who comes next waits for it.

@@ -1,0 +1,19 @@
+export { type AzureOptions, AzureStore } from './azure.ts';
+export { type AzureAccount, azureAccount } from './azure-account.ts';
+export {
+  type Bandwidth,
+  type BandwidthSurroundings,
+  limitBandwidth,
+  limitStream,
+} from './bandwidth.ts';
+export {
+  type CredentialSource,
+  credentialChain,
+  fixedCredentials,
+  type S3Credentials,
+} from './credentials.ts';
+export { DirectoryStore } from './directory.ts';
+export { bucketAdvice, type PlacedOptions, storeAt } from './place.ts';
+export { RETRY_POLICY, type RetryPolicy, type RetrySurroundings } from './retry.ts';
+export { type S3Options, S3Store } from './s3.ts';
+export type { PutOptions, Store, StoredObject } from './store.ts';
