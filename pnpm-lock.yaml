@@ -207,6 +207,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/encryption':
+        specifier: workspace:*
+        version: link:../encryption
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
@@ -415,6 +418,21 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
+  packages/encryption:
+    dependencies:
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      koffi:
+        specifier: 'catalog:'
+        version: 3.3.4
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+
   packages/fuse-mount:
     dependencies:
       '@holdfast/client':
@@ -462,6 +480,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/encryption':
+        specifier: workspace:*
+        version: link:../encryption
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
@@ -513,6 +534,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/encryption':
+        specifier: workspace:*
+        version: link:../encryption
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history

@@ -35,6 +35,8 @@ services:
     environment:
       - HOLDFAST_JOIN_TOKEN
       - HOLDFAST_JOIN_PEER
+      - HOLDFAST_KEY_FILE
+      - HOLDFAST_KEY_COMMAND
       - HOLDFAST_NAME
       - HOLDFAST_ADDRESS
       - HOLDFAST_PORT

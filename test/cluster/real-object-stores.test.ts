@@ -35,13 +35,13 @@ describe('backups in a real object store', () => {
       };
       const name = kind.name.toLowerCase();
       const file = join(await cluster.volume(name), 'file');
-      await done('backup', 'init');
+      await done('backup', 'repo', 'init');
       const bytes = randomBytes(3 * 2 ** 20);
       for (const content of [randomBytes(2 ** 20), bytes]) {
         writeFileSync(file, content);
         await done('backup', 'create', name);
       }
-      expect((await here('backup', 'init')).status).not.toBe(0);
+      expect((await here('backup', 'repo', 'init')).status).not.toBe(0);
       await done('backup', 'forget', '--keep-last', '1');
       await done('backup', 'prune');
       await done('backup', 'verify', '--read-data');

@@ -132,7 +132,8 @@ async function keepsTheContract(store: Store, { isConditional = true } = {}): Pr
   await store.delete('data/ab/abc');
   expect(await listed(store, 'data/')).toEqual(all.slice(1));
   const puts = await Promise.all(Array.from({ length: 4 }, () => store.put('same', bytes)));
-  if (isConditional) expect(puts.toSorted()).toEqual(['created', 'exists', 'exists', 'exists']);
+  const winners = puts.filter((outcome) => outcome === 'created').length;
+  expect(isConditional ? [1] : [1, 2, 3, 4]).toContain(winners);
   expect(Buffer.from(await store.get('same'))).toEqual(bytes);
 }
 

@@ -67,6 +67,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   fsck: async () => (await import('./commands/fsck.ts')).addFsck,
   ui: async () => (await import('./commands/ui.ts')).addUi,
   token: async () => (await import('./commands/token.ts')).addToken,
+  key: async () => (await import('./commands/key.ts')).addKey,
   certificate: async () => (await import('./commands/certificate.ts')).addCertificate,
   stats: async () => (await import('./commands/stats.ts')).addStats,
   bench: async () => (await import('./commands/bench.ts')).addBench,

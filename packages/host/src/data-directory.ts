@@ -58,7 +58,7 @@ function hex(value: number): string {
   return value.toString(16).padStart(2, '0');
 }
 
-/** Throws what a host that is no member is told: CONFLICT when it has lost its data, UNREACHABLE when it is new. */
+/** Throws what a host that is no member is told: CONFLICT when it has lost its data, EACCES when that is locked, UNREACHABLE when it is new. */
 export async function refuseNonMember(dataDirectory: string): Promise<never> {
   const { refuseLostMember } = await import('@holdfast/node');
   await refuseLostMember(dataDirectory);
@@ -66,7 +66,9 @@ export async function refuseNonMember(dataDirectory: string): Promise<never> {
   throw new HoldfastError('UNREACHABLE', noClusterIn(dataDirectory));
 }
 
-/** Resolves on a host that belongs to a cluster. On any other, it throws like {@link refuseNonMember}. */
+/** Resolves on a host that belongs to a cluster, and unlocks its data if need be. On any other, it throws like {@link refuseNonMember}. */
 export async function requireMember(dataDirectory: string): Promise<void> {
+  if (isMember(dataDirectory)) return;
+  await (await import('@holdfast/encryption')).unlockDirectory(dataDirectory);
   if (!isMember(dataDirectory)) await refuseNonMember(dataDirectory);
 }

@@ -69,6 +69,7 @@ import { SpaceSurvey } from './space/space-survey.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
 import { HealthMetrics, type HealthMetricsParts } from './status/health-metrics.ts';
+import { hostEncryption } from './status/host-encryption.ts';
 import type { HostPart } from './status/host-parts.ts';
 import { LeftVolumesWatch } from './status/left-volumes-watch.ts';
 import { observePeer } from './status/metrics.ts';
@@ -275,6 +276,7 @@ async function serve(
     leftVolumes: (countMax: number) => left.status(countMax),
     space: () => store.space(),
     diskFailure: () => store.failure,
+    encryption: hostEncryption(config.dataDirectory),
     refusal: () => heartbeat?.refusal,
     silences: () => liveness.silences(),
     schedules: () => schedules.status(),

@@ -3,10 +3,11 @@ import { hostPortForShell } from '@holdfast/protocol';
 import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { encryptIfAsked, type KeyOptions, withKeyOptions } from '../key-options.ts';
 import { parseCount } from '../sizes.ts';
 
 /** Options of `init` and, for the most part, of `join`. */
-export interface PeerCommandOptions {
+export interface PeerCommandOptions extends KeyOptions {
   readonly name?: string;
   readonly address?: string;
   readonly port?: number;
@@ -15,7 +16,7 @@ export interface PeerCommandOptions {
 
 /** Adds the options that describe a new peer. */
 export function withPeerOptions(command: Command): Command {
-  return command
+  return withKeyOptions(command, "encrypt this host's data")
     .option('--name <name>', "the peer's name in the cluster (default: this host's name)")
     .option(
       '--address <host>',
@@ -52,6 +53,7 @@ async function initHere(command: Command, options: PeerCommandOptions): Promise<
   await checkDataOption(command);
   const { initCluster, refuseLostMember } = await import('@holdfast/node');
   await refuseLostMember(dataDirectory);
+  await encryptIfAsked(dataDirectory, options);
   const made = await initCluster({ dataDirectory, ...peerFields(options) });
   output.result(made, () => [
     `cluster ${made.clusterId} begun in ${dataDirectory}; start this peer with 'holdfast run', unless a service or a container does`,

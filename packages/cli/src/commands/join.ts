@@ -2,6 +2,7 @@ import type { JoinResult } from '@holdfast/node';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
+import { encryptIfAsked } from '../key-options.ts';
 import {
   checkDataOption,
   type PeerCommandOptions,
@@ -71,6 +72,7 @@ export async function joinHere(
       'no peer given; name one with --peer HOST:PORT or HOLDFAST_JOIN_PEER',
     );
   await checkDataOption(command);
+  await encryptIfAsked(dataDirectory, options);
   const { joinCluster } = await import('@holdfast/node');
   return joinCluster({
     dataDirectory,

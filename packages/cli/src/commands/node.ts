@@ -6,6 +6,7 @@ import type { RunningPeer, ShownStatus } from '@holdfast/node';
 import { type Command, Option } from 'commander';
 import { buildLines } from '../build-lines.ts';
 import { contextOf } from '../context.ts';
+import { awaitKey } from '../key-options.ts';
 import { addDrain, findPeer } from './node-drain.ts';
 import { addReplace } from './node-replace.ts';
 import { nodeLines } from './status.ts';
@@ -46,6 +47,7 @@ export function addNode(program: Command): void {
     const { dataDirectory } = contextOf(command);
     const hostParts = receivePartReports();
     const { loadConfig, refuseLostMember, startPeer } = await import('@holdfast/node');
+    await awaitKey(dataDirectory);
     await refuseLostMember(dataDirectory);
     // Before anything is served: from then on the host has something to lose.
     if (options['hostNote'] === true) await keepHostNote(dataDirectory);

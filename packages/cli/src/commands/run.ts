@@ -20,6 +20,7 @@ import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { type UiOptions, uiArguments, withUiOptions } from '../dashboard-options.ts';
+import { awaitKey } from '../key-options.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
 import { parseUsers } from '../mount-users.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
@@ -115,8 +116,9 @@ async function runHost(
     });
   };
   // Before the larger modules are loaded: when the host boots, Docker waits for this socket.
-  let front = existsSync(driverStateDirectory(dataDirectory)) ? await openFront() : undefined;
+  let front = (await mayHaveServed(dataDirectory)) ? await openFront() : undefined;
   try {
+    await awaitKey(dataDirectory);
     const [{ mendIdentity }, { loadIdentity, loadMember }, { joinFromEnvironment }] =
       await Promise.all([
         import('@holdfast/node'),
@@ -141,6 +143,12 @@ async function runHost(
   } finally {
     front?.close();
   }
+}
+
+/** Whether Docker may know the driver. A locked directory does not tell. */
+async function mayHaveServed(dataDirectory: string): Promise<boolean> {
+  if (existsSync(driverStateDirectory(dataDirectory))) return true;
+  return (await import('@holdfast/encryption/locked')).isLocked(dataDirectory);
 }
 
 function report(event: string, fields: Record<string, unknown>): void {

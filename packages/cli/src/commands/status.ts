@@ -101,6 +101,7 @@ export function statusLines(status: ShownStatus): string[] {
         String(shard.applied),
       ]),
     ),
+    ...encryptionLines(status.nodes),
     ...buildLines(status.builds),
     ...scheduleLines(status),
     ...backupLines(status, Date.now()),
@@ -108,6 +109,16 @@ export function statusLines(status: ShownStatus): string[] {
     ...restoreLines(status),
     ...trashLines(status),
   ];
+}
+
+/** Nothing where no host is encrypted. */
+function encryptionLines(nodes: readonly ShownPeer[]): string[] {
+  if (nodes.every(({ encryption }) => encryption === undefined)) return [];
+  const states = nodes.map(
+    ({ name, space, encryption }) =>
+      `${name} ${encryption ?? (space === undefined ? 'unknown' : 'none')}`,
+  );
+  return ['', `encryption at rest: ${states.join(', ')}`];
 }
 
 function workLine({ message, done, leftMs }: ShownStatus['work'][number]): string {

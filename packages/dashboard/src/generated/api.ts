@@ -3995,6 +3995,11 @@ export interface components {
             };
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
+            /**
+             * @description what encrypts all its data
+             * @enum {string}
+             */
+            encryption?: "fscrypt" | "luks";
         };
         ShardStatusInput: {
             shard: number;
@@ -4946,6 +4951,11 @@ export interface components {
             };
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
+            /**
+             * @description what encrypts all its data
+             * @enum {string}
+             */
+            encryption?: "fscrypt" | "luks";
         };
         ShardStatus: {
             shard: number;

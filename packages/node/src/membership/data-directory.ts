@@ -10,6 +10,7 @@ import {
   readIfPresent,
   writeDurably,
 } from '@holdfast/durable';
+import { refuseLocked } from '@holdfast/encryption/locked';
 import { checkDataVersion, HoldfastError, LIMITS } from '@holdfast/protocol';
 import { Level } from 'level';
 
@@ -41,9 +42,10 @@ export function checkSocketPath(path: string): void {
 
 /**
  * Whether the directory is there and of this or an older format. Throws NEWER_FORMAT, CONFLICT when
- * it holds something else, EACCES when it cannot be read. Changes nothing.
+ * it holds something else, EACCES when it is locked or cannot be read. Changes nothing.
  */
 export async function inspectDirectory(path: string): Promise<'absent' | 'empty' | 'ours'> {
+  refuseLocked(path);
   const names = await namesIn(path);
   if (names === undefined) return 'absent';
   const version = await readIfPresent(join(path, DATA_NAMES.version));

@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { makeDirectory, readIfPresent, writeDurably } from '@holdfast/durable';
+import { refuseLocked } from '@holdfast/encryption/locked';
 import { HoldfastError, hostPortForShell } from '@holdfast/protocol';
 import { DEFAULT_PORT } from '@holdfast/rpc';
 import { z } from 'zod';
@@ -67,13 +68,14 @@ function joinOptions({ name, role, settings }: Identity): string[] {
 
 /**
  * Throws CONFLICT, with what to do, when the host was a member with this data directory, which has no
- * identity any more. Only an operator knows whether that disk is lost or not mounted.
+ * identity any more. Only an operator knows whether that disk is lost or not mounted. Throws EACCES when it is locked.
  */
 export async function refuseLostMember(
   dataDirectory: string,
   notes = NOTES_DIRECTORY,
 ): Promise<void> {
   if (existsSync(join(dataDirectory, DATA_NAMES.identity))) return;
+  refuseLocked(dataDirectory);
   const path = notePath(dataDirectory, notes);
   const text = await readIfPresent(path);
   if (text === undefined) return;

@@ -6,6 +6,7 @@ import { StoppedStore, type StoppedStoreOptions } from '@holdfast/chunk-store';
 import { readStoppedLog, type StoppedLog } from '@holdfast/consensus';
 import { ignoreMissing, readIfPresent } from '@holdfast/durable';
 import { tryReadLock } from '@holdfast/durable/read-lock';
+import { unlockDirectory } from '@holdfast/encryption';
 import {
   type ClusterMap,
   checkDataVersion,
@@ -45,8 +46,9 @@ export class StoppedDirectory {
     this.#lock = parts.lock;
   }
 
-  /** Throws NOT_FOUND or BAD_REQUEST for what is no data directory, DIRECTORY_IN_USE, NEWER_FORMAT. */
+  /** Throws NOT_FOUND or BAD_REQUEST for what is no data directory, DIRECTORY_IN_USE, NEWER_FORMAT, EACCES (locked). */
   static async open(path: string): Promise<StoppedDirectory> {
+    await unlockDirectory(path);
     await checkDirectory(path);
     const lock = await open(join(path, DATA_NAMES.lock, 'LOCK'), 'r').catch(ignoreMissing);
     try {

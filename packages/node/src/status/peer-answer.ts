@@ -1,6 +1,7 @@
 /** Tells other peers how this one is. */
 import type { StoreSpace } from '@holdfast/chunk-store';
 import type { ShardHost } from '@holdfast/consensus';
+import type { Encryption } from '@holdfast/encryption';
 import {
   type CopyGoal,
   type CopyProgress,
@@ -84,6 +85,8 @@ export interface PeerCondition {
   readonly copies: readonly CopyProgress[];
   /** Why its chunk store takes nothing any more. */
   readonly diskFailure?: string;
+  /** What encrypts all its data. Absent if some of it is not encrypted. */
+  readonly encryption?: Exclude<Encryption, 'none'>;
 }
 
 type ShardParts = Pick<StatusParts, 'host' | 'map' | 'self'>;
@@ -192,6 +195,7 @@ export interface ConditionSource {
   readonly repairMeter: RepairMeter;
   readonly space: () => Promise<StoreSpace>;
   readonly diskFailure: () => HoldfastError | undefined;
+  readonly encryption: () => Encryption;
   /** See HeartbeatSender.refusal. */
   readonly refusal: () => HoldfastError | undefined;
   readonly silences: () => readonly PeerSilence[];
@@ -233,6 +237,7 @@ export async function answerHere(
   const epoch = parts.map.current?.epoch ?? 0;
   const trash = source.trash();
   const failure = source.diskFailure()?.message;
+  const encryption = source.encryption();
   const repair = source.repair();
   const repairProgress = source.repairMeter.note(repair.behindPartitions, performance.now());
   const here = shardStatuses(parts);
@@ -260,6 +265,7 @@ export async function answerHere(
             metadata: parts.stateGuard.condition(),
             copies: isBrief ? [] : source.copies(),
             ...(failure && { diskFailure: failure }),
+            ...(encryption !== 'none' && { encryption }),
           },
         }),
     ...(diskSpace === undefined ? {} : { leaderDiskSpace: diskSpace }),

@@ -232,6 +232,7 @@ const NODE_STATUS = z
       .optional()
       .describe('of one that is emptied: what others are still to get'),
     diskFailure: z.string().optional().describe('why its chunk store takes nothing any more'),
+    encryption: z.enum(['fscrypt', 'luks']).optional().describe('what encrypts all its data'),
   })
   .describe('what nobody could tell is absent')
   .meta({ id: 'NodeStatus' });

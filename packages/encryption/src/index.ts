@@ -1,0 +1,9 @@
+export {
+  changeKey,
+  type Encryption,
+  encryptDirectory,
+  encryptionOf,
+  unlockDirectory,
+  untilUnlocked,
+} from './encrypted-directory.ts';
+export { type KeySource, keySourceIn } from './key-source.ts';
