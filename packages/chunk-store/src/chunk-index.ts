@@ -71,6 +71,9 @@ export interface IndexedBatch {
   readonly end: number;
 }
 
+/** Places that are read at a time. */
+const PAGE = 256;
+
 const CHUNK = 'c/';
 const MARKER = 'g/';
 const SCANNED = 's/';
@@ -107,6 +110,8 @@ type Change =
  * seal, and each change carries the tally of all that is stored after it.
  */
 export class ChunkIndex {
+  /** A file on the disk of the segments: see unlessBadSector. */
+  readonly witness: string;
   readonly #directory: string;
   readonly #level: Level<string, Uint8Array>;
   /** A change failed. Level takes no more until it is opened again, which needs space. */
@@ -120,28 +125,24 @@ export class ChunkIndex {
   #isReopening = false;
   #isClosed = false;
 
-  private constructor(directory: string, level: Level<string, Uint8Array>) {
+  private constructor(directory: string, level: Level<string, Uint8Array>, witness: string) {
+    this.witness = witness;
     this.#directory = directory;
     this.#level = level;
   }
 
   /** Throws DIRECTORY_IN_USE too. */
-  static async open(directory: string): Promise<ChunkIndex> {
+  static async open(directory: string, witness = join(directory, 'CURRENT')): Promise<ChunkIndex> {
     const problem = await findDamagedTable(directory);
     if (problem !== undefined) throw indexFailure(new Error(problem));
     try {
       const level = await openDurableLevel<string, Uint8Array>(directory, {
         valueEncoding: 'view',
       });
-      return new ChunkIndex(directory, level);
+      return new ChunkIndex(directory, level, witness);
     } catch (cause) {
       throw cause instanceof HoldfastError ? cause : await meaningOfFailure(directory, cause);
     }
-  }
-
-  /** See unlessBadSector. */
-  get witness(): string {
-    return join(this.#directory, 'CURRENT');
   }
 
   /** Throws OVERLOADED while it is opened again. */
@@ -397,6 +398,15 @@ export class ChunkIndex {
     const found: [ChunkId, ChunkPlace][] = [];
     for await (const entry of this.#entries<ChunkPlace>(CHUNK, range)) found.push(entry);
     return found;
+  }
+
+  /** All chunks after an id, a page at a time: an iterator of level would keep all that is deleted meanwhile. */
+  async *pages(after: ChunkId | '' = ''): AsyncGenerator<readonly [ChunkId, ChunkPlace][]> {
+    let page = await this.after(after, PAGE);
+    while (page.length > 0) {
+      yield page;
+      page = await this.after(page.at(-1)?.[0] ?? '', PAGE);
+    }
   }
 
   /** Every marker. */

@@ -248,7 +248,7 @@ export class Compaction {
         const bytes =
           length === 0
             ? new Uint8Array()
-            : await files.use(segment, (file) => readChecked(file, stored, { offset: 0, length }));
+            : await files.read(segment, (file) => readChecked(file, stored, { offset: 0, length }));
         if (bytes === undefined) return; // rotted since the scan: it stays, and keeps its segment
         const copies = index.get(head.chunk)?.copies ?? head.copies;
         await writer.append({ head: { ...head, copies }, bytes, movedFrom: segment });

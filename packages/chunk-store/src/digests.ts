@@ -57,6 +57,8 @@ export class PartitionDigests {
   readonly #changedAt = new Float64Array(PARTITION_COUNT);
   #version = 0;
   #total = 0;
+  /** The digests of which these are a part. */
+  #sum: PartitionDigests | undefined;
 
   /** Grows with every change; 0 for a store that never had a chunk since it was opened. */
   get version(): number {
@@ -73,6 +75,23 @@ export class PartitionDigests {
     if (copiesBefore === copies) return;
     if (copiesBefore !== undefined) this.#toggle(chunk, copiesBefore, -1);
     if (copies !== undefined) this.#toggle(chunk, copies, 1);
+  }
+
+  /** Adds the digests of one disk, and follows their changes. The answer takes them out again. */
+  include(part: PartitionDigests): () => void {
+    this.#addAll(part, 1);
+    part.#sum = this;
+    return () => {
+      part.#sum = undefined;
+      this.#addAll(part, -1);
+    };
+  }
+
+  #addAll(part: PartitionDigests, sign: 1 | -1): void {
+    for (const partition of part.nonEmpty()) {
+      for (const [copies, count, high, low] of part.byCopies(partition))
+        this.#add(partition, copies, { count: sign * count, high, low });
+    }
   }
 
   of(partition: PartitionId): Digest {
@@ -117,13 +136,17 @@ export class PartitionDigests {
       high = mixed(high ^ word);
       low = mixed((low + Math.imul(word, 0x2c1b3c6d)) | 0);
     }
-    const counted = copies > COPIES_MAX ? 0 : copies;
-    const table = this.#byCopies.get(counted) ?? new DigestTable();
-    this.#byCopies.set(counted, table);
-    table.add(partition, { count, high, low });
-    this.#all.add(partition, { count, high, low });
-    this.#total += count;
+    this.#add(partition, copies > COPIES_MAX ? 0 : copies, { count, high, low });
+  }
+
+  #add(partition: PartitionId, copies: number, digest: Digest): void {
+    const table = this.#byCopies.get(copies) ?? new DigestTable();
+    this.#byCopies.set(copies, table);
+    table.add(partition, digest);
+    this.#all.add(partition, digest);
+    this.#total += digest.count;
     this.#changedAt[partition] = ++this.#version;
+    if (this.#sum !== undefined) this.#sum.#add(partition, copies, digest);
   }
 }
 

@@ -52,6 +52,15 @@ interface Look {
   readonly appendedBytes: number;
 }
 
+const NO_LOOK: Look = {
+  atMs: 0,
+  totalBytes: 0,
+  diskFreeBytes: 0,
+  rootBytes: 0,
+  freeBytes: 0,
+  appendedBytes: 0,
+};
+
 interface FreeSpaceParts {
   readonly files: SegmentFiles;
   readonly space: SegmentSpace;
@@ -97,7 +106,25 @@ export class FreeSpace {
 
   /** See {@link StoreDisk}. */
   async disk(): Promise<StoreDisk> {
-    const look = await this.#recentLook();
+    return this.#diskBy(await this.#recentLook());
+  }
+
+  /** As {@link space}, by the last look at the disk and what was written since. All is 0 before the first look. */
+  get lastSpace(): StoreSpace {
+    return this.#spaceBy(this.#look ?? NO_LOOK);
+  }
+
+  /** The same for {@link disk}. */
+  get lastDisk(): StoreDisk {
+    return this.#diskBy(this.#look ?? NO_LOOK);
+  }
+
+  /** Whether space is set aside for a holder now. */
+  hasShare(holder: string): boolean {
+    return this.#promised.has(holder);
+  }
+
+  #diskBy(look: Look): StoreDisk {
     const { space } = this.#parts;
     const { freeBytes } = this.#spaceBy(look);
     const liveBytes = Math.max(0, space.liveBytes - space.markerBytes);

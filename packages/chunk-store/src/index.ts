@@ -1,7 +1,11 @@
 export type { CopyCondition } from './copy-check.ts';
 export { type CopiesDigest, type Digest, mixed } from './digests.ts';
+export { readDiskList } from './disks/disk-list.ts';
+export { markerPath, segmentsPath } from './disks/disk-marker.ts';
+export { DiskSet } from './disks/disk-set.ts';
 export type { StoreDisk, StoreSpace } from './free-space.ts';
 export { ChunkMetrics } from './metrics.ts';
+export type { PeerStore } from './peer-store.ts';
 export { recordBytes } from './record.ts';
 export { isSegmentName } from './segment-files.ts';
 export {
@@ -12,5 +16,5 @@ export {
   type Verified,
 } from './service.ts';
 export type { ReservationLimits } from './space-reservations.ts';
-export { StoppedStore, type StoppedStoreOptions } from './stopped-store.ts';
+export { type StoppedDisk, StoppedStore, type StoppedStoreOptions } from './stopped-store.ts';
 export { ChunkStore, type ListedChunk } from './store.ts';

@@ -72,7 +72,7 @@ export class ChunkMetrics {
     gauge('holdfast_chunks_damaged', 'Chunks whose copy here is bad', source.damagedChunks);
     gauge(
       'holdfast_chunks_disk_failed',
-      '1 after a write or flush of chunks failed: none is written until the peer is started again',
+      '1 while a disk of this peer has failed, hangs or is missing',
       () => (source.isFailed() ? 1 : 0),
     );
     gauge(

@@ -17,7 +17,7 @@ export class RecordReader {
   async bytes(place: ChunkPlace, offset: number, length: number): Promise<Uint8Array | undefined> {
     const chunk = { ...place, offset: place.offset + RECORD_ALIGNMENT };
     try {
-      return await this.#files.use(place.segment, (file) =>
+      return await this.#files.read(place.segment, (file) =>
         readChecked(file, chunk, { offset, length }),
       );
     } catch (error) {
@@ -30,7 +30,7 @@ export class RecordReader {
   async unlessLost(place: ChunkPlace, witness: string): Promise<Uint8Array | undefined> {
     const chunk = { ...place, offset: place.offset + RECORD_ALIGNMENT };
     const all = { offset: 0, length: place.length };
-    const read = () => this.#files.use(place.segment, (file) => readChecked(file, chunk, all));
+    const read = () => this.#files.read(place.segment, (file) => readChecked(file, chunk, all));
     const bytes = await unlessBadSector(read, witness).catch((error) => {
       refuseWithheld(error);
       return ignoreMissing(error);
@@ -42,7 +42,7 @@ export class RecordReader {
   async isSound(chunk: ChunkId, place: ChunkPlace): Promise<boolean> {
     const head = Buffer.alloc(RECORD_ALIGNMENT);
     try {
-      await this.#files.use(place.segment, (file) =>
+      await this.#files.read(place.segment, (file) =>
         file.read(head, 0, RECORD_ALIGNMENT, place.offset),
       );
     } catch (error) {

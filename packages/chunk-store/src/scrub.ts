@@ -7,9 +7,6 @@ import { recordBytes } from './record.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { SegmentSpace } from './segment-space.ts';
 
-/** Places that are read from the index at a time. */
-const PAGE = 256;
-
 /** What {@link Scrub} works with. */
 export interface ScrubParts {
   readonly index: ChunkIndex;
@@ -80,14 +77,9 @@ export class Scrub {
     await index.noteScrubbed('');
   }
 
-  /** A page at a time: an iterator of level would keep all that is deleted meanwhile. */
   async *#places(): AsyncGenerator<[ChunkId, ChunkPlace]> {
     const { index } = this.#parts;
-    let page = await index.after(index.scrubbed, PAGE);
-    while (page.length > 0) {
-      yield* page;
-      page = await index.after(page.at(-1)?.[0] ?? '', PAGE);
-    }
+    for await (const page of index.pages(index.scrubbed)) yield* page;
   }
 
   #bytesPerSecond(): number {

@@ -6,6 +6,7 @@ import { ignoreMissing } from '@holdfast/durable';
 import { DirectWriter } from '@holdfast/durable/direct-writer';
 import { dropCachedPages } from '@holdfast/durable/page-cache';
 import { preallocate } from '@holdfast/durable/preallocate';
+import { Semaphore } from '@holdfast/waiting';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 
 const NAME = /^segment-(\d{8})$/;
@@ -28,9 +29,11 @@ export class SegmentFiles {
   /** In order of last use. */
   readonly #open = new Map<number, OpenSegment>();
   readonly #direct = new DirectWriter();
+  readonly #readers: Semaphore | undefined;
 
-  /** `reserveBytes`: what stays free on the disk when space for a segment is set aside. */
-  constructor(directory: string, openMax: number, reserveBytes = 0) {
+  /** `reserveBytes`: what stays free on the disk when space for a segment is set aside. `readThreads`: see {@link read}. */
+  constructor(directory: string, openMax: number, reserveBytes = 0, readThreads?: number) {
+    this.#readers = readThreads === undefined ? undefined : new Semaphore(readThreads);
     this.#directory = directory;
     this.#openMax = openMax;
     this.#reserveBytes = reserveBytes;
@@ -52,7 +55,7 @@ export class SegmentFiles {
 
   /** Bytes of a segment's file; undefined when it does not exist. */
   async sizeOf(segment: number): Promise<number | undefined> {
-    return (await stat(this.path(segment)).catch(ignoreMissing))?.size;
+    return (await this.#asReader(() => stat(this.path(segment)).catch(ignoreMissing)))?.size;
   }
 
   /** Makes a segment with space set aside where the file system can; durable with its name. */
@@ -97,6 +100,15 @@ export class SegmentFiles {
   async write(segment: number, parts: Uint8Array[], offset: number): Promise<number> {
     const direct = await this.#direct.write(this.path(segment), parts, offset);
     return direct ?? (await this.use(segment, (file) => file.writev(parts, offset))).bytesWritten;
+  }
+
+  /** As {@link use}, for reads: only so many run at a time, so that a disk that hangs does not take all threads. */
+  read<T>(segment: number, work: (file: FileHandle) => Promise<T>): Promise<T> {
+    return this.#asReader(() => this.use(segment, work));
+  }
+
+  #asReader<T>(work: () => Promise<T>): Promise<T> {
+    return this.#readers === undefined ? work() : this.#readers.run(work);
   }
 
   /** Works with a segment's file, which stays open meanwhile. */

@@ -15,8 +15,8 @@ import { nothing, shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { DigestRow } from './digests.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
+import type { PeerStore } from './peer-store.ts';
 import { ReadGate } from './read-gate.ts';
-import type { ChunkStore } from './store.ts';
 
 /** Chunks of one listing, and that one call names. */
 const LIST_COUNT_MAX = 10_000;
@@ -93,7 +93,7 @@ const NO_RULES: ChunkRules = { epoch: () => 0, admit: () => {}, givenUp: () => {
 /** Serves a store to peers and clients: the methods `chunk.*`. */
 export function serveChunks(
   server: WireServer,
-  store: ChunkStore,
+  store: PeerStore,
   rules: ChunkRules = NO_RULES,
 ): void {
   serveWrites(server, store, rules);
@@ -128,7 +128,7 @@ export function serveChunks(
   }));
 }
 
-function serveReads(server: WireServer, store: ChunkStore): void {
+function serveReads(server: WireServer, store: PeerStore): void {
   const gate = new ReadGate(CHUNK_STORE_LIMITS);
   server.handle('chunk.read', ['node', 'client'], READ, async ({ header, connection, signal }) => {
     const { chunk, offset, length } = header;
@@ -144,13 +144,13 @@ function serveReads(server: WireServer, store: ChunkStore): void {
 }
 
 /** For clients on this host, which read there themselves. `copy` is undefined for a chunk that is not here. */
-function servePlaces(server: WireServer, store: ChunkStore): void {
+function servePlaces(server: WireServer, store: PeerStore): void {
   server.handle('chunk.place', ['node', 'client'], PLACE, async ({ header: { chunk } }) => {
     return { header: { copy: store.place(chunk) } };
   });
 }
 
-function serveWrites(server: WireServer, store: ChunkStore, rules: ChunkRules): void {
+function serveWrites(server: WireServer, store: PeerStore, rules: ChunkRules): void {
   const instance = randomBytes(8).toString('hex');
   const underWay = new Set<Promise<unknown>>();
   server.handle(

@@ -50,6 +50,11 @@ export class SpaceReservations {
     return [...this.#shares.keys()];
   }
 
+  has(holder: string): boolean {
+    this.#endLapsed();
+    return this.#shares.has(holder);
+  }
+
   #endLapsed(): void {
     const nowMs = this.#nowMs();
     for (const [holder, { untilMs }] of this.#shares) {

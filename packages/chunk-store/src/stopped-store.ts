@@ -13,17 +13,22 @@ interface RecordPlace {
   readonly offset: number;
 }
 
-/** What {@link StoppedStore.open} works with. */
-export interface StoppedStoreOptions {
+/** A directory of segments. */
+export interface StoppedDisk {
+  readonly directory: string;
   /** A file on the same disk that is not empty: see unlessBadSector. */
   readonly witness: string;
+}
+
+/** What {@link StoppedStore.open} works with. */
+export interface StoppedStoreOptions {
   /** Called after each segment with the number of those that were read, and of all. */
   readonly onProgress: (segments: number, all: number) => void;
   readonly signal: AbortSignal;
 }
 
 /**
- * The chunks in a directory, found by the heads of their records: the index may be behind or
+ * The chunks on some disks, found by the heads of their records: the index may be behind or
  * damaged. Tombstones are ignored, because a chunk never changes and old bytes are still right.
  */
 export class StoppedStore {
@@ -32,13 +37,20 @@ export class StoppedStore {
   private constructor() {}
 
   /** Passes over what cannot be read. Throws the signal's reason, and when the process lacks rights, memory or descriptors. */
-  static async open(directory: string, options: StoppedStoreOptions): Promise<StoppedStore> {
+  static async open(
+    disks: readonly StoppedDisk[],
+    options: StoppedStoreOptions,
+  ): Promise<StoppedStore> {
     const store = new StoppedStore();
-    const files = new SegmentFiles(directory, 0);
-    const segments = (await files.list().catch(unreadable)) ?? [];
-    for (const [at, segment] of segments.entries()) {
+    const segments: { path: string; witness: string }[] = [];
+    for (const { directory, witness } of disks) {
+      const files = new SegmentFiles(directory, 0);
+      for (const segment of (await files.list().catch(unreadable)) ?? [])
+        segments.push({ path: files.path(segment), witness });
+    }
+    for (const [at, { path, witness }] of segments.entries()) {
       options.signal.throwIfAborted();
-      await store.#scan(files.path(segment), options.witness).catch(unreadable);
+      await store.#scan(path, witness).catch(unreadable);
       options.onProgress(at + 1, segments.length);
     }
     return store;

@@ -1,12 +1,24 @@
 /** What a chunk store is opened with. */
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import type { Registry } from 'prom-client';
+import type { ChunkMetrics } from './metrics.ts';
 import type { ReservationLimits } from './space-reservations.ts';
 
 /** Options of ChunkStore.open. */
 export interface ChunkStoreOptions {
   /** Where metrics are registered. */
   readonly registry: Registry;
+  /** Metrics that several stores share. Then none are registered. */
+  readonly metrics?: ChunkMetrics;
+  /** Present for a store on an added disk. Its directory is never made: the disk may not be mounted. */
+  readonly added?: {
+    /** Where the index lies, on the disk of the data directory. It is read synchronously, and a seek would stop Raft. */
+    readonly stateDirectory: string;
+    /** See unlessBadSector. */
+    readonly witness: string;
+    /** Reads that may be under way at a time. */
+    readonly readThreads: number;
+  };
   /** Bytes that chunks may take; 0: all of the disk but the reserve. */
   readonly capacityBytes?: number;
   /** For tests. */

@@ -11,7 +11,7 @@ import {
   LIMITS,
   type PartitionId,
 } from '@holdfast/protocol';
-import { ChunkIndex } from './chunk-index.ts';
+import { ChunkIndex, type ChunkPlace } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { CopyCheck } from './copy-check.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
@@ -23,7 +23,7 @@ import { HolderFile } from './holder-file.ts';
 import { isIndexFailure } from './index-failure.ts';
 import { Ledger } from './ledger.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
-import { ChunkMetrics } from './metrics.ts';
+import { type ChunkFigures, ChunkMetrics } from './metrics.ts';
 import { RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
@@ -66,12 +66,13 @@ interface Parts {
   readonly offset: number;
 }
 
-/** The chunks of one data directory: durable when written, verified when read. */
+/** The chunks on one disk: durable when written, verified when read. */
 export class ChunkStore {
   /** What each partition holds, as of the last durable change. */
   readonly digests: PartitionDigests;
   readonly wantedCopies: WantedCopies;
   readonly check: CopyCheck;
+  readonly figures: ChunkFigures;
   readonly #parts: Parts;
   readonly #metrics: ChunkMetrics;
   readonly #writer: SegmentWriter;
@@ -97,7 +98,7 @@ export class ChunkStore {
     this.digests = parts.digests;
     this.#nowMs = parts.options.nowMs ?? Date.now;
     const { directory, options, files, index, space, segment, offset } = parts;
-    this.#metrics = new ChunkMetrics(options.registry, {
+    this.figures = {
       storedChunks: () => parts.digests.total,
       liveBytes: () => space.liveBytes,
       deadBytes: () => space.totalBytes - space.liveBytes,
@@ -105,7 +106,8 @@ export class ChunkStore {
       damagedChunks: () => parts.damaged.size,
       pendingBytes: () => this.#writer.pendingBytes,
       isFailed: () => this.failure !== undefined,
-    });
+    };
+    this.#metrics = options.metrics ?? new ChunkMetrics(options.registry, this.figures);
     this.#noteDamage = damageNoter(parts, this.#metrics);
     this.#ledger = new Ledger(parts);
     this.#writer = new SegmentWriter({
@@ -190,7 +192,8 @@ export class ChunkStore {
    */
   static async open(directory: string, options: ChunkStoreOptions): Promise<ChunkStore> {
     try {
-      await mkdir(directory, { recursive: true, mode: 0o700 });
+      const state = options.added?.stateDirectory ?? directory;
+      await mkdir(state, { recursive: true, mode: 0o700 });
       const suitable = await suitableSegmentBytes(directory, options.capacityBytes);
       const { reserveBytes = (await diskReserve(directory)).forChunks } = options;
       const sized = { ...options, reserveBytes, segmentBytes: options.segmentBytes ?? suitable };
@@ -198,10 +201,10 @@ export class ChunkStore {
         return await ChunkStore.#recovered(directory, sized);
       } catch (error) {
         if (!isIndexFailure(error)) throw error;
-        const aside = join(directory, `${INDEX_NAME}-damaged`);
+        const aside = join(state, `${INDEX_NAME}-damaged`);
         options.onDamage?.({ error, during: 'opening the index, which is made anew', aside });
         await rm(aside, { recursive: true, force: true });
-        await rename(join(directory, INDEX_NAME), aside);
+        await rename(join(state, INDEX_NAME), aside);
       }
       return await ChunkStore.#recovered(directory, sized);
     } catch (cause) {
@@ -219,14 +222,20 @@ export class ChunkStore {
   }
 
   static async #recovered(directory: string, options: SizedOptions): Promise<ChunkStore> {
-    const { reserveBytes, segmentBytes, onDamage = () => {} } = options;
+    const { reserveBytes, segmentBytes, onDamage = () => {}, added } = options;
+    const state = added?.stateDirectory ?? directory;
     const parts = {
-      files: new SegmentFiles(directory, CHUNK_STORE_LIMITS.openFilesMax, reserveBytes),
-      index: await ChunkIndex.open(join(directory, INDEX_NAME)),
+      files: new SegmentFiles(
+        directory,
+        CHUNK_STORE_LIMITS.openFilesMax,
+        reserveBytes,
+        added?.readThreads,
+      ),
+      index: await ChunkIndex.open(join(state, INDEX_NAME), added?.witness),
       space: new SegmentSpace(),
       digests: new PartitionDigests(),
       damaged: new Set<ChunkId>(),
-      holders: await HolderFile.open(directory, onDamage),
+      holders: await HolderFile.open(state, onDamage),
     };
     try {
       await parts.index.verify();
@@ -350,6 +359,48 @@ export class ChunkStore {
     for (const chunk of chunks) await this.#freed.undelete(chunk);
   }
 
+  /** A whole chunk, verified, for another store to take in. Undefined when it is not here, or damaged. */
+  async copyOf(chunk: ChunkId): Promise<NewRecord | undefined> {
+    const { index } = this.#parts;
+    for (let place = index.get(chunk); place !== undefined; place = index.get(chunk)) {
+      const bytes = await this.#reader.bytes(place, 0, place.length);
+      const { length, copies, blocks } = place;
+      if (bytes !== undefined)
+        return { head: { kind: 'chunk', chunk, length, copies, blocks }, bytes };
+      if (this.#noteDamage(chunk, place)) break;
+    }
+    return undefined;
+  }
+
+  /**
+   * Stores what {@link copyOf} gave, durably, in the place of any record or tombstone of its chunk. The caller sees to it
+   * that the chunk is not deleted meanwhile. Throws as {@link write}.
+   */
+  async takeIn(copy: NewRecord): Promise<void> {
+    await this.#checkSpace(copy.bytes.length);
+    this.#freeSpace.take(recordBytes(copy.bytes.length), {});
+    await this.#writer.append(copy);
+  }
+
+  /** See ChunkIndex.pages. */
+  pages(): AsyncIterable<readonly [ChunkId, ChunkPlace][]> {
+    return this.#parts.index.pages();
+  }
+
+  /** Has the freed chunks that a volume still shows brought back, before all their bytes go. Throws as `beforeLoss`. */
+  async reviewFreed(): Promise<void> {
+    const { index, space, options } = this.#parts;
+    const freed: ChunkId[] = [];
+    for await (const [chunk, { place }] of index.markers())
+      if (place !== undefined && space.has(place.segment)) freed.push(chunk);
+    if (freed.length > 0) await options.beforeLoss?.(freed);
+  }
+
+  /** Whether it has no chunk, and none is being written. */
+  get isEmpty(): boolean {
+    return this.digests.total === 0 && this.#writing.size === 0 && this.#writer.pendingBytes === 0;
+  }
+
   /** Where the bytes of a chunk lie now, until compaction moves them; undefined when it is not here. */
   place(chunk: ChunkId): CopyOnDisk | undefined {
     const place = this.#parts.index.get(chunk);
@@ -424,6 +475,21 @@ export class ChunkStore {
   /** What takes the whole disk, as far as the store knows. */
   disk(): Promise<StoreDisk> {
     return this.#freeSpace.disk();
+  }
+
+  /** As {@link space}, without asking the disk. */
+  get lastSpace(): StoreSpace {
+    return this.#freeSpace.lastSpace;
+  }
+
+  /** As {@link disk}, without asking the disk. */
+  get lastDisk(): StoreDisk {
+    return this.#freeSpace.lastDisk;
+  }
+
+  /** Whether {@link grantReservation} has space set aside for a holder now. */
+  hasShare(holder: string): boolean {
+    return this.#freeSpace.hasShare(holder);
   }
 
   /** Whether there is ample free space. If so, some is set aside for `holder`, until it lapses, also over a restart. */

@@ -12,6 +12,8 @@ const BYTES_MIN = LIMITS.checksumBlockBytes;
 const PLACES_MAX = 32_768;
 /** Milliseconds for the peer to say where a chunk is. */
 const PLACE_MS_MAX = 5_000;
+/** Milliseconds for the disk. When one of several hangs, the peer soon has the chunk on another, or says that it has not. */
+const READ_MS_MAX = 5_000;
 /** Milliseconds without a try after a file that the peer has just named could not be opened: the peer may live in another container. */
 const PAUSE_MS = 10_000;
 /** Milliseconds that a file stays open after its last use: one that was deleted takes its space until then. */
@@ -63,7 +65,7 @@ export class CopyOnThisHost {
     const copy = await this.#placeOf(connection, chunk);
     if (copy === undefined || offset + length > copy.length || this.#isStuck()) return undefined;
     const read = (file: FileHandle) => readChecked(file, copy, range, this.#memoryFor);
-    const bytes = await this.#inTurn(() => this.#use(copy.file, read)).catch(() => {
+    const bytes = await unlessLate(this.#inTurn(() => this.#use(copy.file, read))).catch(() => {
       if (!wasKnown) this.#pausedUntilMs = this.#nowMs() + PAUSE_MS;
       return undefined;
     });
@@ -119,6 +121,14 @@ export class CopyOnThisHost {
       () => {}, // it could not be opened
     );
   }
+}
+
+/** Undefined after READ_MS_MAX. It costs less than withDeadline, and each read passes here. */
+function unlessLate<T>(read: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, READ_MS_MAX, undefined);
+    read.finally(() => clearTimeout(timer)).then(resolve, reject);
+  });
 }
 
 async function ask(connection: ChunkConnection, chunk: ChunkId): Promise<CopyOnDisk | undefined> {

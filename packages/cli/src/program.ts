@@ -54,6 +54,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   'docker-socket': async () => (await import('./commands/docker-socket.ts')).addDockerSocket,
   handover: async () => (await import('./commands/handover.ts')).addHandover,
   status: async () => (await import('./commands/status.ts')).addStatus,
+  disk: async () => (await import('./commands/disk.ts')).addDisk,
   df: async () => (await import('./commands/df.ts')).addDf,
   'what-if': async () => (await import('./commands/what-if.ts')).addWhatIf,
   events: async () => (await import('./commands/events.ts')).addEvents,

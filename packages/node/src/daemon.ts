@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ChunkStore } from '@holdfast/chunk-store';
+import type { DiskSet } from '@holdfast/chunk-store';
 import { shardLogs } from '@holdfast/consensus';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
@@ -264,7 +264,7 @@ async function serve(
   const schedules = new SnapshotSchedules({ ...core, now: Date.now });
   const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
   const backups = new BackupWatch({ ...core, now: Date.now, jobs });
-  const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => store.damaged.size });
+  const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => badCopiesOf(store) });
   const left = new LeftVolumesWatch(core);
   let heartbeat: HeartbeatSender | undefined;
   const source = {
@@ -275,6 +275,7 @@ async function serve(
     absentData: () => absent.status(),
     leftVolumes: (countMax: number) => left.status(countMax),
     space: () => store.space(),
+    disks: () => store.report(),
     diskFailure: () => store.failure,
     encryption: hostEncryption(config.dataDirectory),
     refusal: () => heartbeat?.refusal,
@@ -306,6 +307,11 @@ async function serve(
   const operations = adminOperations(core, { heartbeat, source, space, spaces, ...chunks });
   observe(core, { heartbeat, status, space, source });
   return listenAdmin(core, { ...operations, ...past.operations, recovery });
+}
+
+/** A disk that is out counts as one, which makes the peer look for data that nobody has now. */
+function badCopiesOf({ damaged, disks }: DiskSet): number {
+  return damaged.size + disks.all.length - disks.members.length;
 }
 
 function observe(
@@ -381,7 +387,7 @@ function beginHeartbeat(
     liveness,
     discovery,
     store,
-  }: { readonly liveness: Liveness; readonly discovery: Discovery; readonly store: ChunkStore },
+  }: { readonly liveness: Liveness; readonly discovery: Discovery; readonly store: DiskSet },
 ): HeartbeatSender {
   const { self, registry, peers, map, log, identity, settings } = core;
   const { name: _, ...sign } = factsOf(identity.name, settings, identity.incarnation);
@@ -469,7 +475,7 @@ function adminOperations(
     readonly source: ConditionSource;
     readonly space: SpaceSurvey;
     readonly spaces: AdminOperations['spaces'];
-    readonly store: ChunkStore;
+    readonly store: DiskSet;
     readonly findAbsent: AdminOperations['findAbsent'];
     readonly fsckParts: FsckParts;
   },
@@ -483,6 +489,7 @@ function adminOperations(
     look: core.queryShard,
     status: statusForAdmins(core, o.source),
     space: o.space,
+    store: o.store,
     config: core.config,
     spaces: o.spaces,
     findAbsent: o.findAbsent,

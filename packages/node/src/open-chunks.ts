@@ -1,8 +1,9 @@
 /** Puts together the chunk store, its service and repair. */
 import { join } from 'node:path';
-import { ChunkStore, serveChunks } from '@holdfast/chunk-store';
+import { DiskSet, serveChunks } from '@holdfast/chunk-store';
 import {
   type ChunkId,
+  type DiskReport,
   type Epoch,
   HoldfastError,
   type PeerNumber,
@@ -66,7 +67,7 @@ export interface ChunkParts {
 }
 
 interface OpenChunks {
-  readonly store: ChunkStore;
+  readonly store: DiskSet;
   readonly repair: Repair;
   readonly orphans: Orphans;
   readonly copies: ChangedCopies;
@@ -77,17 +78,18 @@ interface OpenChunks {
 /**
  * Opens the chunks of a peer, registers the methods that serve them, and makes what keeps them whole and
  * what frees those that nobody names. Both begin with their `start`, when other peers can reach this one.
- * Throws as ChunkStore.open.
+ * Throws as DiskSet.open.
  */
 export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   const { self, map, config, registry, metrics, log, teardown, wire } = parts;
-  const holder: { repair?: Repair; store?: ChunkStore } = {};
+  const holder: { repair?: Repair; store?: DiskSet } = {};
   // Here too, when the map places them elsewhere: these may be the last bytes that there are.
   const freedChunkReview = openFreedChunkReview(parts, async (chunks) =>
     holder.store?.undelete(chunks),
   );
   const directory = join(config.dataDirectory, DATA_NAMES.chunks);
-  const store = await ChunkStore.open(directory, {
+  const store = await DiskSet.open(config.dataDirectory, {
+    owner: { clusterId: parts.identity.clusterId, peer: self },
     registry: metrics,
     ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
     beforeLoss: (chunks) => freedChunkReview.beforeLoss(chunks),
@@ -99,8 +101,14 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
       holder.repair?.wake();
     },
     onFailure: (error) => log.error({ event: 'disk.failed', error }),
+    onDiskChange: (disk) => {
+      logDisk(log, disk);
+      holder.repair?.wake();
+    },
+    onMoveError: (error) => log.debug({ event: 'chunks.unmoved', error }),
   });
   holder.store = store;
+  store.mover.start();
   teardown.add('chunks', () => store.close());
   serveChunks(
     wire,
@@ -139,7 +147,13 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   };
 }
 
-function followCopies(parts: ChunkParts, store: ChunkStore, repair: Repair): ChangedCopies {
+function logDisk(log: Log, disk: Pick<DiskReport, 'path' | 'problem'> & { state: string }): void {
+  const { path, state, problem } = disk;
+  if (problem === undefined) log.info({ event: 'disk.changed', path, state });
+  else log.error({ event: 'disk.out', path, state, reason: problem });
+}
+
+function followCopies(parts: ChunkParts, store: DiskSet, repair: Repair): ChangedCopies {
   const { self, map, config, registry, log } = parts;
   return new ChangedCopies({
     self,
@@ -202,7 +216,7 @@ async function refuseAfterLoss({ incarnation, registry }: ChunkParts): Promise<v
     throw new HoldfastError('CONFLICT', 'unnamed chunks are kept while a volume is lost');
 }
 
-function searchOrphans(parts: ChunkParts, store: ChunkStore): Orphans {
+function searchOrphans(parts: ChunkParts, store: DiskSet): Orphans {
   const { config, metrics, log } = parts;
   const collector = openCollector(parts, 'orphan collector');
   return new Orphans({

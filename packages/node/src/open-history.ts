@@ -1,5 +1,5 @@
 /** Puts together the history of a peer: reports, events and the webhook. */
-import type { ChunkStore } from '@holdfast/chunk-store';
+import type { DiskSet } from '@holdfast/chunk-store';
 import type { HistoryOperations } from './api/http/routes.ts';
 import type { Core } from './core.ts';
 import { ClusterWebhook } from './history/cluster-webhook.ts';
@@ -11,7 +11,7 @@ import type { ClusterStatus } from './status/status.ts';
 /** Makes its parts, and adds their calls to the peer's servers. */
 export function openHistory(
   core: Core,
-  store: ChunkStore,
+  store: DiskSet,
   status: () => Promise<ClusterStatus>,
 ): { readonly operations: HistoryOperations; start(): void; close(): Promise<void> } {
   const { identity, outbox } = core;

@@ -7,6 +7,14 @@ export * from './cluster/builds.ts';
 export * from './cluster/cluster.ts';
 export type { CopyGoal, CopyProgress } from './cluster/copy-goal.ts';
 export type { CopyOnDisk } from './cluster/copy-on-disk.ts';
+export {
+  DISK_CLASSES,
+  DISK_STATES,
+  type DiskClass,
+  type DiskReport,
+  type DiskState,
+  isDiskOut,
+} from './cluster/disks.ts';
 export * from './cluster/peer-holdings.ts';
 export * from './cluster/recovery.ts';
 export { decode, decodeRequest, encode, encodeBriefly } from './encoding/codec.ts';

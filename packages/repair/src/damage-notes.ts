@@ -1,6 +1,6 @@
 /** Records on disk which chunks are damaged, or a restart would hide them until the next scrub. */
 import { join } from 'node:path';
-import type { ChunkStore } from '@holdfast/chunk-store';
+import type { PeerStore } from '@holdfast/chunk-store';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import { type ChunkId, isChunkId } from '@holdfast/protocol';
 import { z } from 'zod';
@@ -9,11 +9,11 @@ const CONTENT = z.object({ chunks: z.array(z.custom<ChunkId>(isChunkId)) });
 
 /** The notes only say what to read again, and the scrub would find the same. So nothing throws. */
 export class DamageNotes {
-  readonly #store: ChunkStore;
+  readonly #store: PeerStore;
   readonly #path: string;
   #noted: ReadonlySet<ChunkId> = new Set();
 
-  constructor(store: ChunkStore, directory: string) {
+  constructor(store: PeerStore, directory: string) {
     this.#store = store;
     this.#path = join(directory, 'damaged.json');
   }

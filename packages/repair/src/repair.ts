@@ -1,6 +1,6 @@
 /** Keeps this peer's chunks as the map requires: complete, undamaged, and without stray copies. */
 
-import type { ChunkStore } from '@holdfast/chunk-store';
+import type { PeerStore } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   type ClusterMap,
@@ -29,7 +29,7 @@ import { ChunkTransfer } from './transfer.ts';
 /** What {@link Repair} works with. */
 export interface RepairOptions {
   readonly self: PeerNumber;
-  readonly store: ChunkStore;
+  readonly store: PeerStore;
   /** The store's directory. */
   readonly directory: string;
   /** The newest map; undefined before there is one. */

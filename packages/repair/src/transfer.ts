@@ -1,5 +1,5 @@
 /** Copies single chunks between peers, throttled to leave bandwidth for clients. */
-import type { ChunkStore, ListedChunk, Verified } from '@holdfast/chunk-store';
+import type { ListedChunk, PeerStore, Verified } from '@holdfast/chunk-store';
 import { type ChunkId, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { pause, RateLimiter, Semaphore } from '@holdfast/waiting';
 import type { PeerDigests } from './anti-entropy/peer-digests.ts';
@@ -25,7 +25,7 @@ interface Range {
 
 /** What {@link ChunkTransfer} works with. */
 export interface TransferParts {
-  readonly store: ChunkStore;
+  readonly store: PeerStore;
   readonly call: PeerCall;
   readonly peers: PeerDigests;
   readonly metrics: RepairMetrics;

@@ -84,7 +84,10 @@ async function checkAll(context: CommandContext): Promise<FsckReport> {
   const check = await checkVolumes(context, { readData: false });
   const [silent] = check.volumes.flatMap(({ silentPeers }) => silentPeers);
   if (silent === undefined) return check;
-  throw new HoldfastError('UNREACHABLE', `${silent} did not answer while the volumes were checked`);
+  throw new HoldfastError(
+    'UNREACHABLE',
+    `${silent} did not answer, or had a disk out, while the volumes were checked`,
+  );
 }
 
 /** An outage must not read as if nothing had happened. */

@@ -12,6 +12,7 @@ import {
 import type { Command } from 'commander';
 import { buildLines } from '../build-lines.ts';
 import { type CommandContext, contextOf } from '../context.ts';
+import { diskLines } from '../disk-lines.ts';
 import { table } from '../output.ts';
 
 /** `holdfast status` */
@@ -89,6 +90,9 @@ export function statusLines(status: ShownStatus): string[] {
         ...partNames.map((name) => node.parts?.find((part) => part.name === name)?.state ?? '-'),
       ]),
     ),
+    ...(status.nodes.some(({ disks = [] }) => disks.length > 1)
+      ? ['', ...diskLines(status.nodes)]
+      : []),
     '',
     ...table(
       ['SHARD', 'LEADER', 'MEMBERS', 'TERM', 'COMMIT', 'APPLIED'],

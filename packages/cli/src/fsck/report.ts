@@ -173,7 +173,7 @@ function conclusion({ result, readData, volumes }: FsckReport): string[] {
     result === 'ok' && 'Nothing is wrong.',
     result === 'repaired' && 'All damage is repaired.',
     silent.length > 0 &&
-      `${silent.join(', ')} did not answer${files > 0 ? ', and may have what is missing' : ''}. Check again when 'holdfast status' is ok.`,
+      `${silent.join(', ')} did not answer${files > 0 ? ' for every disk, and may have what is missing' : ''}. Check again when 'holdfast status' is ok.`,
     volumes.some(({ failure }) => failure !== undefined) &&
       "Not all volumes were checked; see 'holdfast status'.",
     sum(({ unrepairedCopies }) => unrepairedCopies) > 0 &&

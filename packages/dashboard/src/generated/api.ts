@@ -881,6 +881,180 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/disks": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The disks of this host */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            readonly disks: components["schemas"]["Disk"][];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Give this host another disk. One that it has already keeps its data */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @description where the disk is mounted, as the peer sees it */
+                        path: string;
+                        /** @enum {string} */
+                        class: "ssd" | "hdd";
+                        /** @description that chunks may take; 0: all of the disk */
+                        capacityBytes?: number;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Disk"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/disks/drain": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Begin to move a disk's data to the other disks of this host. It is then forgotten */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @description where the disk is mounted, as the peer sees it */
+                        path: string;
+                        /**
+                         * @description forget the disk at once, and move nothing
+                         * @default false
+                         */
+                        force?: boolean;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            /** @description where the disk is mounted, as the peer sees it */
+                            path: string;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/recovery": {
         parameters: {
             query?: never;
@@ -3928,6 +4102,25 @@ export interface components {
             isWitness?: true;
             incarnation: string;
         };
+        DiskInput: {
+            /** @description where it is mounted; the first disk of a peer is its data directory */
+            path: string;
+            /** @enum {string} */
+            class: "ssd" | "hdd";
+            /**
+             * @description up: it takes data; draining: its data is moving to the other disks; drained: the disk of the data directory, which keeps only logs and metadata; missing: it is not mounted, or cannot be opened; hanging: it does not answer; failed: writing to it has failed
+             * @enum {string}
+             */
+            state: "up" | "draining" | "drained" | "missing" | "hanging" | "failed";
+            /** @description why it is out, or why its data does not move */
+            problem?: string;
+            /** @description that chunks may take */
+            totalBytes: number;
+            /** @description now, or when deleted chunks are compacted */
+            freeBytes: number;
+            /** @description by chunks that are in use */
+            usedBytes: number;
+        };
         PartInput: {
             /** @description such as mount or volume-driver */
             name: string;
@@ -3993,6 +4186,7 @@ export interface components {
                 partitions: number;
                 shards: number;
             };
+            readonly disks?: components["schemas"]["DiskInput"][];
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
             /**
@@ -4884,6 +5078,25 @@ export interface components {
             isWitness?: true;
             incarnation: string;
         };
+        Disk: {
+            /** @description where it is mounted; the first disk of a peer is its data directory */
+            path: string;
+            /** @enum {string} */
+            class: "ssd" | "hdd";
+            /**
+             * @description up: it takes data; draining: its data is moving to the other disks; drained: the disk of the data directory, which keeps only logs and metadata; missing: it is not mounted, or cannot be opened; hanging: it does not answer; failed: writing to it has failed
+             * @enum {string}
+             */
+            state: "up" | "draining" | "drained" | "missing" | "hanging" | "failed";
+            /** @description why it is out, or why its data does not move */
+            problem?: string;
+            /** @description that chunks may take */
+            totalBytes: number;
+            /** @description now, or when deleted chunks are compacted */
+            freeBytes: number;
+            /** @description by chunks that are in use */
+            usedBytes: number;
+        };
         Part: {
             /** @description such as mount or volume-driver */
             name: string;
@@ -4949,6 +5162,7 @@ export interface components {
                 partitions: number;
                 shards: number;
             };
+            readonly disks?: components["schemas"]["Disk"][];
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
             /**

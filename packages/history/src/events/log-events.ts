@@ -59,6 +59,8 @@ const OF_PEERS: Readonly<Record<string, Wording>> = {
     ({ here, why }) => `the certificate of ${here} could not be renewed: ${why}`,
   ],
   'disk.failed': ['error', ({ here, why }) => `the disk of ${here} has failed: ${why}`],
+  'disk.out': ['error', ({ here, path, why }) => `the disk ${path} of ${here} is out: ${why}`],
+  'disk.changed': ['info', ({ here, path, state }) => `the disk ${path} of ${here} is ${state}`],
   'chunk.damaged': ['warning', ({ here }) => `the disk of ${here} has returned damaged data`],
   'metadata.damaged': ['warning', ({ here }) => `${here} has found its metadata damaged`],
   'shard.leaves-slow-disk': [

@@ -2,6 +2,7 @@
 import { mkdtemp, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { StoppedStore } from '@holdfast/chunk-store';
 import { shardLogs } from '@holdfast/consensus';
 import {
   BaseMemory,
@@ -21,7 +22,7 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { type RebuiltShard, ShardReader } from './shard-reader.ts';
-import { StoppedDirectory } from './stopped-directory.ts';
+import { isAddedDisk, StoppedDirectory, stoppedDisk } from './stopped-directory.ts';
 import { replaySyncedWrites } from './synced-writes.ts';
 
 /** A volume that the directories have. */
@@ -55,6 +56,9 @@ interface OpenShard extends RebuiltShard {
  */
 export class StoppedCluster {
   readonly #directories: readonly StoppedDirectory[];
+  /** Added disks that were named by themselves: they are mounted elsewhere now, or their data directory is lost. */
+  readonly #disks: readonly string[];
+  #chunksOfDisks: Promise<StoppedStore> | undefined;
   readonly #scratch: string;
   readonly #options: StoppedClusterOptions;
   /** By incarnation, the newest first. Logs of different incarnations cannot be compared, but all directories give chunks. */
@@ -64,10 +68,12 @@ export class StoppedCluster {
 
   private constructor(
     directories: readonly StoppedDirectory[],
+    disks: readonly string[],
     scratch: string,
     options: StoppedClusterOptions,
   ) {
     this.#directories = directories;
+    this.#disks = disks;
     this.#scratch = scratch;
     this.#options = options;
     const incarnations = [...new Set(directories.map(incarnationOf))].sort((a, b) => b - a);
@@ -80,7 +86,7 @@ export class StoppedCluster {
     return this.#directories.filter((directory) => incarnationOf(directory) === incarnation);
   }
 
-  /** Throws as StoppedDirectory.open, and CONFLICT for directories of different clusters. */
+  /** `paths`: data directories, and added disks. Throws as StoppedDirectory.open, and CONFLICT for directories of different clusters. */
   static async open(
     paths: readonly string[],
     options: StoppedClusterOptions,
@@ -88,10 +94,12 @@ export class StoppedCluster {
     const directories: StoppedDirectory[] = [];
     try {
       const real = await Promise.all(paths.map((path) => realpath(path).catch(() => path)));
-      for (const path of new Set(real)) directories.push(await StoppedDirectory.open(path));
+      const disks = real.filter(isAddedDisk);
+      for (const path of new Set(real).difference(new Set(disks)))
+        directories.push(await StoppedDirectory.open(path));
       refuseMixed(directories);
       const scratch = await mkdtemp(join(tmpdir(), 'holdfast-offline-'));
-      return new StoppedCluster(directories, scratch, options);
+      return new StoppedCluster(directories, disks, scratch, options);
     } catch (error) {
       for (const directory of directories) await directory.close();
       throw error;
@@ -110,6 +118,12 @@ export class StoppedCluster {
       const old = await this.#volumesOf(incarnation, true);
       volumes.push(...old.volumes.filter(({ number }) => !known.has(number)));
     }
+    const listed = this.#directories.flatMap(({ addedDisks }) => addedDisks);
+    const absent = listed.filter((path) => !isAddedDisk(path));
+    if (absent.length > this.#disks.filter((path) => !listed.includes(path)).length)
+      problems.push(
+        `data may be missing, because no disk is mounted at ${absent.join(', ')}; name each where it is now, like a data directory`,
+      );
     volumes.sort((a, b) => a.name.localeCompare(b.name) || b.number - a.number);
     return { volumes, problems: [...new Set(problems)] };
   }
@@ -202,7 +216,12 @@ export class StoppedCluster {
       const bytes = await store.read(chunk, offset, length);
       if (bytes !== undefined) return bytes;
     }
-    return undefined;
+    this.#chunksOfDisks ??= StoppedStore.open(this.#disks.map(stoppedDisk), {
+      signal,
+      onProgress: (done, all) =>
+        onProgress(`searching the other disks: ${done} of ${all} segments`),
+    });
+    return (await this.#chunksOfDisks).read(chunk, offset, length);
   }
 
   /** Removes the copy of the metadata, and lets the peers start again. */

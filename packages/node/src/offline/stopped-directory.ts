@@ -2,7 +2,14 @@
 import { constants, existsSync } from 'node:fs';
 import { copyFile, type FileHandle, mkdtemp, open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { StoppedStore, type StoppedStoreOptions } from '@holdfast/chunk-store';
+import {
+  markerPath,
+  readDiskList,
+  type StoppedDisk,
+  StoppedStore,
+  type StoppedStoreOptions,
+  segmentsPath,
+} from '@holdfast/chunk-store';
 import { readStoppedLog, type StoppedLog } from '@holdfast/consensus';
 import { ignoreMissing, readIfPresent } from '@holdfast/durable';
 import { tryReadLock } from '@holdfast/durable/read-lock';
@@ -30,12 +37,14 @@ export class StoppedDirectory {
   readonly map: ClusterMap | undefined;
   /** Likewise. */
   readonly peer: PeerNumber | undefined;
+  /** Where its other disks were mounted. None if their list is damaged. */
+  readonly addedDisks: readonly string[];
   readonly #lock: FileHandle | undefined;
   #chunks: Promise<StoppedStore> | undefined;
 
   private constructor(
     path: string,
-    parts: Pick<StoppedDirectory, 'log' | 'map' | 'peer'> & {
+    parts: Pick<StoppedDirectory, 'log' | 'map' | 'peer' | 'addedDisks'> & {
       readonly lock: FileHandle | undefined;
     },
   ) {
@@ -43,6 +52,7 @@ export class StoppedDirectory {
     this.log = parts.log;
     this.map = parts.map;
     this.peer = parts.peer;
+    this.addedDisks = parts.addedDisks;
     this.#lock = parts.lock;
   }
 
@@ -60,17 +70,22 @@ export class StoppedDirectory {
       }
       const map = await readMap(path).catch(() => undefined);
       const peer = await readPeerNumber(path);
-      return new StoppedDirectory(path, { lock, map, peer, log: await readLog(path) });
+      const list = await readDiskList(path).catch(() => undefined);
+      const addedDisks = list?.added.map((disk) => disk.path) ?? [];
+      return new StoppedDirectory(path, { lock, map, peer, addedDisks, log: await readLog(path) });
     } catch (error) {
       await lock?.close();
       throw error;
     }
   }
 
-  /** The chunks, which are searched at the first call. */
-  chunks(options: Omit<StoppedStoreOptions, 'witness'>): Promise<StoppedStore> {
-    const witness = join(this.path, DATA_NAMES.version);
-    this.#chunks ??= StoppedStore.open(join(this.path, DATA_NAMES.chunks), { ...options, witness });
+  /** The chunks of all its disks, which are searched at the first call. */
+  chunks(options: StoppedStoreOptions): Promise<StoppedStore> {
+    const disks = [
+      { directory: segmentsPath(this.path), witness: join(this.path, DATA_NAMES.version) },
+      ...this.addedDisks.map(stoppedDisk),
+    ];
+    this.#chunks ??= StoppedStore.open(disks, options);
     return this.#chunks;
   }
 
@@ -101,6 +116,16 @@ export class StoppedDirectory {
     this.log.close();
     await this.#lock?.close();
   }
+}
+
+/** Where the chunks of an added disk lie. */
+export function stoppedDisk(path: string): StoppedDisk {
+  return { directory: segmentsPath(path), witness: markerPath(path) };
+}
+
+/** Whether an added disk of any peer is mounted at a path. */
+export function isAddedDisk(path: string): boolean {
+  return existsSync(markerPath(path));
 }
 
 async function checkDirectory(path: string): Promise<void> {

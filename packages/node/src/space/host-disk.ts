@@ -1,7 +1,7 @@
 /** Finds out what takes the disk of this peer's chunk store. */
 import { lstat, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type ChunkStore, isSegmentName, type StoreDisk } from '@holdfast/chunk-store';
+import { type DiskSet, isSegmentName, type StoreDisk } from '@holdfast/chunk-store';
 import { DATA_NAMES } from '../membership/data-directory.ts';
 
 /** Bytes of the disk that has a peer's chunks. */
@@ -11,7 +11,7 @@ export interface HostDisk extends StoreDisk {
 }
 
 /** Costs a `stat` of each file that is no segment. Throws DISK_FAILED, and as stat(2). */
-export async function hostDisk(store: ChunkStore, dataDirectory: string): Promise<HostDisk> {
+export async function hostDisk(store: DiskSet, dataDirectory: string): Promise<HostDisk> {
   const { dev } = await stat(join(dataDirectory, DATA_NAMES.chunks));
   const metadataBytes = await bytesBelow(dataDirectory, dev);
   return { ...(await store.disk()), metadataBytes };

@@ -1,5 +1,5 @@
 /** Tells what volumes use and what takes the disks. It works without a quorum, and recalls no delegation. */
-import type { ChunkStore } from '@holdfast/chunk-store';
+import type { DiskSet } from '@holdfast/chunk-store';
 import type { VolumeUsage } from '@holdfast/metadata';
 import {
   HoldfastError,
@@ -44,7 +44,7 @@ export class SpaceSurvey {
   readonly #replicas: ReplicaFigures;
   readonly #diskHere: () => Promise<HostDisk>;
 
-  constructor(parts: SpaceSurveyParts, store: ChunkStore) {
+  constructor(parts: SpaceSurveyParts, store: DiskSet) {
     this.#parts = parts;
     this.#replicas = new ReplicaFigures(parts);
     this.#diskHere = sharingRuns(() => hostDisk(store, parts.config.dataDirectory));

@@ -1,6 +1,12 @@
 /** What the status says of failed disks and damaged metadata. The advice depends on whether other peers are well. */
 
-import { type PeerRecord, takesData } from '@holdfast/protocol';
+import {
+  bytesText,
+  type DiskReport,
+  isDiskOut,
+  type PeerRecord,
+  takesData,
+} from '@holdfast/protocol';
 import type { PeerCondition, ShardStatus } from './peer-answer.ts';
 import { hostNamed, shardNumbered } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
@@ -12,14 +18,69 @@ export function failedDisks(peers: readonly Peer[]): StatusReason[] {
   const failed = peers.filter(({ diskFailure }) => diskFailure !== undefined);
   const canOthersTakeOver =
     failed.length === 1 && peers.some((peer) => takesData(peer) && peer !== failed[0]);
-  return failed.map(({ number, name, diskFailure }) => ({
+  return failed.map(({ number, name, diskFailure, disks = [] }) => ({
     code: 'disk.failed',
     message: `the disk of peer ${number} '${name}' failed: ${diskFailure}`,
     subject: hostNamed(name),
-    fix: canOthersTakeOver
-      ? `wait until its data is copied to other peers; then stop it, replace the disk, and run 'holdfast join' with an empty data directory on ${name}`
-      : `keep this disk, which may have the only copies; remove the cause, and start Holdfast on ${name} again`,
+    fix: disks.some((disk, at) => at > 0 && isDiskOut(disk))
+      ? `bring that disk back, or add another with 'holdfast disk add' on ${name}; until then other peers take its data`
+      : canOthersTakeOver
+        ? `wait until its data is copied to other peers; then stop it, replace the disk, and run 'holdfast join' with an empty data directory on ${name}`
+        : `keep this disk, which may have the only copies; remove the cause, and start Holdfast on ${name} again`,
   }));
+}
+
+/** The share of a disk below which its free space is worth a word. */
+const FREE_SHARE_MIN = 0.02;
+
+/** The single disks of a peer that has several. {@link failedDisks} tells when that of its data directory has failed. */
+export function troubledDisks({ number, name, disks = [] }: Peer): StatusReason[] {
+  if (disks.length < 2) return [];
+  return disks.flatMap((disk, at) => {
+    const trouble = at === 0 && isDiskOut(disk) ? undefined : troubleOf(disk, name);
+    if (trouble === undefined) return [];
+    const message = `the disk ${disk.path} of peer ${number} '${name}' ${trouble.message}`;
+    return [{ ...trouble, message, subject: hostNamed(name) }];
+  });
+}
+
+function troubleOf(disk: DiskReport, host: string): StatusReason | undefined {
+  const { path, state, problem, freeBytes, totalBytes } = disk;
+  const forget = `if it is gone for good, run 'holdfast disk drain ${path} --force' on ${host}`;
+  switch (state) {
+    case 'missing':
+      return {
+        code: 'disk.missing',
+        message: `is missing: ${problem}`,
+        fix: `mount it, and it is used again by itself; ${forget}`,
+      };
+    case 'hanging':
+      return {
+        code: 'disk.hanging',
+        message: `hangs: ${problem}`,
+        fix: `see the kernel's log on ${host}; it is used again when it answers; ${forget}`,
+      };
+    case 'failed':
+      return {
+        code: 'disk.failed',
+        message: `failed: ${problem}`,
+        fix: `remove the cause, and run 'holdfast disk add ${path} --class ${disk.class}' on ${host}; ${forget}`,
+      };
+    case 'draining':
+      if (problem === undefined) return undefined;
+      return {
+        code: 'disk.stuck',
+        message: `cannot be emptied: ${problem}`,
+        fix: `make space on the other disks of ${host}, or give up what is left with 'holdfast disk drain ${path} --force' there`,
+      };
+    default:
+      if (state !== 'up' || freeBytes >= totalBytes * FREE_SHARE_MIN) return undefined;
+      return {
+        code: 'disk.full',
+        message: `is full: ${bytesText(freeBytes)} left`,
+        fix: `new data goes to the other disks of ${host}; remove files, or add a disk with 'holdfast disk add'`,
+      };
+  }
 }
 
 /** Peers that have lost metadata. */

@@ -5,6 +5,7 @@ import type { Encryption } from '@holdfast/encryption';
 import {
   type CopyGoal,
   type CopyProgress,
+  type DiskReport,
   type HoldfastError,
   membersOf,
   type PeerNumber,
@@ -80,6 +81,8 @@ export interface PeerCondition {
   readonly repairProgress: RepairProgress;
   /** Of its chunk store. */
   readonly space: StoreSpace;
+  /** Absent from builds that know only one. */
+  readonly disks?: readonly DiskReport[];
   readonly metadata: MetadataCondition;
   /** Of volumes whose number of copies was changed. */
   readonly copies: readonly CopyProgress[];
@@ -194,6 +197,7 @@ export interface ConditionSource {
   readonly repair: () => RepairStatus;
   readonly repairMeter: RepairMeter;
   readonly space: () => Promise<StoreSpace>;
+  readonly disks: () => readonly DiskReport[];
   readonly diskFailure: () => HoldfastError | undefined;
   readonly encryption: () => Encryption;
   /** See HeartbeatSender.refusal. */
@@ -262,6 +266,7 @@ export async function answerHere(
             repair,
             repairProgress,
             space,
+            disks: source.disks(),
             metadata: parts.stateGuard.condition(),
             copies: isBrief ? [] : source.copies(),
             ...(failure && { diskFailure: failure }),

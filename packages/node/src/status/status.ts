@@ -5,6 +5,7 @@ import {
   HoldfastError,
   holdingsOf,
   holdingsText,
+  isDiskOut,
   isEmpty,
   isLeftVoting,
   levelOf,
@@ -24,7 +25,7 @@ import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import { distinctBuilds, mixedBuilds } from './builds.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
-import { failedDisks, fetchedMetadata, lostMetadata } from './disk-reasons.ts';
+import { failedDisks, fetchedMetadata, lostMetadata, troubledDisks } from './disk-reasons.ts';
 import { fewCopies } from './few-copies.ts';
 import { failingParts, type HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
@@ -181,6 +182,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     ...movingReasons(moving),
     ...fewCopies(map),
     ...failedDisks(peers),
+    ...peers.flatMap(troubledDisks),
     ...(lost.length === 0 ? fetchedMetadata(peers) : []),
     ...peers.flatMap((peer) => [...unrepaired(peer), ...crowded(peer), ...catchingUp(peer, input)]),
     ...late(input.schedules),
@@ -261,6 +263,17 @@ function unreadable(data: readonly AbsentData[], peers: readonly PeerStatus[]): 
     ({ state, isWitness }) => (state === 'down' || state === 'out') && isWitness !== true,
   );
   if (data.length === 0) return [];
+  const out = peers.flatMap(({ name, disks = [] }) =>
+    disks
+      .slice(1)
+      .filter(isDiskOut)
+      .map(({ path }) => `${path} on ${name}`),
+  );
+  if (away.length === 0 && out.length > 0) {
+    const message = `no disk in use has ${absentText(data)}: reads of that may fail`;
+    const fix = `bring back ${out.join(', ')}, which may have the only copy`;
+    return [{ code: 'data.absent', message, fix }];
+  }
   if (away.length === 0) {
     const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
     const fix = "'holdfast fsck' names the files, and the snapshots and backups that have them";
@@ -417,7 +430,7 @@ function crowded({ number, name, space }: PeerStatus): StatusReason[] {
       message: `peer ${number} '${name}' has ${freeBytes} of ${totalBytes} bytes left for data`,
       subject: hostNamed(name),
       command: 'holdfast df',
-      fix: `remove files, add peers, or give ${name} more space (a larger disk or --capacity)`,
+      fix: `remove files, add peers, or give ${name} more space ('holdfast disk add', or --capacity)`,
     },
   ];
 }

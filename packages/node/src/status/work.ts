@@ -63,6 +63,7 @@ export function runningWork(input: WorkInput, moving: number, nowMs: number): Ru
   };
   return [
     ...copying(input.peers, moving),
+    ...input.peers.flatMap(drainingDisks),
     ...input.copyChanges.map(changingCopies),
     ...input.backups.flatMap(({ volume, job }) => running('backup', volumeNamed(volume), job)),
     ...input.repositories.flatMap(({ name, prune, verify }) => [
@@ -135,4 +136,14 @@ function changingCopies({ volume, copies, missingBytes, surplusBytes }: CopyChan
     subject: volumeNamed(volume),
     message: `volume '${volume}' changes to ${countText(copies, 'copy', 'copies')}${left > 0 ? `: ${bytesText(left)} left` : ''}`,
   };
+}
+
+function drainingDisks({ name, disks = [] }: Peer): RunningWork[] {
+  return disks
+    .filter(({ state }) => state === 'draining')
+    .map(({ path, usedBytes }) => ({
+      kind: 'drain',
+      subject: hostNamed(name),
+      message: `the disk ${path} of ${name} is being emptied: ${bytesText(usedBytes)} left`,
+    }));
 }

@@ -1,5 +1,5 @@
 /** Copies chunks that this peer should have and lacks. */
-import type { ChunkStore, ListedChunk } from '@holdfast/chunk-store';
+import type { ListedChunk, PeerStore } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   codeOf,
@@ -19,7 +19,7 @@ import type { PeerDigests } from './peer-digests.ts';
 
 /** What {@link CatchUp} works with. */
 export interface CatchUpParts {
-  readonly store: ChunkStore;
+  readonly store: PeerStore;
   readonly call: PeerCall;
   readonly peers: PeerDigests;
   readonly comparison: ReplicaComparison;

@@ -1,5 +1,5 @@
 /** Finds the partitions in which this peer and another one differ. */
-import type { ChunkStore, CopiesDigest, Digest } from '@holdfast/chunk-store';
+import type { CopiesDigest, Digest, PeerStore } from '@holdfast/chunk-store';
 import type { PartitionId, PeerNumber } from '@holdfast/protocol';
 import { type Holding, type Holdings, isFor } from '../holdings.ts';
 import type { Settlement } from '../rebalance/settlement.ts';
@@ -12,7 +12,7 @@ export interface DigestSource {
   of(peer: PeerNumber, partition: PartitionId): ToldDigest;
 }
 
-type OwnDigests = Pick<ChunkStore['digests'], 'of' | 'byCopies'>;
+type OwnDigests = Pick<PeerStore['digests'], 'of' | 'byCopies'>;
 
 /** A partition of which some peers may have more than this one. */
 export interface Difference {

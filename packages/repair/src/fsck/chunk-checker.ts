@@ -39,7 +39,7 @@ export type LostBlocks = Map<ChunkId, ReadonlySet<number>>;
 export interface ChunkFindings {
   readonly counts: CheckedChunks;
   readonly lost: LostBlocks;
-  /** Names of peers whose answer is missing. */
+  /** Names of peers whose answer is missing, or lacks a disk. */
   readonly silentPeers: Set<string>;
 }
 
@@ -80,6 +80,8 @@ interface Surveyed extends SizedChunk {
 export class ChunkChecker {
   readonly #parts: ChunkCheckerParts;
   readonly #silent = new Set<PeerNumber>();
+  /** Peers that have answered while one of their disks was out. */
+  readonly #partial = new Set<PeerNumber>();
 
   constructor(parts: ChunkCheckerParts) {
     this.#parts = parts;
@@ -111,6 +113,7 @@ export class ChunkChecker {
       }
       findings.lost.set(left.chunk, blocks);
       this.#noteSilent(findings, (peer) => !this.#isAsked(peer) && !isEmptied(peer));
+      this.#noteSilent(findings, ({ number }) => this.#partial.has(number));
     }
   }
 
@@ -161,7 +164,9 @@ export class ChunkChecker {
       call<CheckAnswer>(peer, 'chunk.check', header, { signal, deadlineMs: BATCH_MS_MAX });
     try {
       // A connection may have broken while it was idle.
-      return (await once().catch(once)).header.copies;
+      const answer = (await once().catch(once)).header;
+      if (answer.hasDiskOut) this.#partial.add(peer);
+      return answer.copies;
     } catch {
       signal.throwIfAborted();
       this.#silent.add(peer);

@@ -1,5 +1,5 @@
 /** The methods by which the peer that runs a check has every peer check and repair its own copies. */
-import type { ChunkStore, CopyCondition } from '@holdfast/chunk-store';
+import type { CopyCondition, PeerStore } from '@holdfast/chunk-store';
 import { type ChunkId, isChunkId, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { forEachOf } from '@holdfast/waiting';
 import type { WireServer } from '@holdfast/wire';
@@ -25,11 +25,13 @@ const REPAIR = z.strictObject({ chunks: z.array(WANTED).max(LIMITS.knownChunksMa
 /** The answer of `chunk.check`, in the order of the request. */
 export interface CheckAnswer {
   readonly copies: readonly CopyCondition[];
+  /** Present while a disk of the peer is out. A missing copy may lie there. */
+  readonly hasDiskOut?: true;
 }
 
 /** What {@link serveFsck} works with. */
 export interface FsckServiceParts {
-  readonly store: ChunkStore;
+  readonly store: PeerStore;
   readonly transfer: Pick<ChunkTransfer, 'fetch'>;
   readonly review: Review;
 }
@@ -41,7 +43,9 @@ export interface FsckServiceParts {
 export function serveFsck(server: WireServer, { store, transfer, review }: FsckServiceParts): void {
   server.handle('chunk.check', ['node'], shapeOf(CHECK), async ({ header }) => {
     const copies = await store.check.of(header.chunks, header.readData);
-    return { header: { copies } satisfies CheckAnswer };
+    return {
+      header: { copies, ...(store.hasDiskOut && { hasDiskOut: true }) } satisfies CheckAnswer,
+    };
   });
   server.handle('chunk.repair', ['node'], shapeOf(REPAIR), async ({ header, signal }) => {
     // A tombstone would refuse the new copy.

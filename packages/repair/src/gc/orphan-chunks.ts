@@ -1,6 +1,6 @@
 /** Finds chunks on this peer's disk that no shard knows and none ever will, and frees them everywhere. */
 
-import type { ChunkStore, ListedChunk } from '@holdfast/chunk-store';
+import type { ListedChunk, PeerStore } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   LIMITS,
@@ -26,7 +26,7 @@ export interface VoterClock {
 
 /** What {@link OrphanSearch} works with. */
 export interface OrphanSearchParts {
-  readonly store: Pick<ChunkStore, 'list' | 'delete'>;
+  readonly store: Pick<PeerStore, 'list' | 'delete'>;
   /** All shards with volumes; none while they are not known. */
   readonly shards: () => readonly ShardId[];
   /** A linearizable query to a shard's leader: see 'known-chunks'. */

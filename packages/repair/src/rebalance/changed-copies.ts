@@ -1,5 +1,5 @@
 /** Makes or removes copies of data that is there already, when the number of copies of its volume has changed. */
-import type { ChunkStore, ListedChunk } from '@holdfast/chunk-store';
+import type { ListedChunk, PeerStore } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   type ClusterMap,
@@ -23,7 +23,7 @@ type Chunk = Pick<ListedChunk, 'chunk' | 'length'>;
 export interface ChangedCopiesParts {
   readonly self: PeerNumber;
   readonly map: () => ClusterMap | undefined;
-  readonly store: Pick<ChunkStore, 'length' | 'isFreed' | 'wantedCopies'>;
+  readonly store: Pick<PeerStore, 'length' | 'isFreed' | 'wantedCopies'>;
   /** Volumes whose number of copies was changed at any time. */
   readonly goals: () => Promise<readonly CopyGoal[]>;
   /** A page of a volume's chunks, as its shard knows them. */

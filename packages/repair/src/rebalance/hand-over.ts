@@ -1,5 +1,5 @@
 /** Gives chunks to the peers that should have them now, and then deletes them here. */
-import type { ChunkStore, ListedChunk } from '@holdfast/chunk-store';
+import type { ListedChunk, PeerStore } from '@holdfast/chunk-store';
 import {
   type ChunkId,
   type ClusterMap,
@@ -36,7 +36,7 @@ export interface HandOverParts {
   readonly self: PeerNumber;
   /** The newest map, which may say that a partition is ours again. */
   readonly map: () => ClusterMap | undefined;
-  readonly store: ChunkStore;
+  readonly store: PeerStore;
   readonly call: PeerCall;
   readonly peers: PeerDigests;
   readonly transfer: ChunkTransfer;

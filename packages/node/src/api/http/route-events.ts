@@ -3,6 +3,7 @@ import { TLSSocket } from 'node:tls';
 import type { EventOutbox } from '@holdfast/history/events/outbox';
 import {
   type ClusterMap,
+  type DiskReport,
   POLICY_KEYS,
   policyField,
   type RemovedVolume,
@@ -88,6 +89,14 @@ const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
     (host) => `made a token that replaces ${host}`,
   ),
   'DELETE /v1/nodes/:number': ofHost('host.removed', (host) => `removed ${host} from the cluster`),
+  'POST /v1/disks': ({ answer }: Call<DiskReport>) => ({
+    kind: 'disk.added',
+    did: `added the disk ${answer.path} as ${answer.class}`,
+  }),
+  'POST /v1/disks/drain': ({ body }: Call<unknown, { path: string; force: boolean }>) => ({
+    kind: 'disk.drained',
+    did: `${body.force ? 'gave up' : 'began to drain'} the disk ${body.path}`,
+  }),
   'DELETE /v1/certificates/:serial': ({ params }) => ({
     kind: 'certificate.revoked',
     did: `revoked the serial number ${params.serial}`,

@@ -24,6 +24,7 @@ import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
 import { addCompleteness } from './completeness-route.ts';
+import { addDisks, type DiskOperations } from './disk-routes.ts';
 import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
 import { addFsck, type RunFsck } from './fsck-route.ts';
 import { addHistory } from './history-routes.ts';
@@ -49,7 +50,11 @@ export interface HistoryOperations {
 }
 
 /** What the routes call. */
-export interface AdminOperations extends ProbeOperations, HistoryOperations, SpaceOperations {
+export interface AdminOperations
+  extends ProbeOperations,
+    HistoryOperations,
+    SpaceOperations,
+    DiskOperations {
   readonly registry: Registry;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
@@ -75,6 +80,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addLevel(api, operations);
   addNodes(api, operations);
   addDrains(api, operations);
+  addDisks(api, operations);
   addRecovery(api, operations.recovery);
   addTurn(api, operations);
   addVolumes(api, operations);

@@ -1,5 +1,5 @@
 /** Schemas of the admin API. They check requests, and its documentation is made of them. */
-import { DATABASES } from '@holdfast/protocol';
+import { DATABASES, DISK_CLASSES, DISK_STATES, type DiskState } from '@holdfast/protocol';
 import { z } from 'zod';
 import { PART_STATES } from '../../status/host-parts.ts';
 import { SUBJECT_KINDS } from '../../status/subject.ts';
@@ -186,6 +186,25 @@ const NODE_FIELDS = {
 };
 const NODE = z.object(NODE_FIELDS).meta({ id: 'Node' });
 
+/** One disk of a peer. */
+export const DISK = z
+  .object({
+    path: z
+      .string()
+      .describe('where it is mounted; the first disk of a peer is its data directory'),
+    class: z.enum(DISK_CLASSES),
+    state: z.enum(Object.keys(DISK_STATES) as DiskState[]).describe(
+      Object.entries(DISK_STATES)
+        .map(([state, meaning]) => `${state}: ${meaning}`)
+        .join('; '),
+    ),
+    problem: z.string().optional().describe('why it is out, or why its data does not move'),
+    totalBytes: COUNT.describe('that chunks may take'),
+    freeBytes: z.number().min(0).describe('now, or when deleted chunks are compacted'),
+    usedBytes: COUNT.describe('by chunks that are in use'),
+  })
+  .meta({ id: 'Disk' });
+
 const PARTS = z
   .array(
     z
@@ -231,6 +250,7 @@ const NODE_STATUS = z
       .object({ partitions: COUNT, shards: COUNT })
       .optional()
       .describe('of one that is emptied: what others are still to get'),
+    disks: z.array(DISK).readonly().optional(),
     diskFailure: z.string().optional().describe('why its chunk store takes nothing any more'),
     encryption: z.enum(['fscrypt', 'luks']).optional().describe('what encrypts all its data'),
   })

@@ -1,0 +1,106 @@
+/** Finds the disk that has a chunk, chooses one for a new copy, and moves copies between disks. */
+import type { ChunkId, DiskClass } from '@holdfast/protocol';
+import { recordBytes } from '../record.ts';
+import { ChunkTurns } from './chunk-turns.ts';
+import type { Disk, OpenDisk } from './disk.ts';
+import type { Disks } from './disks.ts';
+
+/** Where the copies of a peer lie. At each moment of a move, and after a crash at any, some disk has the chunk. */
+export class CopyPlaces {
+  readonly turns = new ChunkTurns();
+  readonly #disks: Disks;
+  readonly #listings = new Set<Promise<unknown>>();
+
+  constructor(disks: Disks) {
+    this.#disks = disks;
+  }
+
+  /** The disk that counts and has the chunk; of two, one whose copy is not known to be damaged. */
+  holderOf(chunk: ChunkId): OpenDisk | undefined {
+    let damaged: OpenDisk | undefined;
+    for (const disk of this.#disks.members) {
+      if (disk.store.length(chunk) === undefined) continue;
+      if (!disk.store.damaged.has(chunk)) return disk;
+      damaged = disk;
+    }
+    return damaged;
+  }
+
+  /** The disks on which the bytes of a chunk may be read, the best first: also those of a freed chunk, and on a failed disk. */
+  sources(chunk: ChunkId): Disk[] {
+    const { members, all } = this.#disks;
+    const failed = all.filter(({ problem }) => problem?.state === 'failed');
+    const has = ({ store }: Disk): boolean => store?.length(chunk) !== undefined;
+    const holders = members.filter(has);
+    return [
+      ...holders,
+      ...members.filter((disk) => !holders.includes(disk) && disk.store.isFreed(chunk)),
+      ...failed.filter(has),
+    ];
+  }
+
+  /** The disks that take data, the best first for a chunk of `length` bytes: by class, and then by free space. */
+  targets(wanted: DiskClass | undefined, length: number): OpenDisk[] {
+    const ranked = this.#disks.members
+      .filter(({ settings }) => !settings.isDraining)
+      .map((disk) => {
+        const { freeBytes } = disk.store.lastSpace;
+        const isUnfit = disk.isStalled || freeBytes < recordBytes(length);
+        const isOther = wanted !== undefined && disk.settings.class !== wanted;
+        return { disk, freeBytes, rank: 2 * Number(isUnfit) + Number(isOther) };
+      });
+    return ranked
+      .sort((a, b) => a.rank - b.rank || b.freeBytes - a.freeBytes)
+      .map(({ disk }) => disk);
+  }
+
+  /**
+   * Moves a copy: reads and checks it, makes it durable on `to`, and only then writes its departure on `from`, unless that
+   * disk is out. Resolves to the bytes of the chunk; 0 if it is gone or damaged. Throws as ChunkStore.write.
+   */
+  move(chunk: ChunkId, from: Disk, to: OpenDisk): Promise<number> {
+    return this.turns.run([chunk], async () => {
+      const copy = await from.run((store) => store.copyOf(chunk));
+      if (copy === undefined) return 0;
+      await to.run((store) => store.takeIn(copy));
+      await this.#depart(chunk, from, to);
+      return copy.head.length;
+    });
+  }
+
+  /** Where a crash or a disk's return has left several copies of a chunk, checks one and drops the others. */
+  async keepOne(chunk: ChunkId): Promise<void> {
+    const holders = () =>
+      this.#disks.members.filter(({ store }) => store.length(chunk) !== undefined);
+    if (holders().length < 2) return;
+    await this.turns.run([chunk], async () => {
+      // The copy on the emptier disk stays, so that a disk that is back gets its share again.
+      const order = this.targets(undefined, 0);
+      const rank = (disk: OpenDisk) => (order.includes(disk) ? order.indexOf(disk) : order.length);
+      const disks = holders().sort((a, b) => rank(a) - rank(b));
+      for (const kept of disks) {
+        const [found] = await kept.run((store) => store.check.of([chunk], true));
+        if (found?.condition !== 'good') continue;
+        for (const other of disks) if (other !== kept) await this.#depart(chunk, other, kept);
+        return;
+      }
+    });
+  }
+
+  /** Runs a listing of several disks. A copy that arrives on one of them meanwhile leaves the other only afterwards. */
+  async withoutDepartures<T>(list: () => Promise<T>): Promise<T> {
+    const listing = list();
+    this.#listings.add(listing);
+    try {
+      return await listing;
+    } finally {
+      this.#listings.delete(listing);
+    }
+  }
+
+  async #depart(chunk: ChunkId, from: Disk, kept: Disk): Promise<void> {
+    await Promise.allSettled(this.#listings);
+    if (from.problem === undefined && kept.problem === undefined)
+      await from.run((store) => store.release([chunk]));
+  }
+}

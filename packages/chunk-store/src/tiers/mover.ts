@@ -1,0 +1,152 @@
+/** Moves copies between the disks of a peer, in the background. No read waits for it. */
+import { type ChunkId, describeFailure, HoldfastError } from '@holdfast/protocol';
+import { pause } from '@holdfast/waiting';
+import type { CopyPlaces } from '../disks/copy-places.ts';
+import type { Disk } from '../disks/disk.ts';
+import type { Disks } from '../disks/disks.ts';
+import { CHUNK_STORE_LIMITS } from '../limits.ts';
+import type { ChunkStoreOptions } from '../store-options.ts';
+import { TIER_LIMITS } from './limits.ts';
+
+/** What the mover is told. */
+export interface MoverOptions extends Pick<ChunkStoreOptions, 'moveBytesPerSecond' | 'beforeLoss'> {
+  /** Told of work that has failed, and will be tried again. */
+  readonly onMoveError?: (error: unknown) => void;
+}
+
+/** Works in rounds, at the rate of compaction. It keeps no record: after a restart it finds its work again. */
+export class Mover {
+  readonly #disks: Disks;
+  readonly #places: CopyPlaces;
+  readonly #options: MoverOptions;
+  readonly #stop = new AbortController();
+  /** Disks that were opened or have failed since the last round, or on which a move was cut short. */
+  readonly #unchecked: Set<Disk>;
+  readonly #obstacles = new WeakMap<Disk, string>();
+  #wake = new AbortController();
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(disks: Disks, places: CopyPlaces, options: MoverOptions) {
+    this.#disks = disks;
+    this.#places = places;
+    this.#options = options;
+    this.#unchecked = new Set(disks.all.slice(1));
+  }
+
+  /** Goes round until it is closed. */
+  start(): void {
+    this.#running = this.#run();
+  }
+
+  /** Ends after the moves under way. */
+  async close(): Promise<void> {
+    this.#stop.abort();
+    this.#wake.abort();
+    await this.#running;
+  }
+
+  /** See Disks.onChange. */
+  diskChanged(disk: Disk): void {
+    this.#unchecked.add(disk);
+    this.#obstacles.delete(disk);
+    this.#wake.abort();
+  }
+
+  /** Why the last round has not emptied a disk that is draining, for people. */
+  obstacleOf(disk: Disk): string | undefined {
+    return this.#obstacles.get(disk);
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#stop.signal.aborted) {
+      this.#wake = new AbortController();
+      await this.round();
+      await pause(TIER_LIMITS.lookMs, this.#wake.signal);
+    }
+  }
+
+  /** Does what is due now. Never rejects. */
+  async round(): Promise<void> {
+    const { onMoveError } = this.#options;
+    const unchecked = [...this.#unchecked];
+    this.#unchecked.clear();
+    for (const disk of unchecked) {
+      await this.#check(disk).catch((error: unknown) => {
+        this.#unchecked.add(disk);
+        onMoveError?.(error);
+      });
+    }
+    for (const disk of this.#disks.members.filter(({ settings }) => settings.isDraining)) {
+      await this.#drain(disk).catch((error: unknown) => {
+        this.#obstacles.set(disk, describeFailure(error));
+        onMoveError?.(error);
+      });
+    }
+  }
+
+  /** Drops second copies of the chunks of a disk that counts, and saves what can be read of one that has failed. */
+  async #check(disk: Disk): Promise<void> {
+    if (!this.#disks.all.includes(disk) || this.#disks.all.length === 1) return;
+    if (disk.problem === undefined) {
+      await this.#eachChunkOf(disk, (chunk) => this.#places.keepOne(chunk).then(() => 0));
+    } else if (disk.problem.state === 'failed') {
+      await this.#eachChunkOf(disk, async (chunk) => {
+        const isKnown = this.#places.sources(chunk).some((one) => one !== disk);
+        return isKnown ? 0 : this.#moveOff(chunk, disk);
+      });
+    }
+  }
+
+  async #drain(disk: Disk): Promise<void> {
+    await this.#eachChunkOf(disk, async (chunk) =>
+      disk.settings.isDraining ? this.#moveOff(chunk, disk) : 0,
+    );
+    if (this.#stop.signal.aborted || !disk.settings.isDraining) return;
+    const damaged = disk.store?.damaged.size ?? 0;
+    if (damaged > 0)
+      throw new HoldfastError(
+        'CORRUPT',
+        `${damaged} of its chunks are damaged, and wait for repair`,
+      );
+    this.#obstacles.delete(disk);
+    if (disk === this.#disks.home) return;
+    await disk.store?.reviewFreed();
+    await this.#disks.removeDrained(disk);
+  }
+
+  async #moveOff(chunk: ChunkId, from: Disk): Promise<number> {
+    const length = from.store?.length(chunk) ?? 0;
+    const [to] = this.#places.targets(from.settings.class, length);
+    if (to === undefined)
+      throw new HoldfastError('ENOSPC', 'no other disk of this host takes data');
+    try {
+      return await this.#places.move(chunk, from, to);
+    } catch (error) {
+      if (to.store.length(chunk) !== undefined) this.#unchecked.add(to);
+      throw error;
+    }
+  }
+
+  /** `work` resolves to the bytes that it has moved. */
+  async #eachChunkOf(disk: Disk, work: (chunk: ChunkId) => Promise<number>): Promise<void> {
+    const { store, problem } = disk;
+    for await (const page of store?.pages() ?? []) {
+      if (this.#stop.signal.aborted || disk.problem !== problem) return;
+      await this.#paced(page, ([chunk]) => work(chunk));
+    }
+  }
+
+  /** Throws the first failure, when the moves beside it have ended. */
+  async #paced<T>(items: readonly T[], work: (item: T) => Promise<number>): Promise<void> {
+    const { moveBytesPerSecond = CHUNK_STORE_LIMITS.moveBytesPerSecond } = this.#options;
+    const { signal } = this.#stop;
+    for (let at = 0; at < items.length && !signal.aborted; at += TIER_LIMITS.chunksInFlight) {
+      const beganMs = performance.now();
+      const moves = items.slice(at, at + TIER_LIMITS.chunksInFlight).map(work);
+      await Promise.allSettled(moves);
+      const bytes = (await Promise.all(moves)).reduce((sum, one) => sum + one, 0);
+      const restMs = (bytes / moveBytesPerSecond) * 1000 - (performance.now() - beganMs);
+      if (restMs > 0) await pause(restMs, signal);
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/** A disk for tests: ext4 on a loop device, which can hang and lose its power. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+
+const CUT = fileURLToPath(new URL('../lab/power-cut.pl', import.meta.url));
+
+/** It is mounted at `path` from the start, and its image lies beside that. */
+export class LoopDisk {
+  readonly path: string;
+
+  /** `size`: as truncate(1) reads it. */
+  constructor(path: string, size: string) {
+    this.path = path;
+    mkdirSync(path, { recursive: true });
+    execFileSync('truncate', ['-s', size, `${path}.image`]);
+    execFileSync('mkfs.ext4', [
+      '-q',
+      '-F',
+      '-m',
+      '0',
+      '-E',
+      'lazy_journal_init=1',
+      `${path}.image`,
+    ]);
+    this.mount();
+  }
+
+  mount(): void {
+    execFileSync('mount', ['-o', 'loop,noinit_itable', `${this.path}.image`, this.path]);
+  }
+
+  /** Also while it is in use, or not mounted. */
+  unmount(): void {
+    spawnSync('fsfreeze', ['-u', this.path]);
+    spawnSync('umount', ['-l', this.path]);
+  }
+
+  /** What was not flushed is lost, and all fails until it is mounted again. */
+  cutPower(): void {
+    execFileSync('perl', [CUT, this.path]);
+  }
+
+  /** Writes wait until {@link thaw}. */
+  freeze(): void {
+    execFileSync('fsfreeze', ['-f', this.path]);
+  }
+
+  thaw(): void {
+    execFileSync('fsfreeze', ['-u', this.path]);
+  }
+}
