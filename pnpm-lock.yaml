@@ -219,6 +219,9 @@ importers:
       '@holdfast/host':
         specifier: workspace:*
         version: link:../host
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/node':
         specifier: workspace:*
         version: link:../node
@@ -252,6 +255,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -280,6 +286,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -441,6 +450,9 @@ importers:
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -504,6 +516,15 @@ importers:
       zod:
         specifier: 'catalog:'
         version: 4.6.7
+
+  packages/memory:
+    dependencies:
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      koffi:
+        specifier: 'catalog:'
+        version: 3.3.4
 
   packages/metadata:
     dependencies:
@@ -768,6 +789,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -897,6 +921,9 @@ importers:
 
   packages/wire:
     dependencies:
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol

@@ -9,6 +9,7 @@ services:
   keeper:
     image: ${HOLDFAST_IMAGE:-holdfast:latest}
     command: ["install", "--keep", "--token-file", "/run/secrets/holdfast-token"]
+    environment: [HOLDFAST_MEMORY]
     secrets: [holdfast-token]
     volumes: ["/run/docker.sock:/run/docker.sock"]
     networks: [host]

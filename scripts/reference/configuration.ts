@@ -59,5 +59,11 @@ The file is read in the container and the plugin too. Compose and the plugin pas
 ${markdownTable(['key', 'variable', 'meaning', 'values', 'default'], rows)}
 Only the peer reads this file. The mount and the volume driver take the flags of [\`holdfast run\`](cli.md#holdfast-run), and
 \`HOLDFAST_OPERATION_WAIT_MS\` sets how long programs wait for a quorum. Volumes have [their own options](volume-options.md).
+
+## Memory
+
+\`holdfast run --memory 2G\`, or \`HOLDFAST_MEMORY=2G\` in any way to install, sizes the caches and heaps of all parts of a host. The default is 1G, or
+half of a smaller host, and the least is 512M. More keeps more of the files and their metadata in the mount. It is an aim and no limit:
+data on its way, and a running backup, come on top. A part that has been idle for 15 s empties its caches, and gives the memory back.
 `;
 }

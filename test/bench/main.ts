@@ -17,6 +17,7 @@ import { compareSystems, SYSTEMS } from './against/main.ts';
 import { withCluster } from './cluster.ts';
 import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
 import { CURVES } from './growth.ts';
+import { measureMemory } from './memory.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
 import { measureSecondHost } from './second-host.ts';
@@ -42,6 +43,7 @@ const { values: options } = parseArgs({
     cpu: { type: 'boolean', default: false },
     tasks: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
+    memory: { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
     beside: { type: 'string' },
     against: { type: 'string' },
@@ -62,6 +64,9 @@ if (options.help) {
     'pnpm bench --tasks: tasks on three hosts, each in a directory of its own, then all in one; a host that comes second',
   );
   console.log(
+    'pnpm bench --memory [--quick]: memory of a whole host under load, and a minute later; HOLDFAST_MEMORY applies',
+  );
+  console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
   console.log(
@@ -70,6 +75,7 @@ if (options.help) {
 } else {
   try {
     if (options.tasks) await mainTasks();
+    else if (options.memory) console.log(await measureMemory(options.quick));
     else if (options.growth) await mainGrowth();
     else await (options.cpu ? mainCpu() : options.against === undefined ? main() : mainAgainst());
   } catch (error) {

@@ -1,22 +1,10 @@
 /** `holdfast run` on a peer of a local cluster, apart from this machine's own Docker and configuration. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { type LocalPeer, until } from '../demo/local-cluster.ts';
-import { LAUNCHER } from './command-line.ts';
+import { childrenOf, spawnHost, type WholeHost } from './host-process.ts';
 
-const IN_MEMORY =
-  '/etc/holdfast /etc/docker /run/docker /run/holdfast/driver /run/holdfast/volumes "$0"';
-
-/** A running `holdfast run`. */
-export interface WholeHost {
-  readonly run: ChildProcess;
-  readonly stopped: Promise<unknown>;
-  /** In the mount namespace of `run`. */
-  readonly mountPath: string;
-}
+export type { WholeHost };
 
 /** Starts it in place of the peer, in a mount namespace of its own, until the test ends. Resolves when it has mounted. */
 export async function startWholeHost(
@@ -34,23 +22,10 @@ export async function startWholeHost(
 /** The same without waiting for the mount. `log` is the file for its standard error, and `path` its PATH. */
 export async function spawnWholeHost(
   peer: LocalPeer,
-  { log, path = process.env['PATH'] }: { readonly log: string; readonly path?: string },
+  where: { readonly log: string; readonly path?: string },
   ...options: readonly string[]
 ): Promise<WholeHost> {
-  await peer.stopNode();
-  const script = [
-    // Copies of the mounts of other tests would keep these from ending.
-    'umount -a -c -l -t fuse.holdfast || true',
-    // This machine is not to remember the peer, nor to keep an immutable mountpoint.
-    `for path in ${IN_MEMORY}; do mkdir -p "$path"; mount -t tmpfs -o mode=700 none "$path"; done`,
-    'if [ -S /var/run/docker.sock ]; then mount --bind /dev/null /var/run/docker.sock; fi',
-    `exec env 'PATH=${path}' "$@" 2>'${log}'`,
-  ].join('; ');
-  const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
-  const mountPath = join(peer.mountPath, 'cluster');
-  const parts = ['--no-backups', '--mount-path', mountPath, ...options];
-  const run = spawn('unshare', [...host, 'run', ...parts], { stdio: 'ignore' });
-  const stopped = once(run, 'exit');
+  const { run, stopped, mountPath } = await spawnHost(peer, where, '--no-backups', ...options);
   onTestFinished(async () => {
     run.kill('SIGTERM');
     await stopped;
@@ -74,9 +49,4 @@ export function hangUp({ run }: WholeHost): void {
   const parts = childrenOf(Number(run.pid));
   for (const pid of [...parts.flatMap(childrenOf), ...parts]) process.kill(pid, 'SIGHUP');
   run.kill('SIGHUP');
-}
-
-function childrenOf(pid: number): number[] {
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
-  return children.match(/\d+/g)?.map(Number) ?? [];
 }

@@ -116,6 +116,12 @@ export class SegmentCache {
     return pieces;
   }
 
+  /** Drops all that is kept. */
+  empty(): void {
+    for (let one = this.#segments.pop(); one !== undefined; one = this.#segments.pop())
+      this.#bytes -= one.bytes;
+  }
+
   /** Has bytes brought here that will probably be read soon; nobody is told of a failure. */
   ahead(chunk: ChunkId, chunkLength: number, offset: number, length: number): void {
     const end = Math.min(offset + length, chunkLength);

@@ -1,9 +1,10 @@
 /** The entry to the library: connects to a cluster and offers its volumes, snapshots, repositories and file system. */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { ChunkReader, ChunkWriter, memoryForSegment, SegmentCache } from '@holdfast/chunks';
+import { budgeted } from '@holdfast/memory/budget';
+import { emptyWhenIdle } from '@holdfast/memory/idle';
 import {
   type ClusterMap,
   type FileSystem,
@@ -97,10 +98,8 @@ export interface CertificateOptions {
   readonly report: (event: string, fields: Readonly<Record<string, unknown>>) => void;
 }
 
-/** Bytes of chunks that are kept in memory: a part of what the host has, within bounds. */
-const CACHE_BYTES_MIN = 128 * 2 ** 20;
-const CACHE_BYTES_MAX = 512 * 2 ** 20;
-const CACHE_MEMORY_PART = 1 / 16;
+/** Bytes of chunks that are kept in memory. */
+const CACHE_BYTES = budgeted(96 * 2 ** 20);
 
 /** Milliseconds that a peer may take to append to an intent log. Then `fsync` goes to the shard. */
 const INTENT_MS_MAX = 1_000;
@@ -140,6 +139,7 @@ export class ClusterClient {
   readonly #sessionEnds = new SessionEnds();
   /** Made at the first use of a volume's files. */
   #files: Files | undefined;
+  #stopEmptying: (() => void) | undefined;
   #certificate: CertificateWatch | undefined;
 
   private constructor(cluster: Cluster, options: ClusterClientOptions) {
@@ -265,7 +265,7 @@ export class ClusterClient {
   }
 
   #openFiles(): Files {
-    const { cacheBytes = cacheBytesMax(), journalDirectory } = this.#options;
+    const { cacheBytes = CACHE_BYTES, journalDirectory } = this.#options;
     const { volumes, contents } = this.#openVolumes(cacheBytes);
     const live = new ClusterFileSystem({
       volumes,
@@ -300,10 +300,15 @@ export class ClusterClient {
     const owedBytes = (): number => contents.dirtyBytes + log.unsentBytes;
     const reservations = holder ? { holder, owedBytes } : undefined;
     const writer = new ChunkWriter(cluster, () => Date.now(), reservations);
+    const source = new SegmentCache(new ChunkReader(cluster, memoryForSegment), cacheBytes);
+    this.#stopEmptying = emptyWhenIdle(() => {
+      source.empty();
+      volumes.emptyCaches();
+    });
     const contents: DirtyChunks = new DirtyChunks({
       directory: journalDirectory && join(journalDirectory, 'dirty'),
       writer,
-      source: new SegmentCache(new ChunkReader(cluster, memoryForSegment), cacheBytes),
+      source,
       isWriteBack: ({ number }) => volumes.get(number)?.delegation.isWritable === true,
       policyOf: (volume) => records.recentPolicy(volume) ?? records.policyOf(volume),
       notes: log.chunkNotes,
@@ -427,6 +432,7 @@ export class ClusterClient {
     this.#certificate?.close();
     await this.#files?.volumes.close();
     this.#files?.snapshotNumbers.close();
+    this.#stopEmptying?.();
     await this.cluster.close();
   }
 
@@ -435,6 +441,7 @@ export class ClusterClient {
     this.#certificate?.close();
     this.#files?.volumes.abandon();
     this.#files?.snapshotNumbers.close();
+    this.#stopEmptying?.();
     await this.cluster.close();
   }
 }
@@ -442,14 +449,6 @@ export class ClusterClient {
 interface Space {
   readonly totalBytes: number;
   readonly freeBytes: number;
-}
-
-/** The default size of a client's chunk cache, in bytes. */
-export function cacheBytesMax(): number {
-  // The limit of a container or a service, which the host's memory does not show; 0 when it is not known.
-  const memory = Math.min(totalmem(), process.constrainedMemory() || Infinity);
-  const part = Math.floor(memory * CACHE_MEMORY_PART);
-  return Math.min(CACHE_BYTES_MAX, Math.max(CACHE_BYTES_MIN, part));
 }
 
 function requireDirectory(options: ClusterClientOptions): string {

@@ -1,4 +1,7 @@
 /** The write-ahead log of all groups: many records, one write and one flush. */
+
+import { budgeted } from '@holdfast/memory/budget';
+import { emptyWhenIdle } from '@holdfast/memory/idle';
 import { HoldfastError, ownBytes } from '@holdfast/protocol';
 import type { Entry, HardState, Membership, SnapshotMeta } from '@holdfast/raft';
 import { GroupLog, type RecordPlace } from './group-log.ts';
@@ -89,6 +92,7 @@ export class Wal {
   #noting: Promise<void> | undefined;
   /** Those who wait for something to be durable. Not a promise raced by each: that would remember them all. */
   readonly #waiting = new Set<(error: HoldfastError) => void>();
+  #stopEmptying: (() => void) | undefined;
   #isClosed = false;
   #isCleaningDue = false;
   /** Bytes that the last recovery found cut off and zeroed. */
@@ -98,7 +102,7 @@ export class Wal {
     const disk = typeof options.disk === 'string' ? directoryDisk(options.disk) : options.disk;
     const segmentBytes = options.segmentBytes ?? 64 * 1024 * 1024;
     this.#options = {
-      cacheBytesMax: 64 * 1024 * 1024,
+      cacheBytesMax: budgeted(32 * 1024 * 1024),
       batchBytesMax: 4 * 1024 * 1024,
       reserveBytes: 32 * 1024 * 1024,
       scarceBytes: 56 * 1024 * 1024,
@@ -142,6 +146,7 @@ export class Wal {
       recovered.end,
     );
     this.#groups = recovered.groups;
+    this.#stopEmptying = emptyWhenIdle(() => evictAbove(this.#groups, 0));
     this.#nextBatch = recovered.nextBatch;
     this.tornBytes = recovered.tornBytes;
     this.#segments.prepareAhead();
@@ -447,6 +452,7 @@ export class Wal {
   /** Closes the files as they are, as a killed process would; what was not durable may be lost. */
   async abandon(): Promise<void> {
     this.#isClosed = true;
+    this.#stopEmptying?.();
     this.#queue.clear();
     this.#rejectAll(new HoldfastError('SHUTTING_DOWN', 'the write-ahead log is closed'));
     this.#segments.stop();

@@ -10,6 +10,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
+import { giveMemoryBackWhenIdle } from '@holdfast/memory/idle';
 import {
   codeOf,
   HoldfastError,
@@ -119,6 +120,7 @@ async function run(options: DaemonOptions): Promise<number> {
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
   setIoFlusher();
+  giveMemoryBackWhenIdle();
   const client: ClusterClient = await ClusterClient.create({
     part: 'mount',
     dataDirectory: options.dataDirectory,

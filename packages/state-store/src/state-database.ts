@@ -1,5 +1,7 @@
 /** Opens the LevelDB that has the states of the volume shards. */
+
 import { hasSecondCopy, openDurableLevel, unseal } from '@holdfast/durable';
+import { budgeted } from '@holdfast/memory/budget';
 import { keyFromText } from '@holdfast/metadata';
 import { decode, HoldfastError, type ShardId } from '@holdfast/protocol';
 import type { Level } from 'level';
@@ -21,8 +23,9 @@ export function openDatabase(path: string): Promise<StateDatabase> {
   return openDurableLevel(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
-    writeBufferSize: 16 * 1024 * 1024,
-    cacheSize: 32 * 1024 * 1024,
+    // A larger one would only make the start after a crash take longer.
+    writeBufferSize: Math.min(budgeted(16 * 1024 * 1024), 16 * 1024 * 1024),
+    cacheSize: budgeted(16 * 1024 * 1024),
   });
 }
 

@@ -50,9 +50,9 @@ describe('bodies that passed', () => {
 
 describe('room for garbage', () => {
   it.each([
-    [16, 300],
-    [48, 200],
-    [192, 50],
+    [8, 300],
+    [24, 200],
+    [96, 50],
     [2_048, 25],
   ])('is, with %i MiB in use, %i % of that', (usedMiB, percent) => {
     expect(garbagePercent(usedMiB * 2 ** 20)).toBe(percent);

@@ -1,14 +1,16 @@
 /** Has V8 free the memory of sent bodies early, and go through its whole heap seldom. */
+
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';
+import { budgeted } from '@holdfast/memory/budget';
 
 /** Bytes of bodies after which what died young is collected: half of what makes V8 collect all. */
 const BYTES_BETWEEN = 8 * 2 ** 20;
 /** Bytes that caches may have dropped before their memory is freed. */
-const DROPPED_BYTES_MAX = 128 * 2 ** 20;
+const DROPPED_BYTES_MAX = Math.min(budgeted(64 * 2 ** 20), 128 * 2 ** 20);
 /** Bytes of old garbage that may gather between two collections of the whole heap. */
-const GARBAGE_BYTES = 96 * 2 ** 20;
+const GARBAGE_BYTES = Math.min(budgeted(48 * 2 ** 20), 96 * 2 ** 20);
 /** The same in percent of what is in use. The upper bound is V8's own. */
 const GARBAGE_PERCENT_MIN = 25;
 const GARBAGE_PERCENT_MAX = 300;

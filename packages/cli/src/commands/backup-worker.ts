@@ -4,6 +4,7 @@ import { requireMember } from '@holdfast/host/data-directory';
 import { endSoon, stopReason } from '@holdfast/host/stop-signal';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { runsForLong } from '../memory.ts';
 import { parseCount } from '../sizes.ts';
 
 /** How far programs of the host go before this one (nice(1)). */
@@ -21,14 +22,16 @@ export function addWorker(backup: Command): void {
       await requireMember(dataDirectory);
       const signal = stopReason((name) => `stopped by ${name}`);
       setPriority(NICE); // before it loads its modules: the peer starts at the same time
-      const [{ createLog, renewClient }, { BackupWorker }] = await Promise.all([
-        import('@holdfast/node'),
+      const [{ createLog }, { BackupWorker }] = await Promise.all([
+        import('@holdfast/node/log'),
         import('@holdfast/volume-jobs/worker/worker'),
       ]);
+      await runsForLong();
       const log = createLog('info', 'backup-worker');
       const client = await ClusterClient.create({ dataDirectory, part: 'backup-worker' });
       client.watchCertificate({
         renew: async (addresses) => {
+          const { renewClient } = await import('@holdfast/node/renewal');
           await renewClient(dataDirectory, addresses, Date.now());
         },
         report: (event, fields) => log.warn({ event, ...fields }),

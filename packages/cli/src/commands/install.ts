@@ -13,6 +13,7 @@ import { HoldfastError } from '@holdfast/protocol';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { checkMemoryVariable } from '../memory.ts';
 
 /** Milliseconds between two looks whether the container is there. */
 const LOOK_MS = 5_000;
@@ -52,6 +53,7 @@ export function addInstall(program: Command): void {
           'UNREACHABLE',
           `there is no engine at ${options.engine}: add '-v /run/docker.sock:${options.engine}' to 'docker run'`,
         );
+      checkMemoryVariable();
       const api = new EngineApi(options.engine);
       const token =
         options.tokenFile === undefined ? '' : (await readFile(options.tokenFile, 'utf8')).trim();

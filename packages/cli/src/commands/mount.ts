@@ -10,6 +10,7 @@ import { canonicalPath, checkVolumesTarget } from '@holdfast/host/mounts/mount-t
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
+import { checkMemoryVariable } from '../memory.ts';
 import { parseUsers } from '../mount-users.ts';
 import { parseCount } from '../sizes.ts';
 
@@ -51,6 +52,7 @@ export function addMount(program: Command): void {
     .action(async (path: string | undefined, options: MountOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const mount = mountPoint(path ?? '/mnt/cluster');
+      checkMemoryVariable();
       await checkCanMount(mount, dataDirectory);
       const volumes = options.volumes === undefined ? undefined : canonicalPath(options.volumes);
       // Our own directory may have been made by Docker, for everyone.

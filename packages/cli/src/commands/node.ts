@@ -7,6 +7,7 @@ import { type Command, Option } from 'commander';
 import { buildLines } from '../build-lines.ts';
 import { contextOf } from '../context.ts';
 import { awaitKey } from '../key-options.ts';
+import { runsForLong } from '../memory.ts';
 import { addDrain, findPeer } from './node-drain.ts';
 import { addReplace } from './node-replace.ts';
 import { nodeLines } from './status.ts';
@@ -46,6 +47,7 @@ export function addNode(program: Command): void {
   node.action(async (options: Record<string, unknown>, command: Command) => {
     const { dataDirectory } = contextOf(command);
     const hostParts = receivePartReports();
+    await runsForLong();
     const { loadConfig, refuseLostMember, startPeer } = await import('@holdfast/node');
     await awaitKey(dataDirectory);
     await refuseLostMember(dataDirectory);

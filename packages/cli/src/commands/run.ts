@@ -22,6 +22,7 @@ import { contextOf } from '../context.ts';
 import { type UiOptions, uiArguments, withUiOptions } from '../dashboard-options.ts';
 import { awaitKey } from '../key-options.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
+import { handOnMemory, memoryOption, runsForLong } from '../memory.ts';
 import { parseUsers } from '../mount-users.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
 
@@ -44,6 +45,7 @@ interface RunOptions extends UiOptions {
   readonly mountPath: string;
   readonly mountMetrics?: string;
   readonly users: string;
+  readonly memory?: number;
 }
 
 /** `holdfast run`: everything that a host needs, in one command; for a container or a systemd unit. */
@@ -80,13 +82,14 @@ export function addRun(program: Command): void {
         .argParser(parseUsers)
         .default('root'),
     );
-  withUiOptions(run)
+  withUiOptions(run.addOption(memoryOption()))
     .addHelpText(
       'after',
       "\nThe host must be a member of a cluster: run 'holdfast init' or 'holdfast join' first. A new host joins by\nitself if HOLDFAST_JOIN_TOKEN and HOLDFAST_JOIN_PEER (host:port) are set. Only 'init' begins a cluster.",
     )
     .action(async (options: RunOptions, command: Command) => {
       const context = contextOf(command);
+      handOnMemory(options.memory);
       // Before anything is begun or joined: a part that cannot start would be tried again for ever.
       if (options.mount) {
         if (process.getuid?.() !== 0)
@@ -121,14 +124,15 @@ async function runHost(
     await awaitKey(dataDirectory);
     const [{ mendIdentity }, { loadIdentity, loadMember }, { joinFromEnvironment }] =
       await Promise.all([
-        import('@holdfast/node'),
-        import('@holdfast/client'),
+        import('@holdfast/node/identity'),
+        import('@holdfast/client/identity'),
         import('./join-from-environment.ts'),
       ]);
     await mendIdentity(dataDirectory);
     await joinFromEnvironment(dataDirectory, command, { ...options, log });
     const member = await loadIdentity(dataDirectory);
     front ??= await openFront();
+    await runsForLong();
     startParts(supervisor, dataDirectory, { ...options, engine });
     const read = () => loadMember(dataDirectory);
     // They are killed: an orderly end would wait for a cluster that refuses their certificate, until the mount's lease is over.

@@ -8,6 +8,7 @@ import { codeOf, HoldfastError, parseDuration } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
 import { type UiOptions, withUiOptions } from '../dashboard-options.ts';
+import { runsForLong } from '../memory.ts';
 import { table } from '../output.ts';
 
 /** How far programs of the host go before the dashboard (nice(1)), and how much sooner it is killed for memory (proc(5)). */
@@ -108,6 +109,7 @@ async function printLink(
 }
 
 async function serve({ dataDirectory }: CommandContext, options: UiOptions): Promise<void> {
+  await runsForLong();
   await requireMember(dataDirectory);
   const stopped = stopSignal();
   // Storage comes first. This is before the modules are loaded, since the peer starts at the same time.

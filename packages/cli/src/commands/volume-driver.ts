@@ -21,6 +21,7 @@ import { ClusterBackend } from '@holdfast/volume-driver/cluster-backend';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { runsForLong } from '../memory.ts';
 
 /** Where the engine looks for notes about drivers that have no socket. */
 const NOTES_DIRECTORY = '/etc/docker/plugins';
@@ -44,9 +45,10 @@ export function addVolumeDriver(program: Command): void {
     )
     .option('--engine <path>', "the engine's socket, '' for none", ENGINE_SOCKET)
     .action(async (options: DriverOptions, command: Command) => {
+      await runsForLong();
       const { dataDirectory } = contextOf(command);
-      const [{ createLog, renewClient }, { startVolumeDriver }] = await Promise.all([
-        import('@holdfast/node'),
+      const [{ createLog }, { startVolumeDriver }] = await Promise.all([
+        import('@holdfast/node/log'),
         import('@holdfast/volume-driver'),
       ]);
       const identity = await prepareDriver(dataDirectory, options.mountPath);
@@ -54,6 +56,7 @@ export function addVolumeDriver(program: Command): void {
       const client = await ClusterClient.create({ dataDirectory, identity, part: 'volume-driver' });
       client.watchCertificate({
         renew: async (addresses) => {
+          const { renewClient } = await import('@holdfast/node/renewal');
           await renewClient(dataDirectory, addresses, Date.now());
         },
         report: (event, fields) => log.warn({ event, ...fields }),

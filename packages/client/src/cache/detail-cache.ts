@@ -1,4 +1,5 @@
 /** Caches what an inode's attributes lack: extended attributes, holes, link target, and parent. */
+import { budgeted } from '@holdfast/memory/budget';
 import {
   type Attributes,
   type DirectoryEntry,
@@ -14,7 +15,7 @@ import { LRUCache } from 'lru-cache';
 import { NextFiles } from '../prefetch/next-files.ts';
 
 /** Limit on the bytes that a mount caches here. The least recently used entry is evicted first. */
-const BYTES_MAX = 16 * 2 ** 20;
+const BYTES_MAX = budgeted(16 * 2 ** 20);
 /** Approximate overhead of an entry, in bytes. */
 const OVERHEAD_BYTES = 400;
 /** Limit on distinct queries whose recent inodes are tracked for prefetching. */

@@ -1,4 +1,5 @@
 /** Remembers where the bytes of files are stored. */
+import { budgeted } from '@holdfast/memory/budget';
 import { type Extent, type NodeReference, ownBytes, type VolumeNumber } from '@holdfast/protocol';
 import { unlessAborted } from '@holdfast/waiting';
 import { LRUCache } from 'lru-cache';
@@ -11,7 +12,7 @@ export const WINDOW_BYTES = 2 * 2 ** 20;
 /** Limit on files with cached extents. The least recently used is evicted first. */
 const FILES_MAX = 32_768;
 /** Bytes of memory for extents, with their inline bytes. */
-const BYTES_MAX = 64 * 2 ** 20;
+const BYTES_MAX = budgeted(64 * 2 ** 20);
 /** Approximate overhead of an extent or a window, without inline bytes. */
 const OVERHEAD_BYTES = 250;
 /** This many extents cost the shard about as much as one more query. */
@@ -54,6 +55,11 @@ export class ExtentCache {
   readonly #changing = new Map<string, number>();
   readonly #fetching = new Map<string, Set<Fetch>>();
   #bytes = 0;
+
+  /** Forgets all extents. They are fetched again when they are needed. */
+  empty(): void {
+    this.#files.clear();
+  }
 
   /** The window of a file that holds an offset. */
   get(node: NodeReference, offset: number): ExtentWindow | undefined {

@@ -1,4 +1,5 @@
 /** Caches which names a directory has, in the order of its listing. */
+import { budgeted } from '@holdfast/memory/budget';
 import type {
   Attributes,
   DirectoryEntry,
@@ -9,7 +10,7 @@ import type {
 import { LRUCache } from 'lru-cache';
 
 /** Limit on cached entries in a mount. The least recently used directory is evicted first. */
-const ENTRIES_MAX = 131_072;
+const ENTRIES_MAX = budgeted(131_072);
 /** A directory takes about as much memory as this many entries. */
 const DIRECTORY_ENTRIES = 4;
 

@@ -1,9 +1,10 @@
 /** Keeps a metadata cache for each volume, and limits their size. */
+import { budgeted } from '@holdfast/memory/budget';
 import type { VolumeNumber } from '@holdfast/protocol';
 import { MetadataCache } from './metadata-cache.ts';
 
 /** Limit on the total size of all caches. Above it, the least recently used volume is evicted. */
-const KEPT_MAX = 262_144;
+const KEPT_MAX = budgeted(262_144);
 
 /** The metadata cache of each volume. */
 export class MetadataCaches {
@@ -49,6 +50,11 @@ export class MetadataCaches {
   #uncount(volume: VolumeNumber): void {
     this.#size -= this.#sizes.get(volume) ?? 0;
     this.#sizes.delete(volume);
+  }
+
+  /** Forgets all that is cached. */
+  empty(): void {
+    for (const volume of this.#volumes.keys()) this.forget(volume);
   }
 
   /** Forgets all that is cached of a volume. */

@@ -137,6 +137,11 @@ export class FileData {
     return this.#extents.changing(node, change);
   }
 
+  /** Drops all cached extents. */
+  emptyCache(): void {
+    this.#extents.empty();
+  }
+
   /** Drops the cached extents of a volume's files. */
   forget(volume: VolumeNumber): void {
     this.#extents.forget(volume);

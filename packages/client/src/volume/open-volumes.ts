@@ -349,6 +349,13 @@ export class OpenVolumes {
     else this.session.abandon();
   }
 
+  /** Drops what can be fetched again. Delegations stay. */
+  emptyCaches(): void {
+    this.#shared.caches.metadata.empty();
+    this.writeBack.emptyCaches();
+    this.data.emptyCache();
+  }
+
   /** Stops without sending. The journal's next process goes on with the session. */
   abandon(): void {
     this.#isClosed = true;

@@ -1,4 +1,5 @@
 /** Bounds the total memory of records under write delegations, and of the written bytes in them. */
+import { budgeted } from '@holdfast/memory/budget';
 import type { Operation, VolumeNumber } from '@holdfast/protocol';
 import { cachedBytesDropped } from '@holdfast/wire';
 import { LRUCache } from 'lru-cache';
@@ -6,9 +7,9 @@ import { leaveRefusal } from './outcomes.ts';
 import { bytesOf } from './steps.ts';
 
 /** Bytes of the records of all volumes. */
-const RECORDS_BYTES_MAX = 128 * 2 ** 20;
+const RECORDS_BYTES_MAX = budgeted(128 * 2 ** 20);
 /** Limit on written bytes in all volumes but the one being written, which has its own limit. */
-const OTHERS_BYTES_MAX = 32 * 2 ** 20;
+const OTHERS_BYTES_MAX = budgeted(32 * 2 ** 20);
 /** Bytes written between two checks of all volumes. */
 const LOOK_BYTES = 2 ** 20;
 
@@ -35,6 +36,12 @@ export class MemoryBudget {
   /** Call whenever a volume is used, with the size of its records. */
   used(volume: VolumeNumber, knownBytes: number): void {
     if (this.#known.get(volume) !== knownBytes) this.#known.set(volume, knownBytes);
+  }
+
+  /** Evicts the records of all volumes. */
+  empty(): void {
+    this.#written.clear();
+    while (this.#known.size > 0) this.#known.pop();
   }
 
   /** Call for each change under a write delegation. */

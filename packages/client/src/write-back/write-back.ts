@@ -123,6 +123,11 @@ export class WriteBack {
     return this.#repeats.size > 0;
   }
 
+  /** Drops the records that were fetched under write delegations, unless that would have to wait for the cluster. */
+  emptyCaches(): void {
+    if (this.dirtyBytes === 0) this.#budget.empty();
+  }
+
   /** Bytes of unsent changes, and of contents that are not stored yet. */
   get dirtyBytes(): number {
     return this.#options.contents.dirtyBytes + this.#options.log.unsentBytes;

@@ -1,0 +1,83 @@
+/** Gives memory back to the kernel when this process has come to rest. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { measureMemory, runInNewContext } from 'node:vm';
+import koffi from 'koffi';
+
+/** Milliseconds between two looks. */
+const LOOK_MS = 5_000;
+/** Looks in a row at which the process must have been idle. */
+const IDLE_LOOKS = 3;
+/** The part of one processor that heartbeats and health checks stay below. */
+const IDLE_PART = 0.1;
+/** Growth since the last time that is worth emptying the caches. */
+const GROWTH_BYTES = 16 * 2 ** 20;
+const SHRUNK_HEAP_BYTES_MAX = 96 * 2 ** 20;
+const FREEING_MS = 500;
+/** malloc.h */
+const M_ARENA_MAX = -8;
+
+const caches = new Set<() => void>();
+
+/** Has `empty` called whenever this process gives memory back. Returns the function that ends this. */
+export function emptyWhenIdle(empty: () => void): () => void {
+  caches.add(empty);
+  return () => void caches.delete(empty);
+}
+
+/** Decides when a process has come to rest after it has grown. */
+export class IdleWatch {
+  #idleLooks = 0;
+  #leastBytes = 0;
+
+  /** Takes the part of a processor used since the last look, and the resident bytes. Returns whether to give memory back now. */
+  looked(processorPart: number, residentBytes: number): boolean {
+    this.#idleLooks = processorPart < IDLE_PART ? this.#idleLooks + 1 : 0;
+    this.#leastBytes = Math.min(this.#leastBytes, residentBytes);
+    return this.#idleLooks >= IDLE_LOOKS && residentBytes > this.#leastBytes + GROWTH_BYTES;
+  }
+
+  /** Records what was left afterwards. */
+  gaveBack(residentBytes: number): void {
+    this.#idleLooks = 0;
+    this.#leastBytes = residentBytes;
+  }
+}
+
+/** Call once in a process that runs for long. It does not keep the process from ending. */
+export function giveMemoryBackWhenIdle(): void {
+  const libc = koffi.load(null);
+  // With an arena for each thread, memory that one has freed is of no use to the others.
+  libc.func('int mallopt(int parameter, int value)')(M_ARENA_MAX, 2);
+  const trim = libc.func('int malloc_trim(size_t pad)');
+  const watch = new IdleWatch();
+  let before = process.cpuUsage();
+  const look = async (): Promise<void> => {
+    const { user, system } = process.cpuUsage(before);
+    if (watch.looked((user + system) / 1000 / LOOK_MS, process.memoryUsage.rss())) {
+      for (const empty of caches) empty();
+      await collectGarbage();
+      trim(0);
+      watch.gaveBack(process.memoryUsage.rss());
+    }
+    before = process.cpuUsage();
+    timer.refresh();
+  };
+  const timer = setTimeout(() => void look(), LOOK_MS).unref();
+}
+
+/**
+ * Most is collected in steps. Only V8's last resort also shrinks the heap, but it stops the process for some 4 ms for each MiB in
+ * use, so a large heap goes without: no heartbeat may be late.
+ */
+async function collectGarbage(): Promise<void> {
+  await measureMemory({ execution: 'eager' }).catch(() => {});
+  if (getHeapStatistics().used_heap_size > SHRUNK_HEAP_BYTES_MAX) return;
+  // V8 shows its function only to contexts that are made while the flag is set.
+  setFlagsFromString('--expose-gc');
+  const gc = runInNewContext('gc') as (options: object) => void;
+  setFlagsFromString('--no-expose-gc');
+  gc({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+  // Another thread frees the buffers.
+  await sleep(FREEING_MS, undefined, { ref: false });
+}
