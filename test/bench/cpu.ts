@@ -54,7 +54,7 @@ export const DEARER = 1.2;
  * Milliseconds of processor time that the threads of a process have had; those of Node.js live as long as it does.
  * The scheduler counts nanoseconds (Documentation/scheduler/sched-stats.rst), /proc/PID/stat only hundredths of a second.
  */
-function cpuMs(pid: number): number {
+export function cpuMs(pid: number): number {
   const threads = `/proc/${pid}/task`;
   const nsOf = (thread: string): number =>
     Number.parseInt(readFileSync(join(threads, thread, 'schedstat'), 'latin1'), 10);

@@ -21,6 +21,7 @@ import { measureMemory } from './memory.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
 import { measureSecondHost } from './second-host.ts';
+import { measureShards } from './shards.ts';
 import { measureSharedDirectory } from './shared-directory.ts';
 import { measureTasks } from './tasks.ts';
 import { WORKLOADS, type Workload, workloadsFor } from './workloads.ts';
@@ -42,6 +43,7 @@ const { values: options } = parseArgs({
     only: { type: 'string' },
     cpu: { type: 'boolean', default: false },
     tasks: { type: 'boolean', default: false },
+    shards: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
     memory: { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
@@ -67,6 +69,9 @@ if (options.help) {
     'pnpm bench --memory [--quick]: memory of a whole host under load, and a minute later; HOLDFAST_MEMORY applies',
   );
   console.log(
+    'pnpm bench --shards [--quick]: idle processor time and the work of leaders, with 3 and 9 peers',
+  );
+  console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
   console.log(
@@ -76,6 +81,7 @@ if (options.help) {
   try {
     if (options.tasks) await mainTasks();
     else if (options.memory) console.log(await measureMemory(options.quick));
+    else if (options.shards) await mainShards();
     else if (options.growth) await mainGrowth();
     else await (options.cpu ? mainCpu() : options.against === undefined ? main() : mainAgainst());
   } catch (error) {
@@ -103,6 +109,15 @@ async function mainGrowth(): Promise<void> {
     throw new WrongUsage(`--files must be 1000 or more, not '${options.files}'`);
   for (const [name, curve] of chosen('curve', options.only, CURVES))
     console.log(`${name}\n\n${await curve(files)}\n`);
+}
+
+async function mainShards(): Promise<void> {
+  const rows = [];
+  for (const peers of [3, 9]) {
+    rows.push(await measureShards(peers, options.quick ? 20_000 : 90_000));
+    console.error(JSON.stringify(rows.at(-1)));
+  }
+  console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
 }
 
 async function mainTasks(): Promise<void> {

@@ -160,6 +160,7 @@ export class Disks implements Courier {
     const search = new OrphanSearch({
       store: this.#stores[replica] as ChunkStore,
       shards: () => [...this.#shards.keys()],
+      refreshShards: async () => {},
       look,
       lookAtAll: look,
       fence: async (shard, before) =>

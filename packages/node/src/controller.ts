@@ -1,12 +1,13 @@
 /**
- * Does the regular work of the system shard's leader: notes silent peers, chooses members of shards, finishes
+ * Does the regular work of the system shard's leader: notes silent peers, adds shards and chooses their members, finishes
  * volumes.
  */
 
 import type { ShardHost } from '@holdfast/consensus';
-import { HoldfastError, type PeerNumber, type ShardRecord, SYSTEM_SHARD } from '@holdfast/protocol';
-import { chooseMembers } from '@holdfast/registry';
+import { type ClusterMap, HoldfastError, levelOf, SYSTEM_SHARD } from '@holdfast/protocol';
+import { nextShardChange } from '@holdfast/registry';
 import { pause } from '@holdfast/waiting';
+import { type AddedShardParts, openAddedShard } from './leaders/added-shard.ts';
 import type { Leadership } from './leaders/leadership.ts';
 import type { ShardGroups } from './leaders/shard-groups.ts';
 import type { Liveness } from './membership/liveness.ts';
@@ -22,7 +23,7 @@ const SPREAD_ROUNDS = 20;
 const VOLUME_ROUNDS = 10;
 
 /** What {@link Controller} works with. */
-export interface ControllerOptions {
+export interface ControllerOptions extends AddedShardParts {
   readonly registry: Registry;
   readonly host: Pick<ShardHost, 'status'>;
   readonly map: Pick<MapCache, 'current'>;
@@ -40,6 +41,10 @@ export class Controller {
   #running: Promise<void> | undefined;
   /** Finishes volumes. No round waits for it: a shard without a majority answers after 30 s. */
   #finishing: Promise<void> | undefined;
+  /** Opens an added shard, likewise. */
+  #opening: Promise<void> | undefined;
+  /** The last map whose shards needed no change. */
+  #settled: ClusterMap | undefined;
   /** The term in which this peer led in the last round. Another may have led between two rounds. */
   #ledTerm: number | undefined;
 
@@ -95,7 +100,14 @@ export class Controller {
       await registry.executeAsLeader(change);
       this.#options.log.warn({ event: 'peer.judged', ...change });
     }
-    await this.#chooseMembers();
+    await this.#changeShards(map.shards.length);
+    const added = map.shards.find(({ isOpening }) => isOpening);
+    if (added !== undefined)
+      this.#opening ??= openAddedShard(this.#options, added.shard, levelOf(map))
+        .catch((error: unknown) => this.#note(error))
+        .finally(() => {
+          this.#opening = undefined;
+        });
     if (round % VOLUME_ROUNDS === 0)
       this.#finishing ??= volumes
         .rollForward(registry.applied().volumes)
@@ -105,22 +117,21 @@ export class Controller {
         });
   }
 
-  async #chooseMembers(): Promise<void> {
-    const { registry } = this.#options;
-    const { map } = registry.applied();
-    for (const record of map?.shards ?? []) {
-      const present = record.members;
-      const load = (peer: PeerNumber): number => loadOf(map?.shards ?? [], peer);
-      const members = chooseMembers({ present, peers: map?.peers ?? [], load });
-      if (members.length === present.length && members.every((member) => present.includes(member)))
-        continue;
-      await registry.executeAsLeader({ op: 'set-shard-members', shard: record.shard, members });
-      this.#options.log.info({
-        event: 'shard.wanted',
-        shard: record.shard,
-        from: present,
-        to: members,
-      });
+  /** A round makes at most as many changes as there are shards, so that peers are judged in between. */
+  async #changeShards(count: number): Promise<void> {
+    const { registry, log } = this.#options;
+    for (let made = 0; made < count; made++) {
+      const { map } = registry.applied();
+      if (map === undefined || map === this.#settled) return;
+      const change = nextShardChange(map);
+      if (change === undefined) {
+        this.#settled = map;
+        return;
+      }
+      await registry.executeAsLeader(change);
+      const { shard, members } = change;
+      const from = map.shards.find((record) => record.shard === shard)?.members ?? [];
+      log.info({ event: 'shard.wanted', shard, from, to: members });
     }
   }
 
@@ -128,9 +139,6 @@ export class Controller {
     this.#stop.abort();
     await this.#running;
     await this.#finishing;
+    await this.#opening;
   }
-}
-
-function loadOf(shards: readonly ShardRecord[], peer: PeerNumber): number {
-  return shards.filter((shard) => shard.members.includes(peer)).length;
 }

@@ -151,7 +151,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     wal: consensus.wal,
     stateGuard,
   });
-  const groups = new ShardGroups({ self, host, parts, map, registry, log });
+  const groups = new ShardGroups({ self, host, parts, map, registry, incarnation, log });
   teardown.add('shards', () => groups.close());
   return {
     ...input,
@@ -411,6 +411,7 @@ function leadershipOf(
     ...(await leaderDiskSpace(wal, statePath)),
     isSlow: leadership.isSlow,
     isUnreachable: leadership.reach.isUnreachable,
+    leads: host.shards().filter((shard) => host.isLeader(shard)).length,
     unready: host.shards().filter((shard) => !host.mayLead(shard)),
   });
   const leadership: Leadership = new Leadership({

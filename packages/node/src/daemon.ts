@@ -376,9 +376,7 @@ async function openShards({ groups, wal, map, identity, self }: Core): Promise<v
     return;
   }
   for (const [shard] of shardLogs(wal)) await groups.open(shard, 'join');
-  for (const { shard, members } of map.current?.shards ?? []) {
-    if (members.includes(self)) await groups.open(shard, 'join');
-  }
+  for (const record of map.current?.shards ?? []) await groups.openIfMember(record);
 }
 
 function beginHeartbeat(

@@ -54,7 +54,7 @@ export interface ChunkParts {
   readonly map: MapCache;
   readonly incarnation: Incarnation;
   readonly book: AddressBook;
-  readonly registry: Pick<Registry, 'execute' | 'view'>;
+  readonly registry: Pick<Registry, 'execute' | 'view' | 'refreshMap'>;
   readonly wire: WireServer;
   readonly runInShard: RunInShard;
   readonly queryShard: QueryShard;
@@ -170,7 +170,7 @@ function followCopies(parts: ChunkParts, store: DiskSet, repair: Repair): Change
   });
 }
 
-/** All of a cluster are made with its first entry: every map has them. */
+/** An old map lacks those that were added since. */
 function volumeShardsOf({ map }: ChunkParts): readonly ShardId[] {
   return (map.current?.shards ?? [])
     .map(({ shard }) => shard)
@@ -222,6 +222,7 @@ function searchOrphans(parts: ChunkParts, store: DiskSet): Orphans {
   return new Orphans({
     store,
     shards: () => volumeShardsOf(parts),
+    refreshShards: () => parts.registry.refreshMap(),
     look: (shard, chunks) => parts.queryShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks }),
     lookAtAll: async (shard, chunks) => {
       const question = { shard, chunks, freed: [] };

@@ -341,6 +341,10 @@ export type RegistryChange =
       readonly shard: ShardId;
       readonly members: readonly PeerNumber[];
     }
+  /** Adds a volume shard, which takes no volumes until `open-shard`. CONFLICT unless `shard` is the next number. */
+  | { readonly op: 'add-shard'; readonly shard: ShardId; readonly members: readonly PeerNumber[] }
+  /** The shard has reached the feature level and the GC watermark of the others, and takes volumes from now on. */
+  | { readonly op: 'open-shard'; readonly shard: ShardId }
   /**
    * The peer holds all that is to be held of these partitions as they stand in the map of `epoch`. A
    * partition that has moved since is passed over; one that all its replicas hold forgets `previous`.
@@ -413,7 +417,7 @@ export const REGISTRY_LIMITS = {
   attachmentsMax: 4_096,
   /** Hosts whose last try to attach a volume is remembered: a late try is seconds behind, not many hosts. */
   attemptsMax: 16,
-  /** Volume shards made by init-cluster. */
+  /** Volume shards of a cluster. */
   volumeShardsMax: 64,
   /** A clone leaves the shard of its snapshot when that has more volumes than this many times those of the emptiest, and this many more. */
   crowdedTimes: 2,

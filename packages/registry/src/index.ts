@@ -15,6 +15,7 @@ export { whyNameIsTaken } from './peers.ts';
 export type { RecordChange, StoredVolume } from './records.ts';
 export { RegistryState } from './registry.ts';
 export type { Removal } from './removal.ts';
-export { chooseMembers, type MembersInput, votersFor } from './shard-members.ts';
+export { nextShardChange, volumeShardsFor } from './shard-growth.ts';
+export { votersFor } from './shard-members.ts';
 export { trashedVolumes } from './trash.ts';
 export { checkRegistryCommand, registryForms } from './validate.ts';

@@ -284,7 +284,7 @@ export function setShardMembers(
     members.length === present.members.length &&
     members.every((member, index) => member === present.members[index]);
   if (same) return unchanged();
-  records.putShard({ shard: change.shard, members });
+  records.putShard({ ...present, members });
   return changed();
 }
 

@@ -31,7 +31,20 @@ export function recoverCluster(
       detachEverywhere(records, record.name);
   }
   for (const { record, serial } of peers) keepSurvivor(records, record, serial);
-  for (const shard of shards) records.putShard(shard);
+  for (const known of records.shards.values()) {
+    // It was added so late that no survivor has heard of it, so it begins anew.
+    if (known.founders !== undefined && !shards.some(({ shard }) => shard === known.shard))
+      records.putShard({
+        ...known,
+        members: cluster.survivors.slice(0, 1),
+        founders: cluster.survivors.slice(0, 1),
+      });
+  }
+  for (const shard of shards) {
+    const known = records.shards.get(shard.shard);
+    const isOpening = known === undefined || known.isOpening === true;
+    records.putShard({ ...shard, ...(isOpening && { isOpening }) });
+  }
   records.setCluster({
     recovery: { ...cluster, at: time, isFinished: false },
     epoch: (epoch + SKIPPED.epochs) as Epoch,

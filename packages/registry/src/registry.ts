@@ -15,6 +15,7 @@ import { release } from './attachments.ts';
 import { askJob, beginJob, endJob, revokeClaim } from './backup-jobs.ts';
 import { noteBackup, noteVerification } from './backups.ts';
 import {
+  type ChangeOf,
   REGISTRY_LIMITS,
   type RegistryChange,
   type RegistryCommand,
@@ -38,6 +39,7 @@ import { whyNotReplaced } from './replacements.ts';
 import { putRepository, removeRepository, setUpkeep } from './repositories.ts';
 import { claimRestore, endRestore, noteRestore } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
+import { addShard, openShard } from './shard-growth.ts';
 import { awaitSecondCopies } from './single-copies.ts';
 import { changeTrash } from './trash.ts';
 import * as volumes from './volumes.ts';
@@ -157,7 +159,9 @@ export class RegistryState {
       case 'note-certificate':
         return peers.noteCertificate(records, change);
       case 'set-shard-members':
-        return this.#newEpoch(peers.setShardMembers(records, change));
+      case 'add-shard':
+      case 'open-shard':
+        return this.#newEpoch(changeShards(records, change));
       case 'partitions-synced': {
         const { result, visible } = peers.partitionsSynced(records, change);
         if (visible) records.advanceEpoch();
@@ -334,6 +338,14 @@ export class RegistryState {
   load(key: string, value: Uint8Array): void {
     this.#records.load(key, value);
   }
+}
+
+function changeShards(
+  records: RegistryRecords,
+  change: ChangeOf<'set-shard-members' | 'add-shard' | 'open-shard'>,
+): RegistryResult {
+  if (change.op === 'set-shard-members') return peers.setShardMembers(records, change);
+  return change.op === 'add-shard' ? addShard(records, change) : openShard(records, change);
 }
 
 function isDead(token: TokenRecord, now: string): boolean {

@@ -197,7 +197,10 @@ const CHANGES: {
       firstPeer: number,
     }),
     peers: list(object({ record: peerRecord, serial: text }), ITEMS_MAX),
-    shards: list(fieldsOf<ShardRecord>({ shard: number, members: numbers }), ITEMS_MAX),
+    shards: list(
+      fieldsOf<Pick<ShardRecord, 'shard' | 'members'>>({ shard: number, members: numbers }),
+      ITEMS_MAX,
+    ),
   },
   'lose-volume': ofVolume,
   'finish-recovery': { incarnation: number },
@@ -285,6 +288,8 @@ const CHANGES: {
   'revoke-token': { id: text },
   'revoke-certificate': { serial: text },
   'set-shard-members': { shard: number, members: numbers },
+  'add-shard': { op: FIELD_CHECKS.since(2, any), shard: number, members: numbers },
+  'open-shard': { op: FIELD_CHECKS.since(2, any), shard: number },
   'partitions-synced': { peer: number, epoch: number, partitions: numbers },
 };
 

@@ -184,7 +184,8 @@ function differenceText(key: PolicyKey, present: VolumePolicy, asked: VolumePoli
 /** Volumes of each volume shard. */
 function volumeShards(records: RegistryRecords): Map<ShardId, number> {
   const counts = new Map<ShardId, number>();
-  for (const shard of records.shards.keys()) if (shard !== SYSTEM_SHARD) counts.set(shard, 0);
+  for (const { shard, isOpening } of records.shards.values())
+    if (shard !== SYSTEM_SHARD && isOpening !== true) counts.set(shard, 0);
   for (const { record } of records.volumes.values()) {
     counts.set(record.shard, (counts.get(record.shard) ?? 0) + 1);
   }

@@ -13,6 +13,8 @@ export interface LeaderDiskSpace {
   readonly isSlow?: boolean;
   /** Other peers cannot connect to it: see OwnReach. */
   readonly isUnreachable?: boolean;
+  /** How many shards it leads. Another peer sees only those of which it is a member itself. */
+  readonly leads?: number;
   /** The shards that it could not serve at once: see ShardHost.mayLead. */
   readonly unready?: readonly ShardId[];
 }

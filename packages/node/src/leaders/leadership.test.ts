@@ -68,7 +68,14 @@ describe('a leader', () => {
 
 describe('a leader of two shards', () => {
   type Act = 'handOver' | 'spread' | 'drain' | 'leaveFullDisk';
-  type Voter = 'ready' | 'behind' | 'checking' | 'silent' | 'failing' | 'slow';
+  type Voter =
+    | 'ready'
+    | 'behind'
+    | 'checking'
+    | 'silent'
+    | 'failing'
+    | 'slow'
+    | 'leading elsewhere';
 
   /** The peers to which peer 0 tries to hand SHARD. */
   async function triesOf(act: Act, voters: readonly Voter[], witness?: number): Promise<number[]> {
@@ -94,6 +101,7 @@ describe('a leader of two shards', () => {
             freeBytes: FREE_BYTES.roomy,
             unready,
             isSlow: voters[peer - 1] === 'slow',
+            leads: Number(voters[peer - 1] === 'leading elsewhere'),
           };
     };
     const spaceHere = async () => ({ isFull: true });
@@ -122,6 +130,7 @@ describe('a leader of two shards', () => {
     ['handOver', ['silent', 'silent'], [1]],
     ['spread', ['ready', 'ready'], [1]],
     ['spread', ['slow', 'ready'], [2]],
+    ['spread', ['leading elsewhere', 'ready'], [2]],
     ['spread', ['checking', 'ready'], []],
     ['spread', ['ready', 'behind'], []],
     ['leaveFullDisk', ['checking', 'ready'], [2]],

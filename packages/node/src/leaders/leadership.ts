@@ -123,7 +123,7 @@ export class Leadership {
       );
       if (idle.length === 0 || this.#hasMemberBehind(shard)) continue;
       const spaces = await this.#spacesOf(new Set(idle));
-      const to = idle.find((peer) => !isLeftOut(spaces.get(peer)) && !isWitness(peer));
+      const to = idle.find((peer) => !isLeftOut(spaces.get(peer), led.length) && !isWitness(peer));
       if (to === undefined) continue;
       const space = spaces.get(to);
       if (!this.#isFit(shard, to, space)) continue;
@@ -320,9 +320,11 @@ export class Leadership {
   }
 }
 
-/** Whether a peer is passed over when leaders are spread. */
-function isLeftOut(space: LeaderDiskSpace | undefined): boolean {
-  return space?.isSlow === true || space?.isUnreachable === true;
+/** Whether a peer is passed over when leaders are spread by one that leads `ledHere` shards. */
+function isLeftOut(space: LeaderDiskSpace | undefined, ledHere: number): boolean {
+  return (
+    space?.isSlow === true || space?.isUnreachable === true || (space?.leads ?? 0) + 2 > ledHere
+  );
 }
 
 function hasSpare(space: LeaderDiskSpace | undefined): boolean {

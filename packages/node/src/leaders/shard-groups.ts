@@ -21,6 +21,8 @@ export interface ShardGroupsOptions {
   readonly parts: ShardParts;
   readonly map: MapCache;
   readonly registry: Pick<Registry, 'refreshMap'>;
+  /** Absent: the cluster was never recovered. */
+  readonly incarnation?: { readonly isInMap: boolean };
   readonly log: Log;
 }
 
@@ -54,6 +56,16 @@ export class ShardGroups {
       log.error({ event: 'metadata.lost', shard, next: 'fetching it from other members' });
   }
 
+  /**
+   * Opens a shard of the map if this peer is a member. The founders of an added shard all begin with the same voters, and so
+   * elect its first leader. During a recovery the plan says who votes.
+   */
+  async openIfMember({ shard, members, founders = [] }: ShardRecord): Promise<void> {
+    const { self, incarnation } = this.#options;
+    const isFounder = founders.includes(self) && incarnation?.isInMap !== false;
+    if (members.includes(self)) await this.open(shard, isFounder ? founders : 'join');
+  }
+
   /** Makes one round; rounds never overlap. */
   reconcile(): Promise<void> {
     this.#reconciling = this.#reconciling.then(() => this.#round());
@@ -72,8 +84,8 @@ export class ShardGroups {
   }
 
   async #follow(record: ShardRecord): Promise<void> {
-    const { self, host } = this.#options;
-    if (record.members.includes(self)) await this.open(record.shard, 'join');
+    const { host } = this.#options;
+    await this.openIfMember(record);
     if (!this.#opened.has(record.shard)) return;
     if (host.isLeader(record.shard)) this.#lead(record.shard);
   }

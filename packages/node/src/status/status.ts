@@ -14,7 +14,7 @@ import {
   type PeerRecord,
   type RunningBuild,
 } from '@holdfast/protocol';
-import { votersFor } from '@holdfast/registry';
+import { volumeShardsFor, votersFor } from '@holdfast/registry';
 import { type AbsentData, absentText } from '@holdfast/repair';
 import { WRITE_BACK_FREE_BYTES } from '@holdfast/state-store';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
@@ -178,6 +178,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     ...(input.tooFewPeers ?? []),
     ...unfinishedRecovery(map),
     ...growing(map, shards),
+    ...addingShards(map),
     ...thinLogs(peers, shards),
     ...movingReasons(moving),
     ...fewCopies(map),
@@ -353,6 +354,19 @@ function growing(map: ClusterMap, shards: readonly ShardStatus[]): StatusReason[
     }));
 }
 
+function addingShards(map: ClusterMap): StatusReason[] {
+  const open = map.shards.filter(({ isOpening }) => isOpening !== true).length - 1;
+  const wanted = Math.max(volumeShardsFor(map), map.shards.length - 1);
+  if (levelOf(map) < 2 || open >= wanted) return [];
+  return [
+    {
+      code: 'shard.growing',
+      message: `the cluster has ${open} of ${wanted} volume shards yet`,
+      fix: "nothing: they are added by themselves when peers are up; 'holdfast node ls' shows which are not",
+    },
+  ];
+}
+
 function thinLogs(peers: readonly PeerStatus[], shards: readonly ShardStatus[]): StatusReason[] {
   const names = peers
     .filter(({ number }) => mayHaveOnlyLog(shards, number))
@@ -451,7 +465,7 @@ export async function clusterStatus(
   const answers = await askAll(parts, source);
   const told = [...answers.values()];
   const shards = mergeShards(
-    map.shards,
+    map.shards.filter(({ isOpening }) => isOpening !== true),
     told.flatMap((answer) => answer.shards),
   );
   const peers = peerStatuses(map, answers, shards);
@@ -561,6 +575,7 @@ export function notReady(
     });
   for (const status of shardStatuses(parts)) {
     const { shard, leader } = status;
+    if (parts.map.current?.shards.some((one) => one.shard === shard && one.isOpening)) continue;
     if (leader === 0) reasons.push(...leaderless([status]));
     else if (parts.host.behind(shard).includes(parts.self)) {
       reasons.push({

@@ -42,6 +42,10 @@ export interface ShardRecord {
   readonly shard: ShardId;
   /** Members wanted by the cluster; the group's own log is the truth about its present membership. */
   readonly members: readonly PeerNumber[];
+  /** Of a shard that was added later: the voters with which its log begins on each of them. It never changes. */
+  readonly founders?: readonly PeerNumber[];
+  /** It was added, and takes no volumes yet. */
+  readonly isOpening?: true;
 }
 
 /** The last backup of a volume that succeeded. */

@@ -61,6 +61,7 @@ describe('a search for chunks that nobody names', () => {
     new OrphanSearch({
       store,
       shards: () => SHARDS,
+      refreshShards: async () => {},
       look: lookAt,
       lookAtAll: parts.look ?? lookAt,
       fence: async (shard, before) => {
@@ -93,6 +94,16 @@ describe('a search for chunks that nobody names', () => {
     expect(fences).toEqual(SHARDS.map((shard) => [shard, NOW - AGE]));
     await search();
     expect(fences).toHaveLength(SHARDS.length);
+  });
+
+  it('spares what a shard may name that this peer had not heard of', async () => {
+    const old = await put(NOW - AGE - 1);
+    let shards = SHARDS.slice(0, 1);
+    const refreshShards = async (): Promise<void> => {
+      shards = SHARDS;
+    };
+    await search({ shards: () => shards, refreshShards });
+    expect(store.length(old)).toBe(5);
   });
 
   it("spares what is about to be committed when this peer's clock is ahead of a voter's", async () => {

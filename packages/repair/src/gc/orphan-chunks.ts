@@ -29,6 +29,8 @@ export interface OrphanSearchParts {
   readonly store: Pick<PeerStore, 'list' | 'delete'>;
   /** All shards with volumes; none while they are not known. */
   readonly shards: () => readonly ShardId[];
+  /** Resolves when `shards` has all that were added before the call. Throws an outage. */
+  readonly refreshShards: () => Promise<void>;
   /** A linearizable query to a shard's leader: see 'known-chunks'. */
   readonly look: Look;
   /** The same query to each replica. A chunk counts as known if any of them knows it. */
@@ -99,6 +101,8 @@ export class OrphanSearch {
     const unknown = unnamed.filter(({ chunk }) => madeAtOf(chunk) < before);
     if (unknown.length === 0) return;
     await Promise.all(shards().map((shard) => fence(shard, before)));
+    // A shard that is added from now on begins with this watermark. One that was added before may name these chunks.
+    await this.#parts.refreshShards();
     // A chunk that a command has named meanwhile is known by now, and the GC watermark rejects
     // later commands. Ask all replicas: a leader with a damaged state may know too few chunks.
     const { unknown: left, gcWatermark } = await this.#findUnknown(unknown, lookAtAll);
