@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import { LocalPeer, until } from '../demo/local-cluster.ts';
 import { holdfast, LAUNCHER } from './command-line.ts';
@@ -159,6 +160,56 @@ describe('a host whose data is encrypted', () => {
     expect(readFileSync(join(second.peer.mountPath, PLANTED.volume, 'large')).equals(LARGE)).toBe(
       true,
     );
+  });
+});
+
+describe('a disk that is added to an encrypted host', { tags: 'long' }, () => {
+  it('is encrypted too, follows a change of the key, and is the only one that is out without its own', async () => {
+    const [added, plain] = [
+      new EncryptingDisk(join(root, 'added')),
+      new EncryptingDisk(join(root, 'other'), '^encrypt'),
+    ];
+    const { peer, place } = await newPeer(4);
+    onTestFinished(async () => {
+      await peer.stop();
+      await Promise.all([added.close(), plain.close()]);
+    });
+    await peer.holdfast('init', ...place, '--key-file', newKey('first'));
+    peer.startNode();
+    await peer.ready();
+    await peer.startMount();
+    await expect(peer.holdfast('disk', 'add', plain.path, '--class', 'ssd')).rejects.toThrow(
+      'cannot encrypt',
+    );
+    const asked = callAdmin(peer, 'POST', '/v1/disks', { path: plain.path, class: 'ssd' });
+    await expect(asked).rejects.toThrow("this host's data is encrypted");
+    await peer.holdfast('disk', 'add', added.path, '--class', 'ssd');
+    await peer.holdfast('disk', 'drain', peer.dataDirectory);
+    await peer.holdfast('volume', 'create', 'v');
+    const file = join(peer.mountPath, 'v', 'large');
+    writeFileSync(file, LARGE, { flush: true });
+    expect(await peer.holdfast('key', 'change', '--new-key-file', newKey('second'))).toContain(
+      added.path,
+    );
+    const own = newKey('own');
+    await peer.holdfast('key', 'change', join(added.path, 'chunks'), '--new-key-file', own);
+    await peer.stop();
+    added.remount();
+    expect(added.find([PLANTED.large, 'clusterId'])).toEqual(['clusterId']);
+    renameSync(own, `${own}.away`);
+    await expect(
+      peer.holdfast('volume', 'export', '--offline', peer.dataDirectory),
+    ).rejects.toThrow('is locked');
+    peer.startNode();
+    await peer.ready();
+    expect(await peer.holdfast('disk', 'ls')).toMatch(
+      /missing.*is locked: cannot read the key file/,
+    );
+    renameSync(`${own}.away`, own);
+    await until('the disk', async () => (await peer.status()).nodes[0]?.disks?.[1]?.state === 'up');
+    await peer.startMount();
+    expect(readFileSync(file).equals(LARGE)).toBe(true);
+    expect(await peer.holdfast('status')).toContain('encryption at rest: h4 fscrypt');
   });
 });
 

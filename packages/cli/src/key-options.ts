@@ -1,4 +1,5 @@
 /** Options that say where the key of an encrypted directory comes from. */
+import { existsSync, readdirSync } from 'node:fs';
 import type { KeySource } from '@holdfast/encryption';
 import { HoldfastError } from '@holdfast/protocol';
 import { unseenNote } from '@holdfast/volume-jobs/container-files';
@@ -30,10 +31,35 @@ export async function keySourceOf({
 
 /** Encrypts a new directory if the options, HOLDFAST_KEY_FILE or HOLDFAST_KEY_COMMAND name a key. Else it unlocks one that is encrypted. */
 export async function encryptIfAsked(path: string, options: KeyOptions): Promise<void> {
-  const { encryptDirectory, keySourceIn, unlockDirectory } = await import('@holdfast/encryption');
+  const { keySourceIn, unlockDirectory } = await import('@holdfast/encryption');
   const { HOLDFAST_KEY_FILE: file, HOLDFAST_KEY_COMMAND: command } = process.env;
   const source = (await keySourceOf(options)) ?? keySourceIn(file, command);
-  if (source === undefined) return unlockDirectory(path);
+  return source === undefined ? unlockDirectory(path) : encrypt(path, source);
+}
+
+/**
+ * Encrypts the data of a disk that is about to be added, with the key of the options. Without one, a new disk gets the key of
+ * the data directory, unless LUKS lies beneath it. Throws NOT_FOUND, and as encryptDirectory.
+ */
+export async function encryptDisk(
+  disk: string,
+  dataDirectory: string,
+  options: KeyOptions,
+): Promise<void> {
+  const { encryptionOf, keySourceFor } = await import('@holdfast/encryption');
+  const given = await keySourceOf(options);
+  const source = given ?? (await keySourceFor(dataDirectory));
+  if (source === undefined) return;
+  if (!existsSync(disk))
+    throw new HoldfastError('NOT_FOUND', `there is no directory ${disk}${unseenNote()}`);
+  const path = (await import('@holdfast/node/host-directories')).dataOfDisk(disk);
+  const hasData = existsSync(path) && readdirSync(path).length > 0;
+  if (given !== undefined || !(hasData || encryptionOf(disk) === 'luks'))
+    await encrypt(path, source);
+}
+
+async function encrypt(path: string, source: KeySource): Promise<void> {
+  const { encryptDirectory } = await import('@holdfast/encryption');
   await encryptDirectory(path, source).catch((cause: unknown) => {
     const isUnseen = cause instanceof HoldfastError && cause.message.includes('(ENOENT)');
     if (!isUnseen) throw cause;

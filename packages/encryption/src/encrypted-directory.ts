@@ -158,6 +158,12 @@ async function knownSources(identifier: KeyIdentifier): Promise<KeySource[]> {
   return [...(await notedKeySources(identifier)), ...(set === undefined ? [] : [set])];
 }
 
+/** Where the key of an encrypted directory comes from, as far as the host knows. */
+export async function keySourceFor(path: string): Promise<KeySource | undefined> {
+  const identifier = keyStateOf(path)?.identifier;
+  return identifier === undefined ? undefined : (await knownSources(identifier))[0];
+}
+
 /** The directory key, or why there is none. */
 async function directoryKeyOf(encrypted: Encrypted, given?: KeySource): Promise<Buffer | string> {
   const wrapped = wrappedKeyOf(encrypted);

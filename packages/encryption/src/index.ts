@@ -3,6 +3,7 @@ export {
   type Encryption,
   encryptDirectory,
   encryptionOf,
+  keySourceFor,
   unlockDirectory,
   untilUnlocked,
 } from './encrypted-directory.ts';

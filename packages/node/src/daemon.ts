@@ -69,7 +69,6 @@ import { SpaceSurvey } from './space/space-survey.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
 import { HealthMetrics, type HealthMetricsParts } from './status/health-metrics.ts';
-import { hostEncryption } from './status/host-encryption.ts';
 import type { HostPart } from './status/host-parts.ts';
 import { LeftVolumesWatch } from './status/left-volumes-watch.ts';
 import { observePeer } from './status/metrics.ts';
@@ -277,7 +276,7 @@ async function serve(
     space: () => store.space(),
     disks: () => store.report(),
     diskFailure: () => store.failure,
-    encryption: hostEncryption(config.dataDirectory),
+    encryption: () => chunks.encryption.of(store.report()),
     refusal: () => heartbeat?.refusal,
     silences: () => liveness.silences(),
     schedules: () => schedules.status(),
@@ -476,6 +475,7 @@ function adminOperations(
     readonly store: DiskSet;
     readonly findAbsent: AdminOperations['findAbsent'];
     readonly fsckParts: FsckParts;
+    readonly encryption: AdminOperations['encryption'];
   },
 ): Omit<AdminOperations, 'recovery' | keyof HistoryOperations> {
   const { registry, volumes, snapshots, map, identity } = core;
@@ -491,6 +491,7 @@ function adminOperations(
     config: core.config,
     spaces: o.spaces,
     findAbsent: o.findAbsent,
+    encryption: o.encryption,
     fsck: (request, { onProgress, signal }) =>
       fsck(o.fsckParts, request, { onProgress, signal: AbortSignal.any([signal, core.stopping]) }),
     map: () => {

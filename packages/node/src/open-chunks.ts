@@ -38,6 +38,7 @@ import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
 import { ChunkCollector } from './shards/gc/chunk-collector.ts';
 import { type AskReplica, askReplicas, knownToAny } from './shards/gc/replica-answers.ts';
+import { HostEncryption } from './space/host-encryption.ts';
 
 /** What of a peer its chunks need. */
 export interface ChunkParts {
@@ -73,6 +74,7 @@ interface OpenChunks {
   readonly copies: ChangedCopies;
   readonly findAbsent: FindAbsentData;
   readonly fsckParts: FsckParts;
+  readonly encryption: HostEncryption;
 }
 
 /**
@@ -88,7 +90,9 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     holder.store?.undelete(chunks),
   );
   const directory = join(config.dataDirectory, DATA_NAMES.chunks);
+  const encryption = new HostEncryption(config.dataDirectory);
   const store = await DiskSet.open(config.dataDirectory, {
+    unlock: (_disk, segments) => encryption.open(segments),
     owner: { clusterId: parts.identity.clusterId, peer: self },
     registry: metrics,
     ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
@@ -144,6 +148,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     copies: followCopies(parts, store, repair),
     findAbsent: absentDataFinder(fsckParts),
     fsckParts,
+    encryption,
   };
 }
 

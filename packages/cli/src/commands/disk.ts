@@ -12,12 +12,13 @@ import {
 import { type Command, Option } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
 import { diskLines, disksOf } from '../disk-lines.ts';
+import { encryptDisk, type KeyOptions, withKeyOptions } from '../key-options.ts';
 import { parseSize } from '../sizes.ts';
 
 /** Milliseconds between two looks at a disk that is being emptied. */
 const LOOK_MS = 500;
 
-interface AddOptions {
+interface AddOptions extends KeyOptions {
   readonly class: DiskClass;
   readonly capacity?: number;
 }
@@ -25,8 +26,7 @@ interface AddOptions {
 /** `holdfast disk add`, `ls` and `drain` */
 export function addDisk(program: Command): void {
   const disk = program.command('disk').description('add, list and drain the disks of hosts');
-  disk
-    .command('add <path>')
+  withKeyOptions(disk.command('add <path>'), 'encrypt the disk')
     .description(
       'give this host another disk, which is mounted at <path>; a disk that it has already keeps its data, and gets the new class',
     )
@@ -37,7 +37,14 @@ export function addDisk(program: Command): void {
     )
     .option('--capacity <size>', 'how much data may lie there (default: all of it)', parseSize)
     .action(async (path: string, options: AddOptions, command: Command) => {
-      const { admin, output } = contextOf(command);
+      const { admin, output, dataDirectory } = contextOf(command);
+      const isHere = command.optsWithGlobals<{ host?: string }>().host === undefined;
+      if (isHere) await encryptDisk(resolve(path), dataDirectory, options);
+      else if ((options.keyFile ?? options.keyCommand) !== undefined)
+        throw new HoldfastError(
+          'BAD_REQUEST',
+          'a key is given on the host that has the disk; leave out --host',
+        );
       const body = { path: resolve(path), class: options.class, capacityBytes: options.capacity };
       const added = await admin<DiskReport>('POST', '/v1/disks', body);
       output.result(added, () => [

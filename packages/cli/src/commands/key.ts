@@ -2,6 +2,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { changeKey, encryptionOf, unlockDirectory } from '@holdfast/encryption';
 import { isLocked } from '@holdfast/encryption/locked';
+import { dataOfAddedDisks } from '@holdfast/node/host-directories';
 import { HoldfastError } from '@holdfast/protocol';
 import { unseenNote } from '@holdfast/volume-jobs/container-files';
 import type { Command } from 'commander';
@@ -14,7 +15,8 @@ interface ChangeOptions extends KeyOptions {
   readonly newKeyCommand?: string;
 }
 
-const DIRECTORIES = "\nWithout a directory, it works on this host's data. The peer need not run.";
+const DIRECTORIES =
+  "\nWithout a directory, it works on this host's data directory and added disks. The peer need not run.";
 
 /** `holdfast key …` */
 export function addKey(program: Command): void {
@@ -62,10 +64,12 @@ async function change(given: string[], options: ChangeOptions, command: Command)
       'BAD_REQUEST',
       'name the new key with --new-key-file or --new-key-command',
     );
+  const old = await keySourceOf(options);
+  if (given.length === 0) await unlockDirectory(contextOf(command).dataDirectory, old);
   const all = await directoriesOf(command, given);
   const keyed = all.filter((directory) => encryptionOf(directory) === 'fscrypt');
   const directories = given.length === 0 && keyed.length > 0 ? keyed : all;
-  await changeKey(directories, source, await keySourceOf(options));
+  await changeKey(directories, source, old);
   contextOf(command).output.result({ changed: directories }, () =>
     directories.map((directory) => `${directory} opens only with the new key from now on`),
   );
@@ -73,7 +77,10 @@ async function change(given: string[], options: ChangeOptions, command: Command)
 
 /** Those that are given, or all of this host. Throws NOT_FOUND. */
 async function directoriesOf(command: Command, given: readonly string[]): Promise<string[]> {
-  const directories = given.length > 0 ? given : [contextOf(command).dataDirectory];
+  const { dataDirectory } = contextOf(command);
+  // A disk that is not mounted is an error: it would keep the old key unnoticed.
+  const directories =
+    given.length > 0 ? given : [dataDirectory, ...(await dataOfAddedDisks(dataDirectory))];
   const missing = directories.find(
     (path) => !statSync(path, { throwIfNoEntry: false })?.isDirectory(),
   );

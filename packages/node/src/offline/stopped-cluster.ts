@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StoppedStore } from '@holdfast/chunk-store';
 import { shardLogs } from '@holdfast/consensus';
+import { unlockDirectory } from '@holdfast/encryption';
 import {
   BaseMemory,
   type PartialClonesParts,
@@ -95,6 +96,7 @@ export class StoppedCluster {
     try {
       const real = await Promise.all(paths.map((path) => realpath(path).catch(() => path)));
       const disks = real.filter(isAddedDisk);
+      for (const disk of disks) await unlockDirectory(stoppedDisk(disk).directory);
       for (const path of new Set(real).difference(new Set(disks)))
         directories.push(await StoppedDirectory.open(path));
       refuseMixed(directories);

@@ -72,6 +72,7 @@ export class StoppedDirectory {
       const peer = await readPeerNumber(path);
       const list = await readDiskList(path).catch(() => undefined);
       const addedDisks = list?.added.map((disk) => disk.path) ?? [];
+      for (const disk of addedDisks) await unlockDirectory(segmentsPath(disk));
       return new StoppedDirectory(path, { lock, map, peer, addedDisks, log: await readLog(path) });
     } catch (error) {
       await lock?.close();

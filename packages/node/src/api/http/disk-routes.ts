@@ -4,6 +4,7 @@ import type { DiskSet } from '@holdfast/chunk-store';
 import { type ClusterMap, DISK_CLASSES, HoldfastError, levelOf } from '@holdfast/protocol';
 import { z } from 'zod';
 import { listedPath, pathForDisk } from '../../space/disk-path.ts';
+import type { HostEncryption } from '../../space/host-encryption.ts';
 import type { Api } from './api.ts';
 import { answers, DISK, NO_QUERY } from './schemas.ts';
 
@@ -27,10 +28,11 @@ const DISKS = z.object({ disks: z.array(DISK).readonly() });
 export interface DiskOperations {
   readonly store: Pick<DiskSet, 'disks' | 'report'>;
   readonly map: () => ClusterMap;
+  readonly encryption: Pick<HostEncryption, 'refusePlain'>;
 }
 
 /** Adds them. All work without a quorum. */
-export function addDisks(api: Api, { store, map }: DiskOperations): void {
+export function addDisks(api: Api, { store, map, encryption }: DiskOperations): void {
   const common = { tags: ['disks'], querystring: NO_QUERY };
   const config = { roles: ['node', 'admin'] } as const;
   const list = { ...common, summary: 'The disks of this host', response: answers(DISKS) };
@@ -49,7 +51,9 @@ export function addDisks(api: Api, { store, map }: DiskOperations): void {
       );
     }
     const path = await pathForDisk(body.path, store.report());
-    return store.disks.add({ ...body, path }).catch((cause: unknown) => {
+    // No key comes through the API: a command would run as root for whoever may call it.
+    const check = async (segments: string): Promise<void> => encryption.refusePlain(segments);
+    return store.disks.add({ ...body, path }, check).catch((cause: unknown) => {
       if (cause instanceof HoldfastError) throw cause;
       const text = `cannot use ${path}: ${(cause as Error).message}; the peer must be able to write there`;
       throw new HoldfastError('BAD_REQUEST', text, { cause });
