@@ -11,6 +11,7 @@ import { loadOf } from '../../packages/history/src/testing/store-bench.ts';
 import { QuietLog } from '../../packages/volume-driver/src/testing/quiet-log.ts';
 import { newPage, seriousFindings, startChromium, visit } from '../dashboard/browser.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+import { holdfast } from './command-line.ts';
 
 let cluster: LocalCluster;
 let browser: Browser;
@@ -91,6 +92,23 @@ describe('the dashboard', () => {
       await page.getByRole('button', { name: String(label) }).waitFor({ state: 'detached' });
     }
     await expect(cluster.addPeer()).rejects.toThrow(/token/);
+  });
+
+  it('makes a token for some volumes, shows its client, and removes that', async () => {
+    await visit(page, '/access');
+    await page.getByRole('button', { name: 'Create token' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Role').selectOption('client');
+    await dialog.getByLabel('Volumes').fill('shop-*:write, assets:read');
+    await dialog.getByRole('button', { name: 'Make the token' }).click();
+    const where = ['--peer', `127.0.0.1:${cluster.peer(0).port}`, '--name', 'shop'];
+    const data = ['--data', join(cluster.root, 'shop')];
+    await holdfast([...data, 'join', await shownToken(), '--role=client', ...where]);
+    await visit(page, '/access');
+    for (const name of ['Join tokens', 'Clients'])
+      await page.getByRole('table', { name }).getByText('shop-*:write, assets:read').waitFor();
+    await confirm('Remove client shop');
+    await page.getByText('No host has joined as a client').waitFor();
   });
 
   it('shows a drain as work under way, and activates the host again', async () => {

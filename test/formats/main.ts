@@ -12,7 +12,7 @@ import {
   type NodeReference,
   ROOT_INODE,
 } from '@holdfast/protocol';
-import { initCluster } from '../../packages/node/src/index.ts';
+import { initCluster, joinCluster } from '../../packages/node/src/index.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import { writeHostState } from './host-state.ts';
 import { writePeerNotes } from './peer-notes.ts';
@@ -89,6 +89,16 @@ async function useCluster(root: string): Promise<void> {
   await command(root, 'backup', 'create', 'files@first');
 }
 
+/** Leaves a restricted token, a client of it, and one that was removed. */
+async function admitClients(root: string, port: number): Promise<void> {
+  const token = (await command(root, 'token', 'create', '--volumes', 'files:read')).trim();
+  for (const name of ['reader', 'gone']) {
+    const dataDirectory = join(root, '..', name);
+    await joinCluster({ dataDirectory, token, peer: `127.0.0.1:${port}`, name, role: 'client' });
+  }
+  await command(root, 'client', 'rm', 'gone');
+}
+
 /** Ends a client as a killed mount daemon would end: with a lock, an intent log, and unsent changes in its journal. */
 async function leaveUnsent(root: string): Promise<void> {
   const journalDirectory = join(root, 'mount/session');
@@ -137,6 +147,7 @@ async function writeArchive(scratch: string): Promise<string> {
   const peer = await startSamplePeer(root, port);
   try {
     await useCluster(root);
+    await admitClients(root, port);
     await leaveUnsent(root);
   } finally {
     await peer.close();

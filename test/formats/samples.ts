@@ -43,11 +43,15 @@ export function startSamplePeer(root: string, port: number): Promise<RunningPeer
 }
 
 /** Runs a holdfast command on that peer's host. Throws when it fails. */
-export async function command(root: string, ...args: readonly string[]): Promise<void> {
+export async function command(root: string, ...args: readonly string[]): Promise<string> {
   const backups = {
     HOLDFAST_BACKUP_REPO: join(root, 'backups'),
     HOLDFAST_BACKUP_PASSWORD: 'sample',
   };
-  const { status, stderr } = await holdfast(['--data', join(root, 'data'), ...args], backups);
+  const { status, stdout, stderr } = await holdfast(
+    ['--data', join(root, 'data'), ...args],
+    backups,
+  );
   if (status !== 0) throw new Error(`holdfast ${args.join(' ')}: ${stderr}`);
+  return stdout;
 }

@@ -29,7 +29,11 @@ const PARTITION = z
   .min(0)
   .max(PARTITION_COUNT - 1) as unknown as z.ZodType<PartitionId>;
 const BYTES = z.int().min(0).max(LIMITS.chunkBytesMax);
-const READ = shapeOf(z.strictObject({ chunk: CHUNK, offset: BYTES, length: BYTES }));
+/** Of a restricted client. The server's gate has checked it. */
+const TICKET = z.string().max(64).optional();
+const READ = shapeOf(
+  z.strictObject({ chunk: CHUNK, offset: BYTES, length: BYTES, ticket: TICKET }),
+);
 const CLAIM = z.strictObject({ holder: z.string().min(1).max(32), keepBytes: z.int().min(0) });
 const WRITE = shapeOf(
   z.strictObject({

@@ -1,5 +1,5 @@
 /** What reading and writing chunks needs of a cluster: its map and connections to its peers. */
-import type { ClusterMap, PeerNumber } from '@holdfast/protocol';
+import type { ChunkId, ClusterMap, PeerNumber } from '@holdfast/protocol';
 
 /** A connection on which chunks travel. */
 export interface ChunkConnection {
@@ -16,6 +16,14 @@ export interface ChunkConnection {
   ): Promise<{ readonly header: T; readonly body: Uint8Array }>;
 }
 
+/** What the peers ask of a restricted client. */
+export interface ChunkAccess {
+  /** The writer that the ids of its chunks must have. */
+  readonly writer: string;
+  /** What lets it read the chunk of another writer. */
+  ticketFor(chunk: ChunkId): string | undefined;
+}
+
 /** The cluster as those see it who write and read its chunks. */
 export interface ChunkCluster {
   /** The newest map known. Throws UNREACHABLE before {@link ready} has resolved once. */
@@ -24,6 +32,8 @@ export interface ChunkCluster {
   readonly operationWaitMs: number;
   /** `number`: of the peer on this host, if any. */
   readonly identity: { readonly number?: PeerNumber };
+  /** Absent for a host that may use all volumes. */
+  readonly restriction?: ChunkAccess | undefined;
   /** Resolves when a map is known. */
   ready(signal?: AbortSignal): Promise<void>;
   /** Looks for a newer map; never throws. */

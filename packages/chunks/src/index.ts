@@ -1,5 +1,5 @@
 export { type ChunkRange, chunkRangesOf } from './chunk-ranges.ts';
-export type { ChunkCluster, ChunkConnection } from './cluster.ts';
+export type { ChunkAccess, ChunkCluster, ChunkConnection } from './cluster.ts';
 export { ChunkReader } from './read.ts';
 export { memoryForSegment, SegmentCache } from './segment-cache.ts';
 export { ChunkWriter, type CopyPolicy } from './write.ts';

@@ -34,7 +34,8 @@ export class ChunkReader {
 
   /**
    * Bytes [offset, offset + length) of a chunk, verified against their checksums. Throws CORRUPT or
-   * CHUNK_MISSING when every replica says so, NO_REPLICA when the bounded wait is over, EINTR.
+   * CHUNK_MISSING when every replica says so, NO_REPLICA when the bounded wait is over, EINTR, and FORBIDDEN
+   * when a restricted client lacks the ticket.
    */
   async read(
     chunk: ChunkId,
@@ -50,6 +51,8 @@ export class ChunkReader {
       const peers = readOrder(map, chunk, identity.number, this.#load, this.#lastCopies);
       const outcome = await this.#race({ chunk, offset, length }, peers, signal);
       if (outcome instanceof Uint8Array) return outcome;
+      const forbidden = outcome.find(({ code }) => code === 'FORBIDDEN');
+      if (forbidden !== undefined && this.#cluster.restriction !== undefined) throw forbidden;
       // Every replica has answered, and none has the bytes: only a newer map could know better.
       const final = outcome.every(
         (error) => error.code === 'CORRUPT' || error.code === 'CHUNK_MISSING',
@@ -132,7 +135,8 @@ export class ChunkReader {
       if (bytes !== undefined) return bytes;
     }
     const start = performance.now();
-    const header = { chunk, offset, length };
+    const ticket = this.#cluster.restriction?.ticketFor(chunk);
+    const header = { chunk, offset, length, ...(ticket !== undefined && { ticket }) };
     const { body, header: told } = await this.#load.during(peer, () =>
       connection.call<{ copies: number }>('chunk.read', header, {
         signal,

@@ -81,8 +81,8 @@ export class ChunkWriter {
   readonly #cluster: ChunkCluster;
   readonly #nowMs: () => number;
   readonly #reservationHolder: ReservationHolder | undefined;
-  readonly #writer = randomBytes(6).toString('hex');
-  #counter = 0;
+  readonly #writer: string;
+  #counter: number;
   /** The second in which chunks are made, as their ids say. */
   #madeAt = 0;
   #partition = randomBytes(2).readUInt16LE() % PARTITION_COUNT;
@@ -105,6 +105,9 @@ export class ChunkWriter {
     this.#reservationHolder = reservationHolder;
     this.#cluster = cluster;
     this.#nowMs = nowMs;
+    this.#writer = cluster.restriction?.writer ?? randomBytes(6).toString('hex');
+    // All processes of a restricted client have one writer. Their random first counters and partitions keep their ids apart.
+    this.#counter = cluster.restriction === undefined ? 0 : randomBytes(4).readUInt32LE();
   }
 
   /**

@@ -67,6 +67,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   backup: async () => (await import('./commands/backup.ts')).addBackup,
   fsck: async () => (await import('./commands/fsck.ts')).addFsck,
   ui: async () => (await import('./commands/ui.ts')).addUi,
+  client: async () => (await import('./commands/client.ts')).addClient,
   token: async () => (await import('./commands/token.ts')).addToken,
   key: async () => (await import('./commands/key.ts')).addKey,
   certificate: async () => (await import('./commands/certificate.ts')).addCertificate,

@@ -316,6 +316,7 @@ export class ClusterClient {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
     const volumes: OpenVolumes = new OpenVolumes({
       records,
+      restriction: cluster.restriction,
       session: { cluster, journal, host, boot, isUpgrading, nowNs: wallClockNs },
       writeBack: {
         log,

@@ -38,6 +38,7 @@ export {
 export type { SubtreeDelegation } from './delegation/delegated-directories.ts';
 export { DelegatedVolume, isLocalQuery, type OwnUse } from './delegation/delegated-volume.ts';
 export { holdingsOfSession } from './delegation/holdings.ts';
+export { ownRecords } from './delegation/own-records.ts';
 export {
   cachingSessions,
   changesNoCache,
@@ -81,7 +82,7 @@ export {
   ownerOfSession,
   repeatedBatch,
 } from './sessions/open-sessions.ts';
-export { homeOf, treeShownBy } from './snapshots/trees.ts';
+export { homeOf, nameOfVolume, treeShownBy } from './snapshots/trees.ts';
 export { type VolumeOfShard, volumesOfShard } from './snapshots/volume-list.ts';
 export { DecodedRecords } from './state/decoded-records.ts';
 export { MemoryState } from './state/memory-state.ts';

@@ -26,6 +26,7 @@ import { serveRegistry } from './api/calls/registry-service.ts';
 import { listenProbes } from './api/http/probes.ts';
 import type { AdminOperations, HistoryOperations } from './api/http/routes.ts';
 import { listenSocket, listenTls } from './api/http/server.ts';
+import { wireGate } from './api/rights/wire-rules.ts';
 import type { PeerConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { bindOf, buildCore, type Core } from './core.ts';
@@ -499,8 +500,8 @@ function adminOperations(
         throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');
       return map.current;
     },
-    createToken: async (role, expiresAt, replaces) => {
-      const { text, record } = createToken(digest, role, expiresAt, replaces);
+    createToken: async (role, expiresAt, terms) => {
+      const { text, record } = createToken(digest, role, expiresAt, terms);
       const { token } = await registry.execute({ op: 'create-token', token: record });
       return { token: text, record: token ?? { ...record, revoked: false, createdAt: '' } };
     },
@@ -514,7 +515,9 @@ function adminOperations(
   };
 }
 
-async function listenWire({ wire, config, identity, self, map, teardown }: Core): Promise<void> {
+async function listenWire(core: Core): Promise<void> {
+  const { wire, config, identity, self, map, teardown } = core;
+  wire.restrict(wireGate(core));
   await wire.listen();
   teardown.add('wire', () => wire.close());
   const local = localSocketOf(config.dataDirectory, {

@@ -67,7 +67,7 @@ export const CHUNK_NUMBERS_MAX = 2 ** 32 - 1;
 
 /**
  * Builds a chunk's id: 4 hexadecimal digits of its partition, 12 of the writer (48 random bits, new for
- * each client process), 8 of `madeAt`, 8 of the writer's counter (both 0 … {@link CHUNK_NUMBERS_MAX}; no
+ * each client process; but see chunkWriterOf), 8 of `madeAt`, 8 of the writer's counter (both 0 … {@link CHUNK_NUMBERS_MAX}; no
  * writer uses the same two twice). Throws RangeError outside these ranges.
  */
 export function makeChunkId(

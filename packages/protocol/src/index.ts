@@ -4,6 +4,7 @@ export * from './backups/repositories.ts';
 export * from './backups/restores.ts';
 export { SEND_STREAM_MAGIC } from './backups/send-stream.ts';
 export * from './cluster/builds.ts';
+export * from './cluster/clients.ts';
 export * from './cluster/cluster.ts';
 export type { CopyGoal, CopyProgress } from './cluster/copy-goal.ts';
 export type { CopyOnDisk } from './cluster/copy-on-disk.ts';
@@ -62,3 +63,4 @@ export {
   replacedText,
 } from './volumes/volume-names.ts';
 export * from './volumes/volume-policy.ts';
+export * from './volumes/volume-rights.ts';

@@ -1,6 +1,7 @@
 /** The commands of the registry: every change of the cluster goes through one of them. */
 import type {
   BackupSource,
+  ClientRecord,
   Database,
   Epoch,
   ErrorCode,
@@ -331,7 +332,20 @@ export type RegistryChange =
   | { readonly op: 'remove-repository'; readonly name: string }
   /** CONFLICT when the peer that it `replaces` must not be replaced now. */
   | { readonly op: 'create-token'; readonly token: Omit<TokenRecord, 'revoked' | 'createdAt'> }
+  /** A restricted token takes the certificates of its clients with it. */
   | { readonly op: 'revoke-token'; readonly id: string }
+  /**
+   * Gives a name to a client that joins with the token of this id. A host may take the place of one that has the same token,
+   * or that is unrestricted like itself. The answer then has that one's serial number. CONFLICT for any other, BAD_TOKEN.
+   */
+  | {
+      readonly op: 'register-client';
+      readonly name: string;
+      readonly token: string;
+      readonly serial: string;
+    }
+  /** Revokes a client's certificate, and frees its name. NOT_FOUND. */
+  | { readonly op: 'remove-client'; readonly name: string }
   /** '' removes it. */
   | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */
@@ -386,6 +400,7 @@ export interface RegistryAnswer {
   /** Of begin-remove and delete-trash: the removal that is under way. */
   readonly removal?: Removal;
   readonly token?: TokenRecord;
+  readonly client?: ClientRecord;
   readonly repository?: RepositoryRecord;
   /** Whether this command changed anything. */
   readonly changed: boolean;
@@ -409,6 +424,8 @@ export const REGISTRY_LIMITS = {
   volumesMax: 100_000,
   /** Tokens kept, revoked and expired ones too. */
   tokensMax: 10_000,
+  /** Clients of one restricted token, and unrestricted clients whose names are kept. */
+  clientsMax: 4_096,
   /** Repositories known by name: all are held in memory, with what opens them. */
   repositoriesMax: 1_000,
   /** Revoked certificates: the list is part of the map. */

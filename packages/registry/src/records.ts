@@ -1,5 +1,6 @@
 /** The registry's records in memory, and which of them a command changed. */
 import {
+  type ClientRecord,
   type ClusterMap,
   type ClusterRecovery,
   checkStoredLevel,
@@ -119,6 +120,7 @@ export class RegistryRecords {
   readonly #volumes = new Map<VolumeNumber, StoredVolume>();
   readonly #volumeByName = new Map<string, VolumeNumber>();
   readonly #tokens = new Map<string, TokenRecord>();
+  readonly #clients = new Map<string, ClientRecord>();
   readonly #repositories = new Map<string, RepositoryAccess>();
   readonly #answers = new Map<string, StoredAnswer>();
   readonly #answerIds: (string | undefined)[] = [];
@@ -139,6 +141,10 @@ export class RegistryRecords {
 
   get tokens(): ReadonlyMap<string, TokenRecord> {
     return this.#tokens;
+  }
+
+  get clients(): ReadonlyMap<string, ClientRecord> {
+    return this.#clients;
   }
 
   get repositories(): ReadonlyMap<string, RepositoryAccess> {
@@ -206,6 +212,16 @@ export class RegistryRecords {
   deleteToken(id: string): void {
     this.#tokens.delete(id);
     this.#dirty.add(`token/${id}`);
+  }
+
+  putClient(client: ClientRecord): void {
+    this.#clients.set(client.name, client);
+    this.#dirty.add(`client/${client.name}`);
+  }
+
+  deleteClient(name: string): void {
+    this.#clients.delete(name);
+    this.#dirty.add(`client/${name}`);
   }
 
   putRepository(access: RepositoryAccess): void {
@@ -306,6 +322,7 @@ export class RegistryRecords {
     for (const shard of this.#shards.keys()) keys.push(`shard/${shard}`);
     for (const number of this.#volumes.keys()) keys.push(`volume/${number}`);
     for (const id of this.#tokens.keys()) keys.push(`token/${id}`);
+    for (const name of this.#clients.keys()) keys.push(`client/${name}`);
     for (const name of this.#repositories.keys()) keys.push(`repository/${name}`);
     for (const slot of this.#answerIds.keys()) keys.push(`answer/${slot}`);
     const blocks = Math.ceil(this.partitions.length / PARTITIONS_PER_RECORD);
@@ -334,6 +351,8 @@ export class RegistryRecords {
         return this.#volumes.get(number as VolumeNumber);
       case 'token':
         return this.#tokens.get(id);
+      case 'client':
+        return this.#clients.get(id);
       case 'repository':
         return this.#repositories.get(id);
       case 'answer':
@@ -377,6 +396,9 @@ export class RegistryRecords {
         this.#tokens.set(token.id, token);
         break;
       }
+      case 'client':
+        this.#clients.set(id, decode<ClientRecord>(bytes));
+        break;
       case 'repository':
         this.#repositories.set(id, decode<RepositoryAccess>(bytes));
         break;

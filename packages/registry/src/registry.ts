@@ -2,6 +2,7 @@
 
 import { layeredTable } from '@holdfast/placement';
 import type {
+  ClientRecord,
   ClusterMap,
   PeerNumber,
   RepositoryAccess,
@@ -14,6 +15,7 @@ import type {
 import { release } from './attachments.ts';
 import { askJob, beginJob, endJob, revokeClaim } from './backup-jobs.ts';
 import { noteBackup, noteVerification } from './backups.ts';
+import { refuseTakenName, registerClient, removeClient, revokeClients } from './clients.ts';
 import {
   type ChangeOf,
   REGISTRY_LIMITS,
@@ -99,6 +101,11 @@ export class RegistryState {
     return this.#records.tokens.get(id);
   }
 
+  /** In order of their names. */
+  get clients(): readonly ClientRecord[] {
+    return [...this.#records.clients.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
   /** Repositories known by name, in order of their names; without what opens them. */
   get repositories(): readonly RepositoryRecord[] {
     const all = [...this.#records.repositories.values()].map(({ repository }) => repository);
@@ -145,6 +152,9 @@ export class RegistryState {
       case 'init-cluster':
         return this.#onPeers(() => peers.initCluster(records, change, time));
       case 'register-peer':
+        // The restricted client would count as the peer's host from then on.
+        if (records.clients.get(change.peer.name)?.volumes !== undefined)
+          return refuseTakenName(change.peer.name);
         return this.#onPeers(() => peers.registerPeer(records, change));
       case 'set-peer-state':
         return this.#onPeers(() => peers.setPeerState(records, change));
@@ -215,6 +225,10 @@ export class RegistryState {
         return this.#createToken(change.token, time);
       case 'revoke-token':
         return this.#revokeToken(change.id);
+      case 'register-client':
+        return registerClient(records, change, time);
+      case 'remove-client':
+        return this.#newEpoch(removeClient(records, change));
       case 'revoke-certificate':
         return this.#newEpoch(this.#revokeCertificate(change.serial));
       default:
@@ -310,6 +324,10 @@ export class RegistryState {
     if (token.revoked) return unchanged({ token });
     const revoked = { ...token, revoked: true };
     this.#records.putToken(revoked);
+    if (token.volumes !== undefined) {
+      revokeClients(this.#records, id);
+      this.#records.advanceEpoch();
+    }
     return done({ token: revoked });
   }
 
@@ -320,7 +338,7 @@ export class RegistryState {
     if (this.#records.revoked.includes(serial)) return unchanged();
     const danger = peers.whyNotRevoked(this.#records, serial);
     if (danger !== undefined) return refuse('CONFLICT', danger);
-    this.#records.revoke([serial]);
+    revokeClients(this.#records, serial);
     return changed();
   }
 
@@ -348,8 +366,9 @@ function changeShards(
   return change.op === 'add-shard' ? addShard(records, change) : openShard(records, change);
 }
 
-function isDead(token: TokenRecord, now: string): boolean {
-  return token.revoked || (token.expiresAt !== '' && token.expiresAt < now);
+/** A restricted token is still needed when it has expired: revoking it cuts off its clients. */
+function isDead({ revoked, volumes: grants, expiresAt }: TokenRecord, now: string): boolean {
+  return revoked || (grants === undefined && expiresAt !== '' && expiresAt < now);
 }
 
 /** Changes of what is known of backups, of repositories, of work on them, and of who is told when that fails. */

@@ -161,6 +161,7 @@ const token = fieldsOf<ChangeOf<'create-token'>['token']>({
   id: text,
   role: oneOf('node', 'client', 'admin'),
   replaces,
+  volumes: FIELD_CHECKS.since(2, optional(list(text, ITEMS_MAX))),
   secretDigest: text,
   expiresAt: text,
 });
@@ -286,6 +287,8 @@ const CHANGES: {
   'set-webhook': { url: text },
   'create-token': { token },
   'revoke-token': { id: text },
+  'register-client': { op: FIELD_CHECKS.since(2, any), name: text, token: text, serial: text },
+  'remove-client': { op: FIELD_CHECKS.since(2, any), name: text },
   'revoke-certificate': { serial: text },
   'set-shard-members': { shard: number, members: numbers },
   'add-shard': { op: FIELD_CHECKS.since(2, any), shard: number, members: numbers },

@@ -1,7 +1,7 @@
 /**
  * The cluster's own certificate authority: ECDSA P-256, one level. A certificate says who its holder
  * is by a URI in its subject alternative name: holdfast://<cluster id>/node/<number>,
- * …/client/<name>, …/admin/<name>.
+ * …/client/<name>, …/admin/<name>. That of a restricted client is …/client/<name>/<grant>+<grant>….
  */
 import 'reflect-metadata';
 import {
@@ -13,7 +13,13 @@ import {
   X509Certificate,
 } from 'node:crypto';
 import { isIP } from 'node:net';
-import { HoldfastError, LIMITS, type PeerNumber, type TokenRole } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  LIMITS,
+  type PeerNumber,
+  type TokenRole,
+  VolumeRights,
+} from '@holdfast/protocol';
 import type { PeerIdentity } from '@holdfast/wire';
 import * as x509 from '@peculiar/x509';
 
@@ -38,6 +44,8 @@ export interface CertificateSubject {
   /** Only of role node. */
   readonly number?: PeerNumber;
   readonly name: string;
+  /** Only of a restricted client. */
+  readonly rights?: VolumeRights | undefined;
   /** Host names and IP addresses at which TLS clients that check them (curl, Prometheus) will look. */
   readonly hosts?: readonly string[];
 }
@@ -145,7 +153,8 @@ async function verifiedKey(request: string): Promise<x509.PublicKey> {
 
 function alternativeNames(subject: CertificateSubject): x509.JsonGeneralName[] {
   const who = subject.role === 'node' ? String(subject.number) : encodeURIComponent(subject.name);
-  const uri = `${clusterUri(subject.clusterId)}/${subject.role}/${who}`;
+  const grants = subject.rights === undefined ? '' : `/${subject.rights.grants.join('+')}`;
+  const uri = `${clusterUri(subject.clusterId)}/${subject.role}/${who}${grants}`;
   const names: x509.JsonGeneralName[] = [{ type: 'url', value: uri }];
   for (const host of new Set(subject.hosts)) {
     names.push({ type: isIP(host) === 0 ? 'dns' : 'ip', value: host });
@@ -196,12 +205,14 @@ export function describeCertificate(pem: string | Buffer): {
       'the certificate does not name a role in a Holdfast cluster',
     );
   }
-  const [, clusterId = '', role = '', who = ''] = uri;
+  const [, clusterId = '', role = '', path = ''] = uri;
+  const [who = '', grants] = path.split('/');
+  const restricted = grants === undefined ? {} : { rights: new VolumeRights(grants.split('+')) };
   const name = /^CN=(.*)$/m.exec(certificate.subject)?.[1] ?? who;
   const peer = role === 'node' ? { number: Number(who) as PeerNumber } : {};
   const serial = certificate.serialNumber.toLowerCase();
   return {
-    identity: { clusterId, role: role as TokenRole, name, serial, ...peer },
+    identity: { clusterId, role: role as TokenRole, name, serial, ...peer, ...restricted },
     notBefore: certificate.validFromDate,
     notAfter: certificate.validToDate,
   };

@@ -1,6 +1,7 @@
 /** The control calls between hosts: their names and what they carry (MessagePack over gRPC). */
 
 import type {
+  ClientRecord,
   ClusterMap,
   CopyGoal,
   Epoch,
@@ -119,6 +120,7 @@ const NAME = z.string().max(1_024);
 export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('token'), id: NAME }),
   z.strictObject({ view: z.literal('tokens') }),
+  z.strictObject({ view: z.literal('clients') }),
   z.strictObject({ view: z.literal('volume'), name: NAME }),
   z.strictObject({ view: z.literal('volumes') }),
   z.strictObject({ view: z.literal('repositories') }),
@@ -135,6 +137,7 @@ export type RegistryView = z.infer<typeof REGISTRY_VIEW>;
 export interface RegistryViewAnswers {
   token: { readonly token?: TokenRecord };
   tokens: { readonly tokens: readonly TokenRecord[] };
+  clients: { readonly clients: readonly ClientRecord[] };
   volume: { readonly volume?: VolumeRecord };
   volumes: { readonly volumes: readonly VolumeRecord[] };
   repositories: { readonly repositories: readonly RepositoryRecord[] };

@@ -29,6 +29,7 @@ import {
 import { listenFailure } from './addresses.ts';
 import { checkCallerVersion } from './caller-version.ts';
 import { describeCertificate, verifyCertificate } from './certificates.ts';
+import { RPC } from './messages.ts';
 
 /** Metadata key under which an error travels whole. */
 export const ERROR_KEY = 'holdfast-error-bin';
@@ -41,6 +42,9 @@ const UNAUTHENTICATED_CALLS_MAX = 2;
 const DATE_FAULTS = new Set(['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED']);
 /** Milliseconds that calls in flight get when the server stops. */
 const STOP_MS_MAX = 2_000;
+
+/** All that a restricted client may call. Neither tells of a volume. */
+const OPEN_TO_RESTRICTED: ReadonlySet<string> = new Set([RPC.renew, RPC.map]);
 
 /** Options of {@link RpcServer}. */
 export interface RpcServerOptions {
@@ -155,7 +159,7 @@ export class RpcServer {
   ): void {
     const answer = async (call: Unary): Promise<Buffer> => {
       if (roles === 'anyone') checkCallerVersion(call, this.#level);
-      const peer = roles === 'anyone' ? undefined : this.peerOf(call, roles);
+      const peer = roles === 'anyone' ? undefined : this.peerOf(call, roles, path);
       return Buffer.from(encode(await handler({ request: shape(decode(call.request)), peer })));
     };
     const unary = (call: Unary, callback: sendUnaryData<Buffer>): void => {
@@ -172,9 +176,9 @@ export class RpcServer {
 
   /**
    * Who calls, by the verified certificate. Throws OTHER_VERSION; FORBIDDEN without a certificate, with a revoked
-   * one, or in another role.
+   * one, in another role, and for a restricted client unless `path` is open to those.
    */
-  peerOf(call: MemberCall, roles: readonly TokenRole[]): PeerIdentity {
+  peerOf(call: MemberCall, roles: readonly TokenRole[], path = ''): PeerIdentity {
     checkCallerVersion(call, this.#level);
     const certificate = call.getAuthContext().sslPeerCertificate;
     if (certificate === undefined) {
@@ -195,6 +199,8 @@ export class RpcServer {
         `role ${peer.role} may not do this; it takes ${roles.join(' or ')}`,
       );
     }
+    if (peer.rights !== undefined && !OPEN_TO_RESTRICTED.has(path))
+      throw new HoldfastError('FORBIDDEN', 'a restricted client may not do this');
     return peer;
   }
 

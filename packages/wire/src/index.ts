@@ -3,12 +3,18 @@ export { type CallOptions, WireClient, type WireClientOptions } from './client.t
 export type { WireAnswer, WireConnection, WireRequest } from './connection.ts';
 export { Connections } from './connections.ts';
 export { addressesOfName, lookUpPeer } from './host-names.ts';
-export type { PeerIdentity, PeerRole, TlsMaterial } from './identity.ts';
+export { identityIn, type PeerIdentity, type PeerRole, type TlsMaterial } from './identity.ts';
 export { dropsLargePackets } from './large-packets.ts';
 export { WIRE_LIMITS } from './limits.ts';
 export { type LocalSocket, localSocketOf } from './local-socket.ts';
 export { probePort } from './probe-port.ts';
-export { type ShapeOf, type WireHandler, WireServer, type WireServerOptions } from './server.ts';
+export {
+  type ShapeOf,
+  type WireGate,
+  type WireHandler,
+  WireServer,
+  type WireServerOptions,
+} from './server.ts';
 export { checkKey, checkTlsMaterial } from './tls-material.ts';
 export { UnauthenticatedConnections, type UnauthenticatedLimits } from './unauthenticated.ts';
 export { cachedBytesDropped } from './v8-garbage-collection.ts';

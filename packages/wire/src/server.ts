@@ -8,6 +8,7 @@ import {
   HoldfastError,
   type PartBuild,
   type PeerNumber,
+  type VolumeRights,
 } from '@holdfast/protocol';
 import { type WireAnswer, WireConnection, type WireRequest } from './connection.ts';
 import { GREETING, type Greeting, parseGreeting } from './greeting.ts';
@@ -22,6 +23,16 @@ import { UnauthenticatedConnections } from './unauthenticated.ts';
  */
 export type ShapeOf<T> = (value: unknown) => T;
 export type WireHandler<Header> = (request: WireRequest<Header>) => Promise<WireAnswer>;
+
+/** Decides the call of a restricted client, whose header has been checked. `answer` is the method's handler. */
+export type WireGate = (
+  request: WireRequest,
+  rights: VolumeRights,
+  answer: WireHandler<unknown>,
+) => Promise<WireAnswer>;
+
+const REFUSE_ALL: WireGate = ({ method }) =>
+  Promise.reject(new HoldfastError('FORBIDDEN', `a restricted client may not call ${method}`));
 
 interface Method {
   readonly roles: readonly PeerRole[];
@@ -57,6 +68,7 @@ export class WireServer {
   });
   readonly #server: Server;
   readonly #local = createPlainServer();
+  #gate = REFUSE_ALL;
   #isClosing = false;
 
   constructor(options: WireServerOptions) {
@@ -99,9 +111,23 @@ export class WireServer {
   ): void {
     if (this.#methods.has(method))
       throw new HoldfastError('INTERNAL', `method ${method} is registered twice`);
-    const answer = (request: WireRequest): Promise<WireAnswer> =>
-      handler({ ...request, header: shape(request.header) });
+    const answer = (request: WireRequest): Promise<WireAnswer> => {
+      const checked = { ...request, header: shape(request.header) };
+      const { rights } = request.peer;
+      if (rights === undefined) return handler(checked);
+      return this.#gate(checked, rights, handler as WireHandler<unknown>);
+    };
     this.#methods.set(method, { roles, answer });
+  }
+
+  /** Sends all calls of restricted clients through a gate. Without one they are refused. */
+  restrict(gate: WireGate): void {
+    this.#gate = gate;
+  }
+
+  /** The roles that may call a method; none if there is no such method. */
+  rolesOf(method: string): readonly PeerRole[] {
+    return this.#methods.get(method)?.roles ?? [];
   }
 
   /** Starts listening; answers the port. Throws PORT_IN_USE naming it. */

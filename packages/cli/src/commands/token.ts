@@ -14,11 +14,19 @@ export function addToken(program: Command): void {
         .choices(['node', 'client', 'admin'])
         .default('node'),
     )
+    .addOption(
+      new Option(
+        '--volumes <rights>',
+        "restrict a client to these volumes, each with read, write or manage, such as 'shop-*:write,assets:read' (default: all)",
+      )
+        .argParser((text, before?: string[]) => [...(before ?? []), ...text.split(/\s*,\s*/)])
+        .implies({ role: 'client' }),
+    )
     .option(
       '--expires <duration>',
       'such as 30m, 12h, 7d or never (default: 24h, and never for a client)',
     )
-    .action(async (options: { role: string; expires?: string }, command: Command) => {
+    .action(async (options: object, command: Command) => {
       const { startingAdmin, output } = contextOf(command);
       const made = await startingAdmin<{ token: string; id: string }>(
         'POST',
@@ -35,15 +43,22 @@ export function addToken(program: Command): void {
       const { tokens } = await admin<{ tokens: TokenRecord[] }>('GET', '/v1/tokens');
       output.result(tokens, () =>
         table(
-          ['ID', 'ROLE', 'CREATED', 'EXPIRES', 'STATE'],
-          tokens.map((t) => [t.id, t.role, t.createdAt, t.expiresAt || 'never', stateOf(t)]),
+          ['ID', 'ROLE', 'CREATED', 'EXPIRES', 'STATE', 'VOLUMES'],
+          tokens.map((t) => [
+            t.id,
+            t.role,
+            t.createdAt,
+            t.expiresAt || 'never',
+            stateOf(t),
+            t.volumes?.join() ?? 'all',
+          ]),
         ),
       );
     });
   token
     .command('revoke <id>')
     .description(
-      'revoke a token, so that nobody can join with it any more; hosts that joined with it stay',
+      'revoke a token, so that nobody can join with it any more; hosts that joined with it stay, unless it was made with --volumes',
     )
     .action(async (id: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);

@@ -16,6 +16,7 @@ import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
 import type { ClientIdentity } from './identity.ts';
 import { KnownLeaders, type LeaderNotice } from './known-leaders.ts';
 import { OutageWait } from './outage-wait.ts';
+import { Restriction } from './restriction.ts';
 
 /** Milliseconds for one try, so that a silent peer costs a fraction of the bounded wait. */
 const TRY_MS_MAX = 8_000;
@@ -53,6 +54,8 @@ export interface CallOutcome<T> {
 /** The cluster as a client sees it: a map, connections, and who leads which shard. */
 export class Cluster {
   readonly identity: ClientIdentity;
+  /** Undefined for a host that may use all volumes. */
+  readonly restriction: Restriction | undefined;
   readonly connections: Connections;
   readonly #waitMs: number;
   #outage: OutageWait | undefined;
@@ -69,6 +72,7 @@ export class Cluster {
 
   constructor(options: ClusterOptions) {
     this.identity = options.identity;
+    this.restriction = Restriction.of(options.identity);
     this.#tls = options.identity.tls;
     this.#saveMap = options.saveMap;
     this.#waitMs = options.operationWaitMs ?? LIMITS.operationWaitMs;

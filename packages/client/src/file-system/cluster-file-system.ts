@@ -216,8 +216,10 @@ export class ClusterFileSystem implements FileSystem {
       const isThere = wasNoCache && this.#inUse.isFound(node);
       if (truncate) await this.setAttributes(node, { size: 0, killPrivileges }, context);
       else if (!isThere) await this.getAttributes(node, context);
-      if (options.write) return { isAlone: false };
       const record = await this.#volumes.recordOf(node, context);
+      // Now, as on a read-only mount. The refusal of a store through a mapping would reach no program.
+      if (options.write) this.#volumes.checkWritable(record);
+      if (options.write) return { isAlone: false };
       const isAlone = await this.#volumes.of(record).isAlone(record);
       const isCloseToOpen = !isAlone && record.policy.consistency === 'close-to-open';
       return { isAlone, ...(isCloseToOpen && { isCloseToOpen }) };

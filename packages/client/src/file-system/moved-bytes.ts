@@ -52,7 +52,8 @@ export class MovedBytes {
 /** Whether an error means that the bytes are not available in their chunk. */
 function isUnreadable(error: unknown): boolean {
   if (!(error instanceof HoldfastError)) return false;
-  return error.kind === 'damage' || error.code === 'NO_REPLICA';
+  // A restricted client gets the ticket that it lacks with the extents.
+  return error.kind === 'damage' || error.code === 'NO_REPLICA' || error.code === 'FORBIDDEN';
 }
 
 /** Whether `now` names a chunk that `before` does not. */

@@ -3,6 +3,7 @@
  * new session when a shard has ended one.
  */
 import {
+  type ChunkTickets,
   type Command,
   type CommandResult,
   fromWireError,
@@ -48,6 +49,8 @@ export interface SessionOptions {
   /** Asked at each heartbeat. While it is true, shards wait longer for the journal's next process. */
   readonly isUpgrading?: (() => boolean) | undefined;
   readonly onNotice: NoticeListener;
+  /** Called with the tickets in the answer to a query. */
+  readonly onTickets?: (tickets: ChunkTickets) => void;
   /** Called after each heartbeat with the peers on which the shard expects intent logs, if any. */
   readonly onIntentPeers?: (shard: ShardId, peers: readonly PeerNumber[]) => void;
   /** The volumes of a shard. Throws an outage. */
@@ -312,6 +315,7 @@ export class Session {
           signal,
           { isLongPoll: view.view === 'wait-for-lock' },
         );
+        if ('tickets' in header) this.#options.onTickets?.(header.tickets);
         return header;
       } catch (error) {
         if (!(error instanceof HoldfastError)) throw error;

@@ -21,10 +21,12 @@ import {
 import { keepTrying } from '@holdfast/waiting';
 import type { Volumes } from '../admin/volumes.ts';
 import { DetailCache } from '../cache/detail-cache.ts';
+import { WINDOW_BYTES } from '../cache/extent-cache.ts';
 import { Invalidations } from '../cache/invalidations.ts';
 import { LiveListings } from '../cache/live-listings.ts';
 import { MetadataCaches } from '../cache/metadata-caches.ts';
 import { contentsChangedBy } from '../cache/write-set.ts';
+import type { Restriction } from '../cluster/restriction.ts';
 import { addressOf, FileData, type FileDataOptions } from '../file-system/file-data.ts';
 import { FilesInUse } from '../file-system/files-in-use.ts';
 import { Session, type SessionOptions, type VolumeAddress } from '../session/session.ts';
@@ -40,6 +42,8 @@ export interface OpenVolumesOptions {
   >;
   readonly writeBack: Omit<WriteBackOptions, 'session' | 'onLost' | 'beforeOthersRead' | 'nowNs'>;
   readonly chunks: Pick<FileDataOptions, 'sink' | 'source' | 'cacheBytes' | 'usesWriteBack'>;
+  /** Absent for a host that may use all volumes. */
+  readonly restriction?: Restriction | undefined;
   /** The volumes' records in the registry. */
   readonly records: Volumes;
   /** Whether this host must keep a volume with access 'single', although no file is open there. */
@@ -135,6 +139,7 @@ export class OpenVolumes {
       ...this.#options.session,
       volumesOf: (shard) => this.records.numbersIn(shard),
       onNotice: (shard, notice) => this.#noticed(shard, notice),
+      onTickets: (tickets) => this.#options.restriction?.take(tickets),
       onExecuted: (request, answer) => this.writeBack.executed(request, answer),
       onIntentPeers: (shard, peers) => this.writeBack.intentsAreOn(shard, peers),
       onEnded: async (volumes) => {
@@ -187,7 +192,30 @@ export class OpenVolumes {
     view: V,
     signal?: AbortSignal,
   ): Promise<ViewAnswers[V['view']]> {
-    return this.at(address).changes.view(view, signal);
+    const answer = this.at(address).changes.view(view, signal);
+    if (this.#options.restriction === undefined || view.view !== 'extents') return answer;
+    return answer.then(async (found) => {
+      await this.#fetchTickets(address, view, found as ViewAnswers['extents'], signal);
+      return found;
+    });
+  }
+
+  /** Extents that were found under a write delegation come without tickets. The shard has their chunks at the same offsets. */
+  async #fetchTickets(
+    address: VolumeAddress,
+    wanted: Extract<View, { view: 'extents' }>,
+    { extents }: ViewAnswers['extents'],
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    if (this.#options.restriction?.covers(extents) !== false) return;
+    // The next reads are likely to need those that follow.
+    const length = Math.max(wanted.length, WINDOW_BYTES);
+    await this.session.view(address, { ...wanted, length }, signal);
+  }
+
+  /** Throws EROFS if this host may only read the volume. */
+  checkWritable({ name }: VolumeRecord): void {
+    this.#options.restriction?.checkWritable(name);
   }
 
   /**

@@ -168,8 +168,8 @@ export class ConsensusCluster<M extends StateMachine> {
   }
 
   /** A certificate for someone who is no peer. */
-  client(): Promise<TlsMaterial> {
-    return certificateFor(this.#authority, 0, 'client');
+  client(name = 'here'): Promise<TlsMaterial> {
+    return certificateFor(this.#authority, 0, 'client', CLUSTER_ID, name);
   }
 
   /** Nothing passes between the two, either way. */

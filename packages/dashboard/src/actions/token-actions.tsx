@@ -1,5 +1,5 @@
 /** Making and revoking join tokens, and ending sessions. */
-import { NativeSelect, SimpleGrid, Text } from '@mantine/core';
+import { NativeSelect, SimpleGrid, Text, TextInput } from '@mantine/core';
 import { Plus } from 'lucide-react';
 import { useState } from 'react';
 import { api, ask, type Shapes } from '../api/client.ts';
@@ -39,13 +39,24 @@ export function CreateToken({ label }: { label: string }) {
 function CreateForm() {
   const [role, setRole] = useState<keyof typeof ROLES>('node');
   const [expires, setExpires] = useState('24h');
+  const [rights, setRights] = useState('');
+  const volumes = role === 'client' ? rights.split(/[\s,]+/).filter((grant) => grant !== '') : [];
+  const isRestricted = volumes.length > 0;
+  const restriction = isRestricted ? [`--volumes=${volumes.join()}`] : [];
   return (
     <ActionForm
       verb="Make the token"
-      effect={`Whoever has the token can add hosts that ${ROLES[role]}.`}
-      command={holdfast('token', 'create', `--role=${role}`, `--expires=${expires}`)}
+      effect={`Whoever has the token can add hosts that ${isRestricted ? 'use these volumes, and see no others' : ROLES[role]}.`}
+      command={holdfast(
+        'token',
+        'create',
+        `--role=${role}`,
+        `--expires=${expires}`,
+        ...restriction,
+      )}
       run={async () => {
-        const { token } = await ask(api.POST('/v1/tokens', { body: { role, expires } }));
+        const body = { role, expires, ...(isRestricted && { volumes }) };
+        const { token } = await ask(api.POST('/v1/tokens', { body }));
         return <JoinCommand token={token} />;
       }}
     >
@@ -63,22 +74,49 @@ function CreateForm() {
           onChange={(event) => setExpires(event.currentTarget.value)}
         />
       </SimpleGrid>
+      {role === 'client' && (
+        <TextInput
+          label="Volumes"
+          description="Names or patterns, each with read, write or manage. Leave it empty for all volumes."
+          placeholder="shop-*:write, assets:read"
+          value={rights}
+          onChange={(event) => setRights(event.currentTarget.value)}
+        />
+      )}
     </ActionForm>
   );
 }
 
 /** `holdfast token revoke` */
-export function RevokeToken({ id }: { id: string }) {
+export function RevokeToken({ token: { id, volumes } }: { token: Shapes['Token'] }) {
   return (
     <Action label="Revoke" title={`Revoke token ${id}`} look="row">
       <ActionForm
         verb="Revoke"
         isHarmful
-        effect="Nobody can join with this token any more. Hosts that have joined with it stay."
+        effect={`Nobody can join with this token any more. Hosts that have joined with it ${volumes === undefined ? 'stay' : 'are cut off within seconds, and lose what they have not synced'}.`}
         command={holdfast('token', 'revoke', id)}
         run={async () => {
           await ask(api.DELETE('/v1/tokens/{id}', { params: { path: { id } } }));
           return `Token ${id} is revoked.`;
+        }}
+      />
+    </Action>
+  );
+}
+
+/** `holdfast client rm` */
+export function RemoveClient({ name }: { name: string }) {
+  return (
+    <Action label="Remove" title={`Remove client ${name}`} look="row">
+      <ActionForm
+        verb="Remove"
+        isHarmful
+        effect={`${name} is cut off within seconds, and loses what it has not synced. It can join again while its token is valid.`}
+        command={holdfast('client', 'rm', name)}
+        run={async () => {
+          await ask(api.DELETE('/v1/clients/{name}', { params: { path: { name } } }));
+          return `Client ${name} is removed.`;
         }}
       />
     </Action>

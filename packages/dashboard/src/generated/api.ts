@@ -31,6 +31,8 @@ export interface paths {
                             name: string;
                             /** @enum {string} */
                             role: "node" | "client" | "admin" | "viewer";
+                            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+                            readonly volumes?: string[];
                         };
                     };
                 };
@@ -851,6 +853,8 @@ export interface paths {
                             id: string;
                             /** @enum {string} */
                             role: "node" | "client" | "admin";
+                            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+                            readonly volumes?: string[];
                             expiresAt: string;
                         };
                     };
@@ -2997,6 +3001,8 @@ export interface paths {
                          * @enum {string}
                          */
                         role?: "node" | "client" | "admin";
+                        /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+                        readonly volumes?: string[];
                         /** @description such as 30m, 12h, 7d or never; when absent 24h, and never for a client */
                         expires?: string;
                     };
@@ -3015,6 +3021,8 @@ export interface paths {
                             id: string;
                             /** @enum {string} */
                             role: "node" | "client" | "admin";
+                            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+                            readonly volumes?: string[];
                             expiresAt: string;
                         };
                     };
@@ -3055,13 +3063,125 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Make a token worthless; hosts that joined with it stay */
+        /** Make a token worthless; hosts that joined with it stay, unless it is restricted */
         delete: {
             parameters: {
                 query?: never;
                 header?: never;
                 path: {
                     id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Nothing"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/clients": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The hosts that have joined as clients, by name */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            readonly clients: components["schemas"]["Client"][];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/clients/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Revoke a client's certificate, which cuts its connections and frees its name */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
                 };
                 cookie?: never;
             };
@@ -4565,6 +4685,8 @@ export interface components {
             id: string;
             /** @enum {string} */
             role: "node" | "client" | "admin";
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
             /** @description ISO 8601; empty: never */
             expiresAt: string;
             revoked: boolean;
@@ -4601,6 +4723,17 @@ export interface components {
             createdAt: string;
             /** Format: date-time */
             expiresAt: string;
+        };
+        ClientInput: {
+            name: string;
+            /** @description the id of the token that it joined with */
+            token: string;
+            /** @description of its certificate */
+            serial: string;
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
+            /** @description ISO 8601 */
+            joinedAt: string;
         };
         VolumeLoadInput: {
             /** @description that the kernel read; not what its cache answered */
@@ -5541,6 +5674,8 @@ export interface components {
             id: string;
             /** @enum {string} */
             role: "node" | "client" | "admin";
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
             /** @description ISO 8601; empty: never */
             expiresAt: string;
             revoked: boolean;
@@ -5577,6 +5712,17 @@ export interface components {
             createdAt: string;
             /** Format: date-time */
             expiresAt: string;
+        };
+        Client: {
+            name: string;
+            /** @description the id of the token that it joined with */
+            token: string;
+            /** @description of its certificate */
+            serial: string;
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
+            /** @description ISO 8601 */
+            joinedAt: string;
         };
         VolumeLoad: {
             /** @description that the kernel read; not what its cache answered */

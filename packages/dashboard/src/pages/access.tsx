@@ -1,8 +1,13 @@
 /** Who may join the cluster, and who is signed in. */
 import { Box } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { KeyRound, Lock, UserRound } from 'lucide-react';
-import { CreateToken, RevokeSession, RevokeToken } from '../actions/token-actions.tsx';
+import { KeyRound, Laptop, Lock, UserRound } from 'lucide-react';
+import {
+  CreateToken,
+  RemoveClient,
+  RevokeSession,
+  RevokeToken,
+} from '../actions/token-actions.tsx';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { session, useIsAdmin } from '../api/session.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
@@ -14,9 +19,14 @@ function stateOf({ revoked, expiresAt }: Shapes['Token']): string {
   return expiresAt !== '' && Date.parse(expiresAt) <= Date.now() ? 'expired' : 'valid';
 }
 
+function Rights({ volumes }: { volumes: readonly string[] | undefined }) {
+  return volumes === undefined ? <Muted>all</Muted> : <code>{volumes.join(', ')}</code>;
+}
+
 const TOKENS: TableColumn<Shapes['Token']>[] = [
   { title: 'Token', cell: ({ id }) => <code>{id}</code> },
   { title: 'Role', cell: ({ role }) => role },
+  { title: 'Volumes', from: 'sm', cell: ({ volumes }) => <Rights volumes={volumes} /> },
   {
     title: 'State',
     from: 'sm',
@@ -38,8 +48,9 @@ const TOKENS: TableColumn<Shapes['Token']>[] = [
   {
     title: '',
     cell: (token) =>
-      stateOf(token) === 'valid' ? (
-        <RevokeToken id={token.id} />
+      // Revoking a restricted token cuts off its hosts, also after it has expired.
+      stateOf(token) === 'valid' || (token.volumes !== undefined && !token.revoked) ? (
+        <RevokeToken token={token} />
       ) : (
         <Box hiddenFrom="sm">
           <Muted>{stateOf(token)}</Muted>
@@ -47,6 +58,34 @@ const TOKENS: TableColumn<Shapes['Token']>[] = [
       ),
   },
 ];
+
+const CLIENTS: TableColumn<Shapes['Client']>[] = [
+  { title: 'Name', sortBy: ({ name }) => name, cell: ({ name }) => name },
+  { title: 'Volumes', cell: ({ volumes }) => <Rights volumes={volumes} /> },
+  { title: 'Token', from: 'sm', cell: ({ token }) => <code>{token}</code> },
+  { title: 'Joined', from: 'sm', cell: ({ joinedAt }) => <Ago at={joinedAt} /> },
+  { title: '', cell: ({ name }) => <RemoveClient name={name} /> },
+];
+
+function Clients() {
+  const clients = useQuery({ queryKey: ['clients'], queryFn: () => ask(api.GET('/v1/clients')) });
+  return (
+    <Panel title="Clients" isFlush>
+      <Loaded of={clients} isFlush>
+        {(answer) => (
+          <DataTable
+            label="Clients"
+            rows={answer.clients}
+            keyOf={({ name }) => name}
+            columns={CLIENTS}
+            sortedBy="Name"
+            empty={<Empty icon={Laptop} title="No host has joined as a client" />}
+          />
+        )}
+      </Loaded>
+    </Panel>
+  );
+}
 
 const SESSIONS: TableColumn<Shapes['Session']>[] = [
   {
@@ -103,6 +142,7 @@ export function AccessPage() {
               )}
             </Loaded>
           </Panel>
+          <Clients />
           <Panel
             title="Sessions that began on this host"
             isFlush

@@ -294,7 +294,7 @@ const OPERATIONS: {
   'note-accesses': { accesses: list(object({ ino, readNs: time }), LIMITS.accessesMax) },
   'set-lock': { ino, lock },
   'release-locks': { ino, family: lockFamily, owner: lockOwner },
-  'release-orphans': { inos: list(ino, KEYS_MAX) },
+  'release-orphans': { inos: list(ino, KEYS_MAX), of: FIELD_CHECKS.since(2, optional(session)) },
   'open-session': {
     host: latin1(255),
     origin: optional(session),

@@ -1,6 +1,7 @@
 /** Operations that begin and end sessions. */
 import {
   HoldfastError,
+  INTERNAL_SESSION,
   LIMITS,
   type Operation,
   type OperationAnswer,
@@ -163,7 +164,13 @@ export function noteAbsence(
 }
 
 /** Notes that the session has closed these inodes. Those that are not orphans are ignored. */
-export function releaseOrphans(context: Context, { inos }: Of<'release-orphans'>): OperationAnswer {
-  for (const ino of inos) dropHolders(context, ino, (ordinal) => ordinal === context.ordinal);
+export function releaseOrphans(
+  context: Context,
+  { inos, of }: Of<'release-orphans'>,
+): OperationAnswer {
+  if (of !== undefined && context.session !== INTERNAL_SESSION)
+    throw new HoldfastError('FORBIDDEN', 'only the leader of the shard does this');
+  const holder = of === undefined ? context : openSessionOf(context.transaction, of);
+  for (const ino of inos) dropHolders(context, ino, (ordinal) => ordinal === holder.ordinal);
   return {};
 }

@@ -31,6 +31,13 @@ export function treeShownBy(state: StateReader, home: VolumeNumber): VolumeNumbe
   return presentTree(new Transaction(state), home);
 }
 
+/** The name of a volume, which it keeps in the trash; undefined if the shard has no such volume. */
+export function nameOfVolume(state: StateReader, home: VolumeNumber): string | undefined {
+  if (home === 0) return undefined;
+  const transaction = new Transaction(state);
+  return transaction.read(VOLUME, volumeKey(presentTree(transaction, home)))?.name;
+}
+
 /** The volume that a tree belongs to. */
 export function homeOf(state: StateReader, tree: VolumeNumber): VolumeNumber {
   const record = new Transaction(state).read(VOLUME, volumeKey(tree));

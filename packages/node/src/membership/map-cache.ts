@@ -2,7 +2,13 @@
 import { dirname, join } from 'node:path';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import { noteLevel } from '@holdfast/durable/data-version';
-import { type ClusterMap, levelOf, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
+import {
+  type ClusterMap,
+  isSerialRevoked,
+  levelOf,
+  type PeerNumber,
+  type PeerRecord,
+} from '@holdfast/protocol';
 import { DATA_NAMES } from './data-directory.ts';
 
 /** Milliseconds until a write that failed is tried again: the next map may be months away. */
@@ -53,7 +59,7 @@ export class MapCache {
 
   /** Whether a certificate was revoked, as far as this peer knows. */
   isRevoked(serial: string): boolean {
-    return this.#revoked.has(serial);
+    return isSerialRevoked(this.#revoked, serial);
   }
 
   /** Takes the map if it is newer. */

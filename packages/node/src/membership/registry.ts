@@ -198,6 +198,8 @@ function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[Reg
     }
     case 'tokens':
       return { tokens: [...state.tokens] };
+    case 'clients':
+      return { clients: state.clients };
     case 'volume': {
       const volume = state.volumeNamed(view.name)?.record;
       return volume === undefined ? {} : { volume };

@@ -3,12 +3,7 @@
  * digest lets a new host know the cluster before it trusts it; the cluster keeps the secret's digest only.
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
-import {
-  HoldfastError,
-  type PeerReplacement,
-  type TokenRecord,
-  type TokenRole,
-} from '@holdfast/protocol';
+import { HoldfastError, type TokenRecord, type TokenRole } from '@holdfast/protocol';
 
 const TOKEN = /^HFTKN-1-([0-9a-f]{64})-([0-9a-f]{12})-([0-9a-f]{32})$/;
 
@@ -36,25 +31,28 @@ export interface NewToken {
   readonly record: Omit<TokenRecord, 'revoked' | 'createdAt'>;
 }
 
+/** What else a token says: whose place its one host takes, or which volumes its clients may use. */
+type TokenTerms = Pick<TokenRecord, 'replaces' | 'volumes'>;
+
 /** Makes a token that the cluster knows; its text is shown once. `expiresAt` ISO 8601, '' never. */
 export type CreateToken = (
   role: TokenRole,
   expiresAt: string,
-  replaces?: PeerReplacement,
+  terms?: TokenTerms,
 ) => Promise<{ token: string; record: TokenRecord }>;
 
-/** Makes a token. `expiresAt` is ISO 8601, '' for never. `replaces`: for the one host that takes that peer's place. */
+/** Makes a token. `expiresAt` is ISO 8601, '' for never. */
 export function createToken(
   caDigest: string,
   role: TokenRole,
   expiresAt: string,
-  replaces?: PeerReplacement,
+  terms: TokenTerms = {},
 ): NewToken {
   const id = randomBytes(6).toString('hex');
   const secret = randomBytes(16).toString('hex');
   return {
     text: `HFTKN-1-${caDigest}-${id}-${secret}`,
-    record: { id, role, secretDigest: digestOf(secret), expiresAt, ...(replaces && { replaces }) },
+    record: { id, role, secretDigest: digestOf(secret), expiresAt, ...terms },
   };
 }
 

@@ -136,6 +136,8 @@ export class VolumeService {
       state,
       now: this.#now,
       note: (of, absence) => this.#propose({ op: 'note-absence', of, ...absence }),
+      releaseFor: (of, { volume, inos }) =>
+        this.#propose({ op: 'release-orphans', inos, of }, volume),
       isPeerDown: options.isPeerDown,
       expire: (session) => this.#expire(session, replay),
       onConnected: (session) => this.#recalls.askAgain(session),

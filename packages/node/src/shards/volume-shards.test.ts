@@ -245,8 +245,9 @@ describe('volume shards', () => {
     const onClose = (listener: () => void): void => void closing.push(listener);
     const connection = { isOpen: true, wasEndedThere: false, onClose, notify: () => {} };
     const header = { shard: SHARD, session: mount.id, hasSuccessor: true };
-    await handlers.get('meta.keepalive')?.({ header, connection });
-    const last = handlers.get('meta.keepalive')?.({ header, connection });
+    const request = { header, connection, peer: { role: 'node' } };
+    await handlers.get('meta.keepalive')?.(request);
+    const last = handlers.get('meta.keepalive')?.(request);
     Object.assign(connection, { isOpen: false, wasEndedThere: true });
     for (const listener of closing) listener();
     await last;

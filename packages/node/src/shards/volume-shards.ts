@@ -33,14 +33,15 @@ import {
 } from '@holdfast/protocol';
 import { LevelState, LevelStore, type LevelStoreOptions } from '@holdfast/state-store';
 import { pause } from '@holdfast/waiting';
-import type { WireRequest, WireServer } from '@holdfast/wire';
+import type { PeerIdentity, WireRequest, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { ReplicaQuestion, ReplicaReply } from './gc/replica-answers.ts';
 import type { DigestsAnswer } from './integrity/state-comparison.ts';
 import type { Inspection } from './integrity/state-guard.ts';
-import { ownerName, serveIntents } from './intent-log/service.ts';
+import { serveIntents } from './intent-log/service.ts';
 import type { BlockedVolume } from './sessions/blocked-volumes.ts';
+import { isOfAnother, mayUseSession, openingBy, refuseSession } from './sessions/session-owners.ts';
 import { VolumeShard } from './shard.ts';
 import { type IncarnationSource, ShardRecovery } from './shard-recovery.ts';
 import type { VolumeServiceOptions } from './volume-service.ts';
@@ -115,6 +116,9 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'move-inline',
   'enter-incarnation',
 ]);
+
+/** The result of a command in a session that is not the caller's: see refuseSession. */
+const NOT_OWN: CommandResult = { ok: false, code: 'SESSION_EXPIRED' };
 
 /** Milliseconds between checks of whether a replica has caught up. */
 const CATCH_UP_POLL_MS = 20;
@@ -290,8 +294,9 @@ export class VolumeShards {
         connection.notify('shard.leader', { shard, leader, term });
     });
     server.handle('meta.keepalive', EVERYONE, KEEPALIVE, (request) => this.#keepalive(request));
-    server.handle('meta.answer', EVERYONE, ANSWER, async ({ header }) => {
+    server.handle('meta.answer', EVERYONE, ANSWER, async ({ header, peer }) => {
       const { shard, session, question, isUsed } = header;
+      if (!this.#isOwn(peer, shard, session)) await this.#checkOwn(peer, shard, session);
       this.service(shard).answered(session, question, isUsed);
       return { header: {} };
     });
@@ -389,11 +394,37 @@ export class VolumeShards {
     // Higher numbers identify trees, which only the leader may address.
     if (volume > LIMITS.volumesMax) throw new HoldfastError('ENOENT', `no volume ${volume}`);
     if (operation.op === 'keep-intents') this.#checkIntentPeers(shard, operation.peers);
-    const owned =
-      operation.op === 'open-session'
-        ? { ...command, operation: { ...operation, owner: ownerName(peer) } }
-        : command;
-    return { header: await this.service(shard).execute(owned, signal) };
+    if (operation.op === 'open-session') {
+      const opening = { ...command, operation: openingBy(this.#ledState(shard), peer, operation) };
+      const result = await this.service(shard).execute(opening, signal);
+      // Opening a session that is open changes nothing, not its owner either.
+      return { header: isOfAnother(this.#ledState(shard), peer, session) ? NOT_OWN : result };
+    }
+    if (!this.#isOwn(peer, shard, session) && !(await this.#isOwnByNow(peer, shard, session)))
+      return { header: NOT_OWN };
+    return { header: await this.service(shard).execute(command, signal) };
+  }
+
+  /** The state of a shard that this peer leads. Throws as {@link service}. */
+  #ledState(shard: ShardId): StateSource {
+    this.service(shard);
+    return (this.#open.get(shard) as OpenShard).machine.state;
+  }
+
+  /** Whether the state here shows that the caller may act in a session. Only clients are confined to their own. */
+  #isOwn(caller: PeerIdentity, shard: ShardId, session: SessionId): boolean {
+    return caller.role !== 'client' || mayUseSession(this.#ledState(shard), caller, session);
+  }
+
+  /** Looks again, since a new leader may not yet have applied the opening of the session. Throws outages. */
+  async #isOwnByNow(caller: PeerIdentity, shard: ShardId, session: SessionId): Promise<boolean> {
+    await this.#options.host.readBarrier(shard);
+    return this.#isOwn(caller, shard, session);
+  }
+
+  async #checkOwn(caller: PeerIdentity, shard: ShardId, session: SessionId): Promise<void> {
+    if (!(await this.#isOwnByNow(caller, shard, session)))
+      throw refuseSession(this.#ledState(shard), session);
   }
 
   /**
@@ -410,19 +441,23 @@ export class VolumeShards {
 
   async #view({
     header: { shard, ...call },
+    peer,
     signal,
   }: WireRequest<ReturnType<typeof VIEW>>): Promise<{ header: unknown }> {
     if (call.session === INTERNAL_SESSION) throw new HoldfastError('FORBIDDEN');
     checkView(call.view);
+    if (!this.#isOwn(peer, shard, call.session)) await this.#checkOwn(peer, shard, call.session);
     return { header: await this.service(shard).view(call, signal) };
   }
 
   async #keepalive({
     header: { shard, session, ...heartbeat },
+    peer,
     connection,
   }: WireRequest<ReturnType<typeof KEEPALIVE>>): Promise<{
     header: { leaseMs: number; hasAmpleSpace: boolean };
   }> {
+    if (!this.#isOwn(peer, shard, session)) await this.#checkOwn(peer, shard, session);
     const answer = await this.service(shard).keepalive(session, connection, heartbeat);
     this.#bound(connection);
     // The connection may have closed while its last heartbeat was being handled.

@@ -223,7 +223,7 @@ export interface ClusterMap {
    * for the most copies. A volume uses the first `replicas` of them.
    */
   readonly partitions: readonly PartitionPlacement[];
-  /** Serial numbers of revoked certificates, lower-case hexadecimal. */
+  /** Serial numbers of revoked certificates, and ids of revoked restricted tokens: see isSerialRevoked. */
   readonly revoked: readonly string[];
   /** Absent if the cluster never had one. */
   readonly recovery?: ClusterRecovery;
@@ -264,6 +264,8 @@ export interface TokenRecord {
   readonly role: TokenRole;
   /** The host that joins with this token replaces this peer, so the token admits only one. */
   readonly replaces?: PeerReplacement;
+  /** Of a restricted token for clients: its grants, see VolumeRights. Absent: all rights to all volumes. */
+  readonly volumes?: readonly string[];
   /** SHA-256 of the secret, hexadecimal. */
   readonly secretDigest: string;
   /** ISO 8601; '' never. */

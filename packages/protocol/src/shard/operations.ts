@@ -231,8 +231,15 @@ export type Operation =
       readonly family: LockFamily;
       readonly owner: string;
     }
-  /** The session holds none of these orphans open (any more). */
-  | { readonly op: 'release-orphans'; readonly inos: readonly InodeNumber[] }
+  /**
+   * The session holds none of these orphans open (any more). `of` is internal: the leader releases
+   * them for a restricted client that may not see the volume.
+   */
+  | {
+      readonly op: 'release-orphans';
+      readonly inos: readonly InodeNumber[];
+      readonly of?: SessionId;
+    }
   /**
    * Opens a session. Idempotent while the session is open. Ids are never reused: once it has ended,
    * this is refused with SESSION_EXPIRED. Like all session operations it applies to the whole

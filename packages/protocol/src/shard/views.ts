@@ -1,4 +1,5 @@
 /** Every linearizable query of a volume shard (a View), and its reply. */
+import type { ChunkTickets } from '../cluster/clients.ts';
 import type { Attributes } from '../file-system/attributes.ts';
 import type { LockRequest, LockView } from '../file-system/lock-request.ts';
 import type { SharedMemoryUse, SharedMemoryView } from '../file-system/shared-memory.ts';
@@ -151,6 +152,8 @@ export interface ViewAnswers {
     readonly attributes: Attributes;
     readonly extents: readonly Extent[];
     readonly contentVersion: number;
+    /** Added by the leader for a restricted client. */
+    readonly tickets?: ChunkTickets;
   };
   seek: { readonly offset: number };
   /** Ascending. If there is more, `next` is the offset to resume at, which may split a range. */

@@ -11,9 +11,10 @@ export async function certificateFor(
   peer: number,
   role: 'node' | 'client' = 'node',
   clusterId = CLUSTER_ID,
+  name = `peer-${peer}`,
 ): Promise<TlsMaterial> {
   const { request, key } = await createRequest();
-  const subject = { clusterId, role, name: `peer-${peer}`, number: peer as PeerNumber };
+  const subject = { clusterId, role, name, number: peer as PeerNumber };
   const now = Date.now();
   const cert = await issue(authority, request, subject, { serial: newSerial(), now });
   return { ca: authority.cert, cert, key };

@@ -1,9 +1,12 @@
 /** Answers the calls by which hosts join and report: admission, renewal, heartbeats. */
 import {
   HoldfastError,
+  levelOf,
   type PeerNumber,
+  restrictedSerial,
   type TokenRecord,
   type TokenRole,
+  VolumeRights,
 } from '@holdfast/protocol';
 import { checkHostName } from '@holdfast/registry';
 import { type FindAbsentData, refuseJoiningOver, refuseLosingLogs } from '@holdfast/repair';
@@ -26,7 +29,7 @@ import {
   splitAddress,
 } from '@holdfast/rpc';
 import { certificateDigest, issue, type KeyPair, newSerial } from '@holdfast/rpc/certificates';
-import type { PeerIdentity } from '@holdfast/wire';
+import type { PeerIdentity, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import type { Liveness } from '../../membership/liveness.ts';
 import type { MapCache } from '../../membership/map-cache.ts';
@@ -43,6 +46,7 @@ export interface MembershipServiceOptions {
   readonly authority: KeyPair;
   readonly registry: Registry;
   readonly map: MapCache;
+  readonly wire: Pick<WireServer, 'callers'>;
   readonly liveness: Liveness;
   readonly log: Log;
   readonly findAbsent: FindAbsentData;
@@ -120,9 +124,9 @@ class MembershipService {
   }
 
   async #join(message: JoinRequest): Promise<JoinAnswer> {
-    const { replaces } = await this.#admit(message);
+    const token = await this.#admit(message);
+    const { replaces, volumes } = token;
     const { clusterId, clusterName, authority, registry, log } = this.#options;
-    const serial = newSerial();
     const { role, name, facts } = message;
     // It goes into the certificate, and the registry sees only the names of peers.
     const wrongName = checkHostName(name);
@@ -131,6 +135,7 @@ class MembershipService {
     // The two would count as one host, also for volumes that only one may use.
     if (old !== undefined && role !== 'node')
       throw new HoldfastError('CONFLICT', `a peer is named '${name}'; choose another with --name`);
+    const serial = role === 'client' ? await this.#registerClient(name, token) : newSerial();
     let number: PeerNumber | undefined;
     if (role === 'node') {
       if (facts === undefined || facts.name !== name)
@@ -150,9 +155,10 @@ class MembershipService {
       number = answer.peer?.number;
     }
     const hosts = facts === undefined ? [] : [name, splitAddress(facts.grpcAddress).host];
-    const subject = { clusterId, role, name, hosts, ...(number === undefined ? {} : { number }) };
+    const rights = volumes && new VolumeRights(volumes);
+    const subject = { clusterId, role, name, hosts, rights, ...(number && { number }) };
     const cert = await issue(authority, message.request, subject, { serial, now: Date.now() });
-    // The registry keeps no serials of clients, and a revocation needs one.
+    // A revocation needs the serial, and the registry does not keep those of all certificates.
     log.info({ event: 'certificate.issued', name, role, serial });
     return {
       clusterId,
@@ -165,7 +171,22 @@ class MembershipService {
     };
   }
 
-  async #admit(message: JoinRequest): Promise<Pick<TokenRecord, 'replaces'>> {
+  /** Takes the name for a client, and returns the serial number of its certificate. Throws CONFLICT. */
+  async #registerClient(name: string, { id: token, volumes }: TokenRecord): Promise<string> {
+    const { registry, wire } = this.#options;
+    // The registry lets a host take the place of its like, which is meant for one that was installed anew.
+    if (wire.callers.some(({ peer }) => peer.role === 'client' && peer.name === name))
+      throw new HoldfastError(
+        'CONFLICT',
+        `a client named '${name}' is running; choose another with --name`,
+      );
+    if (volumes === undefined && levelOf(this.#presentMap()) < 2) return newSerial();
+    const serial = volumes === undefined ? newSerial() : restrictedSerial(newSerial(), token);
+    const { client } = await registry.execute({ op: 'register-client', name, token, serial });
+    return client?.serial ?? serial;
+  }
+
+  async #admit(message: JoinRequest): Promise<TokenRecord> {
     const presented = parseToken(message.token);
     const record = await this.#tokenRecord(presented.id);
     const digest = certificateDigest(this.#options.authority.cert);
@@ -176,7 +197,7 @@ class MembershipService {
         'FORBIDDEN',
         'the token is for a peer that takes the place of another',
       );
-    if (ADMITS[role].includes(message.role)) return record ?? {};
+    if (ADMITS[role].includes(message.role)) return record as TokenRecord;
     throw new HoldfastError(
       'FORBIDDEN',
       `the token admits ${ADMITS[role].join(' or ')}, not ${message.role}; choose with --role, or ask for another token`,
@@ -197,7 +218,7 @@ class MembershipService {
 
   async renew(request: string, peer: PeerIdentity): Promise<RenewAnswer> {
     const { clusterId, authority, registry, map } = this.#options;
-    // Only the serials of peers are on record. Others keep theirs, so that a revocation holds for each renewal too.
+    // Clients and administrators keep their serials, so that a revocation holds for each renewal too.
     const serial = peer.role === 'node' ? newSerial() : peer.serial;
     const record = peer.number === undefined ? undefined : map.peer(peer.number);
     if (peer.role === 'node') {
@@ -207,7 +228,8 @@ class MembershipService {
     }
     const hosts = record === undefined ? [] : [record.name, splitAddress(record.grpcAddress).host];
     const number = peer.number === undefined ? {} : { number: peer.number };
-    const subject = { clusterId, role: peer.role, name: peer.name, hosts, ...number };
+    const { role, name, rights } = peer;
+    const subject = { clusterId, role, name, rights, hosts, ...number };
     return { cert: await issue(authority, request, subject, { serial, now: Date.now() }) };
   }
 

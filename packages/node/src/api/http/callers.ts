@@ -1,14 +1,16 @@
 /** Who calls the admin API, and what each role may call. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { HoldfastError, type TokenRole } from '@holdfast/protocol';
+import { HoldfastError, type TokenRole, type VolumeRights } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { Api } from './api.ts';
-import { answers, NO_QUERY } from './schemas.ts';
+import { answers, GRANTS, NO_QUERY } from './schemas.ts';
 
 /** Who made a request. A viewer has no certificate: only the dashboard's server passes that role on. */
 export interface AdminCaller {
   readonly name: string;
   readonly role: TokenRole | 'viewer';
+  /** Of a restricted client. */
+  readonly rights?: VolumeRights | undefined;
 }
 
 declare module 'fastify' {
@@ -94,6 +96,7 @@ export function addCaller(api: Api): void {
   const caller = z.object({
     name: z.string(),
     role: z.enum(['node', 'client', 'admin', 'viewer']),
+    volumes: GRANTS,
   });
   const schema = {
     tags: ['tokens'],
@@ -101,5 +104,8 @@ export function addCaller(api: Api): void {
     querystring: NO_QUERY,
     response: answers(caller),
   };
-  api.get('/v1/caller', { schema }, (request) => request.caller);
+  api.get('/v1/caller', { schema }, ({ caller: { rights, ...who } }) => ({
+    ...who,
+    ...(rights && { volumes: rights.grants }),
+  }));
 }

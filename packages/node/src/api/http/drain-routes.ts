@@ -98,7 +98,7 @@ export function addDrains(
       if (!force)
         await longCall(reply.raw, (gone) => refuseForgetting({ status, findAbsent }, peer, gone));
       const expiresAt = new Date(Date.now() + REPLACE_MS).toISOString();
-      const { token, record } = await createToken('node', expiresAt, { peer, force });
+      const { token, record } = await createToken('node', expiresAt, { replaces: { peer, force } });
       return { token, id: record.id, role: record.role, expiresAt };
     },
   );

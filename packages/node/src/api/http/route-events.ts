@@ -101,13 +101,18 @@ const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
     kind: 'certificate.revoked',
     did: `revoked the serial number ${params.serial}`,
   }),
-  'POST /v1/tokens': ({ answer }: Call<{ id: string; role: string }>) => ({
+  'POST /v1/tokens': ({ answer }: Call<{ id: string; role: string; volumes?: string[] }>) => ({
     kind: 'token.created',
-    did: `made token ${answer.id} for the role ${answer.role}`,
+    did: `made token ${answer.id} for the role ${answer.role}${answer.volumes ? `, restricted to ${answer.volumes.join(', ')}` : ''}`,
   }),
   'DELETE /v1/tokens/:id': ({ params }) => ({
     kind: 'token.revoked',
     did: `revoked token ${params.id}`,
+  }),
+  'DELETE /v1/clients/:name': ({ params: { name } }) => ({
+    kind: 'host.removed',
+    did: `removed client ${name} from the cluster`,
+    host: name,
   }),
   'POST /v1/repositories': ({ body }: Call<unknown, Named>) => ({
     kind: 'repository.added',

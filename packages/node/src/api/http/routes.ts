@@ -4,6 +4,7 @@ import type { EventOutbox } from '@holdfast/history/events/outbox';
 import type { AskHistory } from '@holdfast/history/questions';
 import {
   type ClusterMap,
+  checkGrants,
   HoldfastError,
   type PeerNumber,
   parseDuration,
@@ -23,6 +24,7 @@ import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
+import { addClients } from './client-routes.ts';
 import { addCompleteness } from './completeness-route.ts';
 import { addDisks, type DiskOperations } from './disk-routes.ts';
 import { addDrains, refuseEndingMajority, refuseForgetting } from './drain-routes.ts';
@@ -92,6 +94,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addTrash(api, operations);
   addRepositories(api, operations.registry);
   addTokens(api, operations);
+  addClients(api, operations.registry);
   addHistory(api, operations.askHistory);
   addWebhook(api, operations.webhook);
 }
@@ -285,21 +288,31 @@ function addTokens(api: Api, { registry, createToken }: AdminOperations): void {
     response: schemas.answers(schemas.MADE_TOKEN),
   };
   api.post('/v1/tokens', { schema: create, config }, async (request) => {
-    const { role, expires } = request.body;
-    const { token, record } = await createToken(role, expiryOf(role, expires));
-    return { token, id: record.id, role: record.role, expiresAt: record.expiresAt };
+    const { role, expires, volumes } = request.body;
+    const terms = volumes === undefined ? {} : { volumes: grantsOf(role, volumes) };
+    const { token, record } = await createToken(role, expiryOf(role, expires), terms);
+    return { token, id: record.id, role: record.role, expiresAt: record.expiresAt, ...terms };
   });
   const revoke = {
-    summary: 'Make a token worthless; hosts that joined with it stay',
+    summary: 'Make a token worthless; hosts that joined with it stay, unless it is restricted',
     tags,
     querystring,
     params: schemas.ID,
     response: schemas.answers(schemas.NOTHING),
   };
   api.delete('/v1/tokens/:id', { schema: revoke, config }, async (request) => {
-    await registry.execute({ op: 'revoke-token', id: request.params.id });
+    await registry.changeMap({ op: 'revoke-token', id: request.params.id });
     return {};
   });
+}
+
+function grantsOf(role: TokenRole, grants: readonly string[]): readonly string[] {
+  const wrong =
+    role === 'client'
+      ? checkGrants(grants)
+      : `only a token of role client can be restricted to volumes: role ${role} is trusted with all`;
+  if (wrong !== undefined) throw new HoldfastError('BAD_REQUEST', wrong);
+  return grants;
 }
 
 function expiryOf(role: TokenRole, expires: string | undefined): string {

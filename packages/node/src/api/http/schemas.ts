@@ -131,9 +131,18 @@ export const NEW_VOLUME = z.strictObject({
 });
 /** Body: what of a policy is to change. */
 export const VOLUME_CHANGE = z.strictObject({ policy: ASKED_POLICY });
+/** The rights of a restricted client. */
+export const GRANTS = z
+  .array(z.string())
+  .readonly()
+  .optional()
+  .describe(
+    'of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes',
+  );
 /** Body: a token to be made. */
 export const NEW_TOKEN = z.strictObject({
   role: ROLE.default('node'),
+  volumes: GRANTS,
   expires: z
     .string()
     .optional()
@@ -542,6 +551,7 @@ const TOKEN = z
   .object({
     id: z.string(),
     role: ROLE,
+    volumes: GRANTS,
     expiresAt: z.string().describe('ISO 8601; empty: never'),
     revoked: z.boolean(),
     createdAt: z.string(),
@@ -554,6 +564,7 @@ export const MADE_TOKEN = z.object({
   token: z.string().describe('shown this once'),
   id: z.string(),
   role: ROLE,
+  volumes: GRANTS,
   expiresAt: z.string(),
 });
 

@@ -16,6 +16,7 @@ import {
   validatorCompiler,
   type ZodTypeProvider,
 } from 'fastify-type-provider-zod';
+import { restrictRoutes } from '../rights/route-rules.ts';
 import type { Api, Listening } from './api.ts';
 import { type AdminCaller, addCaller, checkRole, localCaller } from './callers.ts';
 import { answerErrors, LIMITED } from './failures.ts';
@@ -112,6 +113,7 @@ async function complete(
     request.caller = callerOf(request);
     checkRole(request.caller.role, { method: request.method, url, roles: config.roles });
   });
+  restrictRoutes(api, operations);
   await api.register(fastifySwagger, {
     openapi: {
       openapi: '3.1.0',
@@ -143,5 +145,5 @@ function callerByCertificate(request: FastifyRequest, access: TlsAccess): AdminC
   const peer = verifyCertificate(access.tls.ca, raw, Date.now());
   if (access.isRevoked(peer.serial, peer.number))
     throw new HoldfastError('FORBIDDEN', `the certificate of '${peer.name}' was revoked`);
-  return { name: peer.name, role: peer.role };
+  return { name: peer.name, role: peer.role, rights: peer.rights };
 }

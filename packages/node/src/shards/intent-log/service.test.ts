@@ -94,7 +94,7 @@ describe('an intent', () => {
     const single = (VOLUME + 1) as VolumeNumber;
     await service.run(single, { op: 'init-volume', ...VOLUME_OPTIONS });
     await service.run(single, { op: 'set-access', access: 'single', attached: [] });
-    const user = new VolumeSession(on, 'b');
+    const user = new VolumeSession(on, 'b', on.cluster.client('there'));
     await user.execute({ op: 'open-session', host: 'there' }, ROOT_VOLUME);
     await service.run(single, { op: 'enter-volume', of: user.id });
     await append(encode({ ...INTENT, volume: single, sequence: 99 }));
@@ -136,8 +136,7 @@ describe('an intent log', () => {
     const { on, holder, id, append, sizeAfterSilence } = await holding();
     await append(encode(INTENT));
     const other = new VolumeSession(on, holder.id);
-    // Opening a session that is open changes nothing.
-    await other.open();
+    await expect(other.open()).rejects.toThrow(/another certificate/);
     expect(await other.callPeer(PEER, 'intents.begin', { ...id, epoch: 2 })).toBe('FORBIDDEN');
     expect(await append(encode(INTENT), 2, other)).toBe('FORBIDDEN');
     expect(await other.callPeer(PEER, 'intents.settle', { ...id, settled: 9 })).toBe('FORBIDDEN');

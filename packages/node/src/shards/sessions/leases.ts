@@ -1,5 +1,11 @@
 /** Watches the leases of sessions, and ends those that fell silent. */
-import { hasEnded, openSessions, orphansToAnnounce, type StateSource } from '@holdfast/metadata';
+import {
+  hasEnded,
+  nameOfVolume,
+  openSessions,
+  orphansToAnnounce,
+  type StateSource,
+} from '@holdfast/metadata';
 import {
   type Command,
   HoldfastError,
@@ -10,10 +16,12 @@ import {
   type SessionNotice,
   type ShardId,
   type VolumeNumber,
+  type VolumeRights,
 } from '@holdfast/protocol';
 
 /** The connection on which a session's last heartbeat arrived. */
 export interface SessionChannel {
+  readonly peer?: { readonly rights?: VolumeRights };
   notify(method: string, header: unknown): void;
 }
 
@@ -26,6 +34,8 @@ export interface SessionNoticeHeader {
   readonly session: SessionId;
   readonly notice: SessionNotice;
 }
+
+type OrphansNotice = Extract<SessionNotice, { notice: 'orphans' }>;
 
 interface Lease {
   /** The name of the session's host. */
@@ -74,6 +84,8 @@ export interface SessionLeasesOptions {
   readonly expire: (session: SessionId) => Promise<unknown>;
   /** Proposes note-absence. */
   readonly note: (session: SessionId, absence: Absence) => Promise<unknown>;
+  /** Proposes release-orphans for a session that may not see their volume. */
+  readonly releaseFor?: (session: SessionId, orphans: OrphansNotice) => Promise<unknown>;
   /** Called when notices can reach a session again. Earlier ones were lost. */
   readonly onConnected?: (session: SessionId) => void;
   /** Whether a host has a peer, and the cluster has judged that peer down. Default: never. */
@@ -242,7 +254,17 @@ export class SessionLeases {
   /** Sends a notice to a session. The notice is lost if the session is not connected. */
   notify(session: SessionId, notice: SessionNotice): void {
     const header: SessionNoticeHeader = { shard: this.#options.shard, session, notice };
-    this.#leases.get(session)?.channel?.notify(SESSION_NOTICE, header);
+    const channel = this.#leases.get(session)?.channel;
+    // Every session holds every orphan of the shard. One that fails to be released is announced again.
+    if (notice.notice === 'orphans' && this.#isHidden(notice.volume, channel?.peer?.rights))
+      this.#options.releaseFor?.(session, notice).catch(() => {});
+    else channel?.notify(SESSION_NOTICE, header);
+  }
+
+  #isHidden(volume: VolumeNumber, rights: VolumeRights | undefined): boolean {
+    if (rights === undefined) return false;
+    const name = nameOfVolume(this.#options.state, volume);
+    return name === undefined || !rights.allows('read', name);
   }
 
   /** Called for each applied command. */
