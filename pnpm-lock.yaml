@@ -119,6 +119,27 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
+  packages/attachment:
+    dependencies:
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      '@holdfast/fuse-mount':
+        specifier: workspace:*
+        version: link:../fuse-mount
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
+      koffi:
+        specifier: 'catalog:'
+        version: 3.3.4
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
+
   packages/backup:
     dependencies:
       '@holdfast/object-store':
@@ -195,6 +216,9 @@ importers:
       '@holdfast/archive':
         specifier: workspace:*
         version: link:../archive
+      '@holdfast/attachment':
+        specifier: workspace:*
+        version: link:../attachment
       '@holdfast/backup':
         specifier: workspace:*
         version: link:../backup
@@ -489,6 +513,9 @@ importers:
 
   packages/host:
     dependencies:
+      '@holdfast/attachment':
+        specifier: workspace:*
+        version: link:../attachment
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
@@ -829,6 +856,9 @@ importers:
 
   packages/volume-driver:
     dependencies:
+      '@holdfast/attachment':
+        specifier: workspace:*
+        version: link:../attachment
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client

@@ -17,7 +17,7 @@ import { zstdDecompressSync } from 'node:zlib';
 import { ClusterClient } from '@holdfast/client';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { MountRoot } from '../../packages/volume-driver/src/mount-root.ts';
+import { MountRoot } from '../../packages/attachment/src/mount-root.ts';
 import { exportVolume } from '../../packages/volume-jobs/src/archive-volume.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';

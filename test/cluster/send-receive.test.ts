@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { MountRoot } from '../../packages/volume-driver/src/mount-root.ts';
+import { MountRoot } from '../../packages/attachment/src/mount-root.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { seeTree } from '../trees/whole-tree.ts';

@@ -20,6 +20,7 @@ import { LAUNCHER } from './command-line.ts';
 
 /** A value of each option that is not the default. The compiler asks for one when an option is added. */
 const VALUES: Readonly<Record<PolicyKey, string>> = {
+  type: 'file',
   quotaBytes: '10G',
   quotaInodes: '1000',
   replicas: '2',
@@ -87,7 +88,8 @@ describe('the options of a volume', () => {
     await cluster.peer(0).holdfast('volume', 'set', 'changed', ...settings);
 
     const policy = await policyOf('made');
-    expect(Object.keys(policy).sort()).toEqual([...POLICY_KEYS].sort());
+    // The other type refuses some of these options, and this one is not stored.
+    expect([...Object.keys(policy), 'type'].sort()).toEqual([...POLICY_KEYS].sort());
     expect(await policyOf('docker')).toEqual(policy);
     expect(await policyOf('changed')).toEqual(policy);
   });

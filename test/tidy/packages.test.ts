@@ -24,7 +24,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'state-store': ['chunk-store', 'durable', 'memory', 'metadata', 'protocol', 'waiting'],
   client: ['chunks', 'durable', 'memory', 'metadata', 'protocol', 'waiting', 'wire'],
   'fuse-mount': ['client', 'history', 'memory', 'protocol', 'waiting', 'wire'],
+  attachment: ['client', 'fuse-mount', 'protocol', 'waiting'],
   'volume-driver': [
+    'attachment',
     'client',
     'fuse-mount',
     'history',
@@ -72,6 +74,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'waiting',
   ],
   host: [
+    'attachment',
     'client',
     'encryption',
     'fuse-mount',
@@ -98,6 +101,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   cli: [
     'archive',
+    'attachment',
     'backup',
     'client',
     'dashboard-server',

@@ -17,6 +17,8 @@ export const MOUNT_LIMITS = {
   lockWaitsMax: 512,
   /** Milliseconds between checks whether the caller of an interrupted request is being killed. */
   fatalCheckMs: 250,
+  /** Milliseconds between two tries of I/O on the image of a block volume. */
+  imageRetryMs: 1_000,
   /** Milliseconds that a stopping daemon gives to requests under way; the next daemon gets the rest again. */
   stopWaitMs: 5_000,
   /** Request ids answered EIO in one turn of the event loop, on kernels without RESEND. */

@@ -15,11 +15,16 @@ import {
   codeOf,
   HoldfastError,
   LIMITS,
+  ROOT_INODE,
+  ROOT_VOLUME,
   sharedMemoryText,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/waiting';
 import pino from 'pino';
+import { withBlockVolumes } from './block-volumes/block-volumes.ts';
+import { KnownImages } from './block-volumes/known-images.ts';
+import { syncImages } from './block-volumes/sync-images.ts';
 import { DatabaseServers, RunningServers, type ServerFile } from './daemon/database-servers.ts';
 import { MountMetrics } from './daemon/metrics.ts';
 import { serveMetrics } from './daemon/metrics-socket.ts';
@@ -27,12 +32,13 @@ import { type DaemonOptions, parseDaemonOptions } from './daemon/options.ts';
 import { renewBy } from './daemon/renewal.ts';
 import { type MountReports, startReports } from './daemon/reports.ts';
 import { whileQuorum } from './daemon/while-quorum.ts';
+import { callerMayMount } from './device/caller.ts';
 import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import { VolumeFences } from './fencing/fences.ts';
 import { noteStaleFiles, staleFilesText } from './fencing/stale-files.ts';
 import { holderOf } from './restart/holder.ts';
-import { clearState, loadInit, memoryDirectory } from './restart/restart.ts';
+import { clearState, loadInit, memoryDirectory, STATE_FILE } from './restart/restart.ts';
 import type { MountObserver } from './server/dispatcher.ts';
 import { MountServer } from './server/mount-server.ts';
 
@@ -45,6 +51,8 @@ const CLOSE_MS_MAX = 5_000;
 const CACHES_MS_MAX = LIMITS.sessionTrustMs + 1_000;
 /** Milliseconds for the write-back of mapped pages before programs are cut off. */
 const MAPPINGS_MS_MAX = 10_000;
+/** And for that of the file systems in images. */
+const IMAGES_MS_MAX = 20_000;
 /** Milliseconds to send access times to the cluster. Other hosts must drop their caches first, which may take a lease. */
 const ACCESSES_MS_MAX = LIMITS.sessionLeaseMs + 2_000;
 /** Milliseconds in which failed requests are logged once, with their number. */
@@ -98,11 +106,11 @@ class LoggingObserver implements MountObserver {
 
   onProblem(event: string, fields: Readonly<Record<string, unknown>>): void {
     this.#metrics.onProblem(event, fields);
-    if (event !== 'request.failed') {
+    if (event !== 'request.failed' && event !== 'request.postponed') {
       this.#log.warn({ event, ...fields });
       return;
     }
-    this.#meter.failure();
+    if (event === 'request.failed') this.#meter.failure();
     this.#failures += 1;
     if (performance.now() < this.#quietUntilMs) return;
     this.#log.warn({ event, ...fields, failures: this.#failures });
@@ -152,11 +160,12 @@ async function run(options: DaemonOptions): Promise<number> {
   const fences =
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
   const staleVolumes = new StaleVolumes(() => server.staleFiles, client, options, reports.log);
+  const images = new KnownImages(join(stateDirectory, STATE_FILE.images));
   const server: MountServer = inherited(() =>
     MountServer.start({
       descriptor: options.descriptor,
       mountpoint: options.mountpoint,
-      fileSystem: client.fileSystem(),
+      ...namespaceOf(client, images, () => server),
       stateDirectory,
       backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
       fences,
@@ -165,7 +174,7 @@ async function run(options: DaemonOptions): Promise<number> {
     }),
   );
   neverHangAtExit(server);
-  if (fences !== undefined) fenceLostVolumes(fences, server, client);
+  if (fences !== undefined) fenceLostVolumes(fences, server, client, images);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
   staleVolumes.changed(); // those of an earlier daemon
   if (isSuccessor)
@@ -178,9 +187,23 @@ async function run(options: DaemonOptions): Promise<number> {
   await serveMetrics(stateDirectory, metrics).catch(failed);
   const { mountpoint } = options;
   reports.log.info({ event: 'mount.served', mountpoint, openFiles: server.openFiles });
-  const status = await end(server, client);
+  const status = await end(server, client, images);
   if (status === 0) noteSent(stateDirectory);
   return status;
+}
+
+function namespaceOf(client: ClusterClient, images: KnownImages, server: () => MountServer) {
+  const list = { volume: ROOT_VOLUME, ino: ROOT_INODE };
+  const fileSystem = withBlockVolumes(client.fileSystem(), {
+    volumes: client.volumes,
+    images,
+    mayMount: callerMayMount,
+    dropName: (name) => {
+      const failed = (error: unknown): void => log.warn({ event: 'name.kept', name, error });
+      server().dropName(list, name).catch(failed);
+    },
+  });
+  return { fileSystem, hasImage: (volume: VolumeNumber) => images.has(volume) };
 }
 
 /**
@@ -232,7 +255,11 @@ function noteSent(stateDirectory: string): void {
 }
 
 /** Waits for the end of this daemon, and sends what is left. Resolves to the exit status. */
-async function end(server: MountServer, client: ClusterClient): Promise<number> {
+async function end(
+  server: MountServer,
+  client: ClusterClient,
+  images: KnownImages,
+): Promise<number> {
   const outcome = await new Promise<'unmounted' | 'handover' | 'cut-off'>((resolve, reject) => {
     server.ended.then(() => resolve('unmounted'), reject);
     // Not `once`: a second signal would kill the daemon while it sends what is left.
@@ -242,6 +269,10 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   log.info({ event: `mount.${outcome}` });
   // During an upgrade, the shards must hear of it before this host's peer stops too.
   const heartbeats = outcome === 'handover' ? client.sendHeartbeats() : Promise.resolve();
+  const areImagesSent =
+    outcome !== 'cut-off' ||
+    !images.isAnyOpen ||
+    (await sent(withDeadline('images', IMAGES_MS_MAX, syncImages)));
   const areMappingsSent =
     outcome !== 'cut-off' ||
     (await sent(withDeadline('mapped pages', MAPPINGS_MS_MAX, () => server.writeMappingsBack())));
@@ -264,7 +295,7 @@ async function end(server: MountServer, client: ClusterClient): Promise<number> 
   await step('access times', ACCESSES_MS_MAX, () => whileQuorum(client, client.tellAccesses()));
   await step('close', CLOSE_MS_MAX, () => whileQuorum(client, client.close()));
   if (outcome === 'cut-off') await server.cutOff();
-  return isSent && areMappingsSent ? 0 : EXIT_UNSENT;
+  return isSent && areImagesSent && areMappingsSent ? 0 : EXIT_UNSENT;
 }
 
 /**
@@ -302,11 +333,20 @@ function showForContainers(path: string, { mountpoint, stateDirectory }: DaemonO
   }
 }
 
-/** When a session ends: fences its volumes that had files open or unsent changes, and those for one host at a time. */
-function fenceLostVolumes(fences: VolumeFences, server: MountServer, client: ClusterClient): void {
+/**
+ * When a session ends: fences its volumes that had files open or unsent changes, and those for one host at a time.
+ * A block volume is also fenced when its image becomes stale in any other way, since the kernel's cache of it is then wrong.
+ */
+function fenceLostVolumes(
+  fences: VolumeFences,
+  server: MountServer,
+  client: ClusterClient,
+  images: KnownImages,
+): void {
   // The server registered its listener earlier, so it has already marked the files as stale.
   client.fileSystem().onInvalidate(async (what) => {
-    if (what.what !== 'handles' || what.why !== 'session-ended') return;
+    if (what.what !== 'handles') return;
+    if (what.why !== 'session-ended' && images.nameOfOpen(what.volume) === undefined) return;
     const isSingle = client.volumes.knownByNumber(what.volume)?.policy.access === 'single';
     const isInUse = server.staleFiles.has(what.volume) || client.hasUnsent(what.volume);
     try {

@@ -51,6 +51,7 @@ export { parsePeriod, periodText } from './text/period.ts';
 export { parseDuration, parseSize } from './text/quantities.ts';
 export { bytesText, countText, durationText, nameBytes, nameText } from './text/texts.ts';
 export * from './versions.ts';
+export * from './volumes/block-volumes.ts';
 export * from './volumes/databases.ts';
 export type * from './volumes/fsck.ts';
 export * from './volumes/single-host.ts';

@@ -1,6 +1,8 @@
 /** Completes and checks a volume's policy: the rules that concern several options. */
 import {
+  bytesText,
   DEFAULT_POLICY,
+  IMAGE_BYTES_MIN,
   POLICY_FIELDS,
   POLICY_KEYS,
   type PolicyKey,
@@ -29,10 +31,29 @@ export function completePolicy(
   if (typeof snapshots === 'string') return snapshots;
   const backups = completeBackups(asked, base);
   if (typeof backups === 'string') return backups;
-  const policy: VolumePolicy = { ...base, ...asked, minReplicas, ...snapshots, ...backups };
+  const implied = asked.type === 'block' && ({ access: 'single' } as const);
+  const chosen = { ...base, ...implied, ...asked };
+  const policy: VolumePolicy = { ...chosen, minReplicas, ...snapshots, ...backups };
   return Object.fromEntries(
     POLICY_KEYS.filter((key) => isStored(key, policy[key])).map((key) => [key, policy[key]]),
   ) as unknown as VolumePolicy;
+}
+
+/**
+ * Why the type of a volume does not allow its policy, as a sentence; undefined when it does. `image` is the policy under which
+ * the volume's image was made, if it may have one already.
+ */
+export function whyTypeRefuses(policy: VolumePolicy, image?: VolumePolicy): string | undefined {
+  if (policy.type !== 'block') return undefined;
+  if (policy.quotaBytes < IMAGE_BYTES_MIN)
+    return `a block volume needs a size of at least ${bytesText(IMAGE_BYTES_MIN)}, such as size=20G; only what is written takes space`;
+  if (image?.type === 'block' && policy.quotaBytes < image.quotaBytes)
+    return `a block volume can grow, but not shrink below its ${bytesText(image.quotaBytes)}; bring its files into a smaller one`;
+  if (policy.access !== 'single')
+    return 'a block volume is for one host at a time; a volume that hosts share has type=file';
+  if (policy.quotaInodes > 0)
+    return 'a block volume takes no limit of inodes: it has one for each 16 KiB of its size';
+  return undefined;
 }
 
 function isStored(key: PolicyKey, value: number | string | undefined): boolean {

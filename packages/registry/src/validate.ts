@@ -70,6 +70,7 @@ function option(key: PolicyKey): Check {
 }
 
 const policy = fieldsOf<VolumePolicy>({
+  type: FIELD_CHECKS.since(2, option('type')),
   quotaBytes: option('quotaBytes'),
   quotaInodes: option('quotaInodes'),
   replicas: option('replicas'),

@@ -28,7 +28,7 @@ import {
   setNow,
 } from './late-changes.ts';
 import { checkHostName } from './names.ts';
-import { basisOfComparison, completePolicy, inheritedPolicy } from './policy.ts';
+import { basisOfComparison, completePolicy, inheritedPolicy, whyTypeRefuses } from './policy.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { beginRestore, refuseSource, restoreAgain, sameSource, whyIncomplete } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
@@ -51,7 +51,8 @@ export function createVolume(
     refuseLateCreate(records, change) ??
     refuseSource(records, change) ??
     unknownRepository(records, policy) ??
-    (change.from === undefined ? undefined : checkParent(parent, change));
+    (change.from === undefined ? undefined : checkParent(parent, change)) ??
+    refuseForType(policy, parent?.record.policy);
   if (refusal !== undefined) return refusal;
   const shard = change.shard ?? chosenShard(records, parent?.record.shard);
   if (change.shard !== undefined && !volumeShards(records).has(change.shard)) {
@@ -114,12 +115,20 @@ function checkParent(
   }
   const incomplete = whyIncomplete(parent.record);
   if (incomplete !== undefined) return refuse('CONFLICT', incomplete);
+  const { type = 'file' } = parent.record.policy;
+  if ((policy.type ?? type) !== type)
+    return refuse('BAD_REQUEST', `a clone of '${name}' is a ${type} volume too: leave out type`);
   const fixed = (['uid', 'gid', 'mode'] as const).filter((key) => policy[key] !== undefined);
   if (fixed.length === 0) return undefined;
   return refuse(
     'BAD_REQUEST',
     `a clone's root has the owner and mode of the snapshot: leave out ${fixed.join(', ')}, and use chown and chmod on it`,
   );
+}
+
+function refuseForType(policy: VolumePolicy, image?: VolumePolicy): RegistryResult | undefined {
+  const why = whyTypeRefuses(policy, image);
+  return why === undefined ? undefined : refuse('BAD_REQUEST', why);
 }
 
 function nameCode(name: string): 'ENAMETOOLONG' | 'EINVAL' {
@@ -399,7 +408,10 @@ export function setPolicy(
     return unchanged({ volume: present, revision });
   }
   const refusal =
-    changesRoot(volume, policy) ?? unknownRepository(records, policy) ?? usedByMany(volume, policy);
+    changesRoot(volume, policy) ??
+    refuseForType(policy, volume.record.policy) ??
+    unknownRepository(records, policy) ??
+    usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
   const { snapshotRuns: runs, backupRuns: backups, ...rest } = present;
   const isSame = policy.snapshotSchedule === rest.policy.snapshotSchedule;

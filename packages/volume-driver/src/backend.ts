@@ -1,4 +1,5 @@
 /** The cluster as the volume driver needs it. Tests have one in memory. */
+import type { UsesInCluster } from '@holdfast/attachment';
 import type {
   BackupSource,
   Database,
@@ -38,7 +39,7 @@ export interface IncompleteVolume {
  * may still happen, so all of them must be safe to repeat. Errors are HoldfastErrors; those of kind
  * `outage` mean that the cluster could not be asked.
  */
-export interface VolumeBackend {
+export interface VolumeBackend extends UsesInCluster {
   list(signal?: AbortSignal): Promise<readonly VolumeInfo[]>;
   /** undefined: the cluster says that there is none of that name. */
   get(name: string, signal?: AbortSignal): Promise<VolumeInfo | undefined>;
@@ -67,15 +68,6 @@ export interface VolumeBackend {
   remove(name: string, signal?: AbortSignal): Promise<RemovedVolume>;
   /** When the last volume of that name was removed (ISO 8601) that can be brought back; undefined: there is none. */
   removedAt(name: string, signal?: AbortSignal): Promise<string | undefined>;
-  /**
-   * Notes that this host's engine uses the volume, so that no other host removes it. CONFLICT, with
-   * `restoring` in its detail, when it is not filled yet. EBUSY, with `usedBy` in its detail, while another host uses
-   * a volume that one host at a time may use; `isSilent` when that host does not answer.
-   */
-  attach(name: string, host: string, signal?: AbortSignal): Promise<void>;
-  detach(name: string, host: string, signal?: AbortSignal): Promise<void>;
-  /** Whether a try to attach or detach the volume was given up, and its effect is not known. The next one ends that. */
-  isInDoubt(name: string): boolean;
   /**
    * Gives access 'single' to a volume whose access is unset, unless several hosts have it attached. A host that has it attached
    * keeps it. Answers the volume as it is then, with `advice` in its status.

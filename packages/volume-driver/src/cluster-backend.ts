@@ -1,4 +1,5 @@
 /** Asks the cluster for what the driver needs. */
+import { ClusterUses } from '@holdfast/attachment';
 import type { ClusterClient } from '@holdfast/client';
 import { staleFilesText } from '@holdfast/fuse-mount/stale-files';
 import {
@@ -6,8 +7,6 @@ import {
   backupSourceText,
   type Database,
   databaseAdvice,
-  HoldfastError,
-  isRefusal,
   type PopulateClaim,
   type RemovedVolume,
   restoreText,
@@ -25,14 +24,10 @@ export interface FillStarter {
 }
 
 /** The volume driver's view of the cluster, over the client library. */
-export class ClusterBackend implements VolumeBackend {
+export class ClusterBackend extends ClusterUses implements VolumeBackend {
   readonly #client: ClusterClient;
   readonly #fills: FillStarter;
   readonly #staleFiles: (volume: VolumeNumber) => number;
-  /** Numbers of this host's last attaches, by volume. */
-  readonly #uses = new Map<string, number>();
-  /** Volumes whose last attach or detach was not answered. */
-  readonly #doubted = new Set<string>();
 
   /** `staleFiles`: how many files of a volume programs of this host have open that are stale. */
   constructor(
@@ -40,6 +35,7 @@ export class ClusterBackend implements VolumeBackend {
     fills: FillStarter,
     staleFiles: (volume: VolumeNumber) => number,
   ) {
+    super(client);
     this.#client = client;
     this.#fills = fills;
     this.#staleFiles = staleFiles;
@@ -97,62 +93,6 @@ export class ClusterBackend implements VolumeBackend {
     return trash.find((volume) => volume.name === name)?.trash?.removedAt;
   }
 
-  async attach(name: string, host: string, signal?: AbortSignal): Promise<void> {
-    // Unknown until it is answered: what is given up here may still happen.
-    this.#uses.delete(name);
-    this.#uses.set(name, await this.#attach(name, host, signal));
-  }
-
-  async #attach(name: string, host: string, signal?: AbortSignal): Promise<number> {
-    try {
-      const use = await this.#client.volumes.attach(name, host, signal);
-      this.#doubted.delete(name);
-      return use;
-    } catch (error) {
-      if (isRefusal(error)) this.#doubted.delete(name);
-      else this.#doubted.add(name);
-      throw error;
-    }
-  }
-
-  isInDoubt(name: string): boolean {
-    return this.#doubted.has(name);
-  }
-
-  async detach(name: string, host: string, signal?: AbortSignal): Promise<void> {
-    for (let isAttached = true; isAttached; ) {
-      // Without a number, as after a restart, it is attached anew: that shuts out what is still on its way.
-      const use = this.#uses.get(name) ?? (await this.#useAnew(name, host, signal));
-      if (use === undefined) return;
-      isAttached = await this.#detach(name, { host, use }, signal);
-    }
-  }
-
-  /** Resolves to whether the host has the volume attached all the same. */
-  async #detach(
-    name: string,
-    { host, use }: { readonly host: string; readonly use: number },
-    signal?: AbortSignal,
-  ): Promise<boolean> {
-    // The registry hears of it first. If the shard does not, it keeps the volume for this host, and no list shows that.
-    // The number is kept for the next try: attaching anew would keep other hosts out.
-    this.#doubted.add(name);
-    this.#uses.set(name, use);
-    const answered = (): void => {
-      if (this.#uses.get(name) !== use) return; // a later attach has begun
-      this.#uses.delete(name);
-      this.#doubted.delete(name);
-    };
-    try {
-      const { attachedTo } = await this.#client.volumes.detach(name, { host, use }, signal);
-      answered();
-      return attachedTo.includes(host);
-    } catch (error) {
-      if (isRefusal(error)) answered();
-      throw error;
-    }
-  }
-
   async noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<VolumeInfo> {
     return this.#describe(await this.#client.volumes.noteDatabase(name, database, { signal }));
   }
@@ -171,16 +111,6 @@ export class ClusterBackend implements VolumeBackend {
 
   missingPeers(isPatient: boolean): Promise<string | undefined> {
     return this.#client.missingPeers(isPatient);
-  }
-
-  /** Undefined: another host has taken the volume over, which ended every use here. */
-  async #useAnew(name: string, host: string, signal?: AbortSignal): Promise<number | undefined> {
-    try {
-      return await this.#attach(name, host, signal);
-    } catch (error) {
-      if (error instanceof HoldfastError && error.detail['usedBy'] !== undefined) return undefined;
-      throw error;
-    }
   }
 }
 

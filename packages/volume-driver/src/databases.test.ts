@@ -1,9 +1,9 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { MountRoot } from '@holdfast/attachment/mount-root';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { DatabaseSearch } from './databases.ts';
-import { MountRoot } from './mount-root.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
 

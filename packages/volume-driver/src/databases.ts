@@ -1,5 +1,6 @@
 /** Finds the files of a database in a volume, and tells the cluster, which then keeps the volume to one host at a time. */
 import type { Dirent } from 'node:fs';
+import type { MountRoot } from '@holdfast/attachment/mount-root';
 import {
   DATABASE_DEPTH_MAX,
   DATABASE_ENTRIES_MAX,
@@ -9,7 +10,6 @@ import {
 import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
-import type { MountRoot } from './mount-root.ts';
 
 /** A directory with more subdirectories is no mere wrapper around a data directory, so the search does not descend there. */
 const SUBDIRECTORIES_MAX = 8;

@@ -1,6 +1,8 @@
 import { type Dirent, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { MountRoot } from '@holdfast/attachment/mount-root';
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Catalogue } from './catalogue.ts';
@@ -8,12 +10,11 @@ import { PATIENCE_MS, VolumeDriver } from './driver.ts';
 import { EngineApi } from './engine-api.ts';
 import { STARTED_LATER } from './front/local-answers.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
-import { KeyedQueue } from './keyed-queue.ts';
 import { LocalVolumes } from './local-volumes.ts';
-import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
 import { Populating } from './populating.ts';
 import { QuorumWatch } from './quorum-watch.ts';
+import { attachmentsIn } from './testing/attachments.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
 
@@ -61,6 +62,7 @@ describe('calls of the engine', () => {
     vi.spyOn(givenUp, 'request').mockReturnValue();
     const mountRoot = new SilentMount('/nowhere');
     driver = new VolumeDriver({
+      attachments: attachmentsIn(folder, backend),
       quorum,
       backend,
       catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),

@@ -1,4 +1,7 @@
 /** Answers the calls of Docker's volume protocol. */
+import type { Attachments } from '@holdfast/attachment';
+import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import type { MountRoot } from '@holdfast/attachment/mount-root';
 import {
   type BackupSource,
   codeOf,
@@ -13,11 +16,9 @@ import type { Catalogue } from './catalogue.ts';
 import { DatabaseSearch } from './databases.ts';
 import { COMPARE_MS } from './front/create-check.ts';
 import type { GivenUpContainers } from './given-up-containers.ts';
-import type { KeyedQueue } from './keyed-queue.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import type { DriverLog } from './log.ts';
-import type { MountRoot } from './mount-root.ts';
-import type { Mounts } from './mounts.ts';
+import { ENGINE_USE, type Mounts } from './mounts.ts';
 import {
   backupOf,
   checkedVolumeName,
@@ -84,6 +85,7 @@ export interface DockerVolume {
 /** What {@link VolumeDriver} works with. */
 export interface DriverParts {
   readonly backend: VolumeBackend;
+  readonly attachments: Attachments;
   readonly catalogue: Catalogue;
   readonly quorum: QuorumWatch;
   readonly mounts: Mounts;
@@ -254,9 +256,11 @@ export class VolumeDriver {
     time: CallTime,
     engineChanges: number,
   ): Promise<string | undefined> {
-    const { mounts } = this.#parts;
+    const { mounts, attachments } = this.#parts;
     const isFirst = mounts.count(name) === 0;
-    if (isFirst || (await this.#isReleased(name))) await this.#attach(name, time);
+    // Containers from before an upgrade have no record yet, and need no cluster for another one to start.
+    const isLost = attachments.uses(name).length > 0 && !attachments.isAttached(name, ENGINE_USE);
+    if (isFirst || isLost || (await this.#isReleased(name))) await this.#attach(name, time);
     const admit = async (): Promise<string | undefined> => {
       const folder = await this.#folder(name, time);
       return (await this.#mayStart(name, id, time)) ? folder : undefined;
@@ -443,17 +447,20 @@ export class VolumeDriver {
    * that is slow, as it may be just when a host has died and its containers start here.
    */
   async #attach(name: string, time: CallTime): Promise<void> {
-    const { backend, host } = this.#parts;
+    const { attachments, patienceMs } = this.#parts;
     for (;;) {
       try {
         await this.#forContainer(time, `attaching '${name}'`, (signal) =>
-          backend.attach(name, host, signal),
+          attachments.attach(name, { id: ENGINE_USE }, signal),
         );
         return;
       } catch (error) {
-        const { restoring, usedBy, isSilent } = error instanceof HoldfastError ? error.detail : {};
+        const { restoring, usedBy, isSilent, isPassing } =
+          error instanceof HoldfastError ? error.detail : {};
         if (restoring === true) await this.#lookAtIncomplete(name, time);
-        else if (usedBy !== undefined) {
+        else if (isPassing === true) {
+          if (!time.isWithin(patienceMs)) throw error;
+        } else if (usedBy !== undefined) {
           // A host that is silent may have died: then its use ends by itself.
           if (time.atMost(CALL_MS) < (isSilent === true ? RESERVE_MS : CALL_MS - ENDING_MS))
             throw error;
@@ -517,9 +524,8 @@ export class VolumeDriver {
   }
 
   async #detach(name: string, time: CallTime): Promise<void> {
-    const { backend, host } = this.#parts;
     await this.#cluster(time, `detaching '${name}'`, (signal) =>
-      backend.detach(name, host, signal),
+      this.#parts.attachments.detach(name, ENGINE_USE, signal),
     );
   }
 

@@ -1,11 +1,9 @@
 import { HoldfastError } from '@holdfast/protocol';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import type { EngineClient } from './engine.ts';
 import { FencedContainers } from './fenced-containers.ts';
 
 it('starts a container again that has ended only after its kill was given up', async () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
   const events: string[] = [];
   const engine = {
     usersOf: async () => (events.includes('kill') ? [] : ['one']),
@@ -16,15 +14,15 @@ it('starts a container again that has ended only after its kill was given up', a
     },
     start: async () => void events.push('start'),
   } as unknown as EngineClient;
-  const volume = { names: ['data'], lift: () => void events.push('lift') };
   const containers = new FencedContainers({
-    fenced: async () => (events.includes('lift') ? [] : [volume]),
     engine,
     mounts: { count: () => 1, volumes: ['data'] },
     log: { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} },
   });
-  containers.start();
-  await vi.advanceTimersByTimeAsync(5_000);
-  await containers.close();
-  expect(events).toEqual(['kill', 'lift', 'start']);
+  await expect(containers.end('data')).rejects.toMatchObject({ code: 'DEADLINE' });
+  await containers.end('data');
+  containers.cleared(['other']);
+  expect(events).toEqual(['kill']);
+  containers.cleared(['data']);
+  expect(events).toEqual(['kill', 'start']);
 });

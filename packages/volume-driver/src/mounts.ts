@@ -3,6 +3,10 @@ import { z } from 'zod';
 import type { DriverLog } from './log.ts';
 import { StateFile } from './state-file.ts';
 
+/** For the attachments of the host, all containers of the engine that have a volume are one use, of this user and this id. */
+export const DOCKER_USER = 'docker';
+export const ENGINE_USE = 'engine';
+
 /**
  * Why a count may be stale: `engine`, a new Docker Engine has come since, which no longer knows the
  * callers of the old one; `driver`, this driver or the engine was away since, and an Unmount may be missing.

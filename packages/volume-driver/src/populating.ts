@@ -9,12 +9,12 @@
  * event, which releases the claim.
  */
 import { randomUUID } from 'node:crypto';
+import type { MountRoot } from '@holdfast/attachment/mount-root';
 import { codeOf, HoldfastError, type PopulateClaim } from '@holdfast/protocol';
 import { pause, withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { EngineClient } from './engine.ts';
 import type { DriverLog } from './log.ts';
-import type { MountRoot } from './mount-root.ts';
 
 /** Milliseconds between two heartbeats of a claim. At each, its holder also checks whether the volume grows. */
 const HEARTBEAT_MS = 500;

@@ -1,18 +1,19 @@
 import { type Dirent, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { MountRoot } from '@holdfast/attachment/mount-root';
 import { mutants, withChanges } from '@holdfast/wire/testing/mutations';
 import type { FastifyInstance } from 'fastify';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Catalogue } from './catalogue.ts';
 import { VolumeDriver } from './driver.ts';
-import { KeyedQueue } from './keyed-queue.ts';
 import { DriverMetrics } from './metrics.ts';
-import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
 import { Populating } from './populating.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
+import { attachmentsIn } from './testing/attachments.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
 
@@ -59,6 +60,7 @@ describe('the plugin protocol', () => {
     const quorum = new QuorumWatch(backend);
     const mountRoot = new OpenMount('/nowhere');
     const driver = new VolumeDriver({
+      attachments: attachmentsIn(folder, backend),
       quorum,
       backend,
       catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),

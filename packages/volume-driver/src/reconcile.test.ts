@@ -1,13 +1,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { MountRoot } from '@holdfast/attachment/mount-root';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { EngineClient } from './engine.ts';
 import { EngineApi } from './engine-api.ts';
-import { KeyedQueue } from './keyed-queue.ts';
-import { MountRoot } from './mount-root.ts';
 import { Mounts } from './mounts.ts';
 import { Reconciliation } from './reconcile.ts';
+import { attachmentsIn } from './testing/attachments.ts';
 import { FakeEngine } from './testing/fake-engine.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import { QuietLog } from './testing/quiet-log.ts';
@@ -25,6 +26,7 @@ describe('reconciliation', () => {
     const mountRoot = new MountRoot(join(folder, 'nothing'));
     const queue = new KeyedQueue();
     return new Reconciliation({
+      attachments: attachmentsIn(folder, backend),
       mounts,
       backend,
       engine: engineClient,

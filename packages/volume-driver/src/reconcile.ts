@@ -1,12 +1,13 @@
 /** Corrects the counts of mounts after Docker or the driver missed something. */
+import type { Attachments } from '@holdfast/attachment';
+import { volumesInMountNamespaces } from '@holdfast/attachment/container-mounts';
+import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import type { MountRoot } from '@holdfast/attachment/mount-root';
 import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend } from './backend.ts';
-import { volumesInMountNamespaces } from './container-mounts.ts';
 import type { EngineClient, EngineView } from './engine.ts';
-import type { KeyedQueue } from './keyed-queue.ts';
 import type { DriverLog } from './log.ts';
-import type { MountRoot } from './mount-root.ts';
-import type { Mounts, Suspicion } from './mounts.ts';
+import { DOCKER_USER, ENGINE_USE, type Mounts, type Suspicion } from './mounts.ts';
 
 /** Milliseconds between two looks while something is unsettled, and when nothing is. */
 const UNSETTLED_MS = 30_000;
@@ -20,6 +21,7 @@ const CLUSTER_DEADLINE_MS = 10_000;
 export interface ReconcileParts {
   readonly mounts: Mounts;
   readonly backend: VolumeBackend;
+  readonly attachments: Attachments;
   readonly engine: EngineClient | undefined;
   readonly mountRoot: MountRoot;
   /** This host's name in the cluster's records of use. */
@@ -64,12 +66,15 @@ export class Reconciliation {
 
   /** One look. True when nothing is left to settle. Never throws: what cannot be asked stays as it is. */
   async look(): Promise<boolean> {
-    const { engine, mounts, mountRoot } = this.#parts;
+    const { engine, mounts, mountRoot, attachments } = this.#parts;
     const view = await this.#engineView();
     // An engine that does not answer may be ending or starting containers right now.
     if (engine !== undefined && view === undefined) return false;
-    const used = await volumesInMountNamespaces(mountRoot).catch(() => undefined);
-    if (used === undefined) return false;
+    const mounted = await volumesInMountNamespaces(mountRoot).catch(() => undefined);
+    if (mounted === undefined) return false;
+    // Those mounts are not known to be the engine's.
+    const others = attachments.uses().filter(({ user }) => user !== DOCKER_USER);
+    const used = mounted.difference(new Set(others.map(({ volume }) => volume)));
     if (view !== undefined) this.#judgeSuspects(view, used.union(view.volumesInUse));
     const isSettled = await this.#settleAttachments(used.union(view?.volumesInUse ?? new Set()));
     return isSettled && mounts.volumes.every((volume) => mounts.suspicions(volume).size === 0);
@@ -123,7 +128,7 @@ export class Reconciliation {
 
   /** True when the cluster's record of this host's use is as it should be. */
   async #settleAttachments(used: ReadonlySet<string>): Promise<boolean> {
-    const { backend, mounts, host, log } = this.#parts;
+    const { backend, mounts, log } = this.#parts;
     let isSettled = true;
     try {
       const volumes = await withDeadline('the list of volumes', CLUSTER_DEADLINE_MS, (signal) => {
@@ -132,7 +137,7 @@ export class Reconciliation {
       for (const { name, inUseBy } of volumes) {
         const isUsed = (): boolean => mounts.count(name) > 0 || used.has(name);
         // What looks right may not stay so, while a try that was given up is on its way.
-        const isWrong = inUseBy.includes(host) !== isUsed() || backend.isInDoubt(name);
+        const isWrong = !this.#isRecorded(name, isUsed(), inUseBy) || backend.isInDoubt(name);
         if (isWrong) isSettled = (await this.#settle(name, isUsed)) && isSettled;
         // No Unmount will end a use that is not counted. Mostly it has come already, and the container is just ending.
         if (mounts.count(name) === 0 && used.has(name)) {
@@ -147,6 +152,14 @@ export class Reconciliation {
       log.debug({ event: 'reconcile.cluster-absent', reason: String(error) });
       return false;
     }
+  }
+
+  /** Whether the records of this host and of the cluster agree with the engine's use of a volume. */
+  #isRecorded(volume: string, isUsed: boolean, inUseBy: readonly string[]): boolean {
+    const { attachments, host } = this.#parts;
+    if (isUsed) return inUseBy.includes(host) && attachments.isAttached(volume, ENGINE_USE);
+    const users = attachments.uses(volume).map(({ user }) => user);
+    return !users.includes(DOCKER_USER) && (users.length > 0 || !inUseBy.includes(host));
   }
 
   /** Another host may remove what was released from this one; containers here keep a dead folder. */
@@ -164,12 +177,13 @@ export class Reconciliation {
 
   /** In the volume's queue: no Mount or Unmount happens between the look and the act. False: failed. */
   async #settle(volume: string, isUsed: () => boolean): Promise<boolean> {
-    const { backend, host, queue, log } = this.#parts;
+    const { attachments, host, queue, log } = this.#parts;
     try {
       await queue.run(volume, async () => {
         const act = isUsed() ? 'attach' : 'detach';
-        await withDeadline(`${act} of '${volume}'`, CLUSTER_DEADLINE_MS, (signal) => {
-          return backend[act](volume, host, signal);
+        await withDeadline(`${act} of '${volume}'`, CLUSTER_DEADLINE_MS, async (signal) => {
+          if (act === 'attach') await attachments.attach(volume, { id: ENGINE_USE }, signal);
+          else await attachments.detach(volume, ENGINE_USE, signal);
         });
         log.info({ event: `volume.${act}ed`, volume, host });
       });

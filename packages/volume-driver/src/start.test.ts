@@ -12,11 +12,15 @@ import {
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import {
+  type FuseFolders,
+  fuseObstacle,
+  mountFolders,
+} from '@holdfast/attachment/testing/fuse-folders';
 import type { ReportRoute } from '@holdfast/history/reports/reporter';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type RunningVolumeDriver, startVolumeDriver } from './start.ts';
 import { FakeEngine } from './testing/fake-engine.ts';
-import { type FuseFolders, fuseObstacle, mountFolders } from './testing/fuse-folders.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 import {
   callPlugin,

@@ -1,6 +1,8 @@
 /** Puts the driver together and starts it. */
 import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { Attachments } from '@holdfast/attachment';
+import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
 import { Reporter, type ReportRoute } from '@holdfast/history/reports/reporter';
@@ -14,15 +16,13 @@ import { ContainerUses } from './container-uses.ts';
 import { PATIENCE_MS, VolumeDriver } from './driver.ts';
 import { EngineClient, introduceToEngines } from './engine.ts';
 import { ENGINE_SOCKET, EngineApi } from './engine-api.ts';
-import { FencedContainers, type FencedContainersParts } from './fenced-containers.ts';
+import { FencedContainers } from './fenced-containers.ts';
 import { CATALOGUE_FILE } from './front/local-answers.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
-import { KeyedQueue } from './keyed-queue.ts';
 import { LocalVolumes } from './local-volumes.ts';
 import type { DriverLog } from './log.ts';
 import { DriverMetrics } from './metrics.ts';
-import { MountRoot } from './mount-root.ts';
-import { Mounts } from './mounts.ts';
+import { DOCKER_USER, Mounts } from './mounts.ts';
 import { Populating } from './populating.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
@@ -47,8 +47,8 @@ export interface VolumeDriverOptions {
   readonly engineSocket?: string;
   /** Where the engine finds a note while this driver is not there: /etc/docker/plugins. Default: none is left. */
   readonly notesDirectory?: string;
-  /** The volumes that the mount has fenced. Default: it fences none. */
-  readonly fenced?: FencedContainersParts['fenced'];
+  /** AttachmentsOptions.directory; by default one in `runtimeDirectory`, which no other user of the host knows. */
+  readonly attachmentsDirectory?: string;
   /** How its containers and events get into the cluster's history. Default: they do not. */
   readonly reports?: ReportRoute;
   /** Milliseconds that a container waits for the mount; default 20,000. */
@@ -148,20 +148,20 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     join(directory, CATALOGUE_FILE),
   );
   const catalogue = new Catalogue(backend, quorum, copies, log);
-  const mountRoot = new MountRoot(options.mountRoot ?? '/mnt/cluster');
-  const queue = new KeyedQueue();
-  const reconciliation = new Reconciliation({
-    mounts,
-    backend,
-    engine: local?.engine,
-    mountRoot,
+  const attachments = new Attachments({
+    cluster: backend,
     host,
-    queue,
+    user: DOCKER_USER,
+    mountRoot: options.mountRoot ?? '/mnt/cluster',
+    directory: options.attachmentsDirectory ?? join(runtimeDirectory, 'attached'),
     log,
   });
+  const { mountRoot } = attachments;
+  const queue = new KeyedQueue();
+  const shared = { backend, attachments, catalogue, quorum, mounts, mountRoot, host, queue, log };
+  const reconciliation = new Reconciliation({ ...shared, engine: local?.engine });
   const onUnsettled = (): void => reconciliation.request();
   const { patienceMs = PATIENCE_MS } = options;
-  const shared = { backend, catalogue, quorum, mounts, mountRoot, host, queue, log };
   const populating = new Populating({ backend, mountRoot, engine: local?.engine, host, log });
   const parts = {
     ...shared,
@@ -181,14 +181,26 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     reconciliation.request();
   };
   const server = pluginServer({ driver, metrics: new DriverMetrics(total), log, onActivate });
-  const { fenced = async () => [] } = options;
-  const containers = new FencedContainers({ fenced, engine: local?.engine, mounts, log });
+  const containers = watchOf(
+    attachments,
+    new FencedContainers({ ...shared, engine: local?.engine }),
+  );
   const stranded = local ? [new StrandedContainers({ engine: local.engine, mountRoot, log })] : [];
   server.addHook('onClose', async () => populating.close());
   const reporters =
     local && options.reports ? [reporterOf(options.reports, outbox, local, mounts)] : [];
   const watches = [quorum, catalogue, containers, ...stranded, ...reporters];
   return { server, mounts, reconciliation, watches };
+}
+
+function watchOf(attachments: Attachments, containers: FencedContainers): Assembly['watches'][0] {
+  let watch: { close(): Promise<void> } | undefined;
+  return {
+    start() {
+      watch = attachments.watch(containers);
+    },
+    close: async () => watch?.close(),
+  };
 }
 
 function reporterOf(

@@ -1,10 +1,10 @@
 /** Restarts containers that ran on while Holdfast was stopped. They keep its old mount, where every call is ENOTCONN for good. */
 import { statfs } from 'node:fs/promises';
+import { type ContainerMount, mountsOfContainers } from '@holdfast/attachment/container-mounts';
+import type { MountRoot } from '@holdfast/attachment/mount-root';
 import { interruptible, Rounds } from '@holdfast/waiting';
-import { type ContainerMount, mountsOfContainers } from './container-mounts.ts';
 import type { EngineClient } from './engine.ts';
 import type { DriverLog } from './log.ts';
-import type { MountRoot } from './mount-root.ts';
 
 /** Milliseconds between two looks, and after one that came too early or failed. */
 const LOOK_MS = 60_000;

@@ -11,6 +11,7 @@ import { parseOption, readablePolicy, writtenPolicy } from './values.ts';
 
 /** A value of each field, as it is written and as it is kept. */
 const WRITTEN: Readonly<Record<PolicyKey, readonly [string, unknown]>> = {
+  type: ['block', 'block'],
   quotaBytes: ['1.5K', 1536],
   quotaInodes: ['7', 7],
   replicas: ['2', 2],
@@ -59,7 +60,7 @@ describe('an option of a volume', () => {
 
   it('is shown to people as they would write it', () => {
     const shown = POLICY_KEYS.map((key) => valueText(key, DEFAULT_POLICY[key])).join(' ');
-    expect(shown).toBe('none none 3 2 many strict 1w 0 0 0755 none none none none none all');
+    expect(shown).toBe('file none none 3 2 many strict 1w 0 0 0755 none none none none none all');
     expect(valueText('backupSchedule', '0 0 * * *')).toBe("'0 0 * * *'");
     expect(valueText('backupPeriodMs', 86_400_000)).toBe('1d');
   });

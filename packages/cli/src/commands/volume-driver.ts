@@ -12,12 +12,10 @@ import {
 } from '@holdfast/host/driver-sockets';
 import { FillProcesses } from '@holdfast/host/fill-processes';
 import { watchLeftImports } from '@holdfast/host/left-imports';
-import { fencedVolumes } from '@holdfast/host/mounts/fenced-volumes';
 import { identityOfMount } from '@holdfast/host/mounts/mount-identity';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { codeOf, type VolumeNumber } from '@holdfast/protocol';
-import { ClusterBackend } from '@holdfast/volume-driver/cluster-backend';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -47,10 +45,13 @@ export function addVolumeDriver(program: Command): void {
     .action(async (options: DriverOptions, command: Command) => {
       await runsForLong();
       const { dataDirectory } = contextOf(command);
-      const [{ createLog }, { startVolumeDriver }] = await Promise.all([
-        import('@holdfast/node/log'),
-        import('@holdfast/volume-driver'),
-      ]);
+      const [{ createLog }, { startVolumeDriver }, { ClusterBackend }, { attachmentsDirectory }] =
+        await Promise.all([
+          import('@holdfast/node/log'),
+          import('@holdfast/volume-driver'),
+          import('@holdfast/volume-driver/cluster-backend'),
+          import('@holdfast/host/mounts/attachments'),
+        ]);
       const identity = await prepareDriver(dataDirectory, options.mountPath);
       const log = createLog('info', 'volume-driver');
       const client = await ClusterClient.create({ dataDirectory, identity, part: 'volume-driver' });
@@ -73,7 +74,7 @@ export function addVolumeDriver(program: Command): void {
         log,
         reports: routeOfClient(client.cluster),
         mountRoot: options.mountPath,
-        fenced: fencedVolumes(options.mountPath, client),
+        attachmentsDirectory: attachmentsDirectory(identity),
         socketPath: options.socket,
         engineSocket: options.engine,
         ...(isOfRun && { runtimeDirectory: DRIVER_RUNTIME }),

@@ -35,6 +35,7 @@ import { snapshotLines } from './snapshot.ts';
 import { scheduleText } from './snapshot-schedule.ts';
 import { withSnapshots } from './trash.ts';
 import { addVolumeArchive } from './volume-archive.ts';
+import { addVolumeAttach } from './volume-attach.ts';
 import { addVolumeFill } from './volume-fill.ts';
 import { addVolumeRelease } from './volume-release.ts';
 import { addVolumeSet } from './volume-set.ts';
@@ -62,6 +63,7 @@ export function addVolume(program: Command): void {
   addCreate(volume);
   addVolumeArchive(volume);
   addVolumeStream(volume);
+  addVolumeAttach(volume);
   addVolumeRelease(volume);
   addVolumeFill(volume);
   addVolumeSet(volume);

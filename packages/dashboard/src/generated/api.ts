@@ -1398,6 +1398,11 @@ export interface paths {
                         name: string;
                         /** @default {} */
                         policy?: {
+                            /**
+                             * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                             * @enum {string}
+                             */
+                            type?: "file" | "block";
                             /** @description bytes: how much fits in, such as 10G; 0: no limit */
                             quotaBytes?: number;
                             /** @description how many files and directories fit in; 0: no limit */
@@ -1605,6 +1610,11 @@ export interface paths {
                 content: {
                     "application/json": {
                         policy: {
+                            /**
+                             * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                             * @enum {string}
+                             */
+                            type?: "file" | "block";
                             /** @description bytes: how much fits in, such as 10G; 0: no limit */
                             quotaBytes?: number;
                             /** @description how many files and directories fit in; 0: no limit */
@@ -4504,6 +4514,11 @@ export interface components {
             name: string;
             shard: number;
             policy: {
+                /**
+                 * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                 * @enum {string}
+                 */
+                type?: "file" | "block";
                 /** @description bytes: how much fits in, such as 10G; 0: no limit */
                 quotaBytes: number;
                 /** @description how many files and directories fit in; 0: no limit */
@@ -4595,6 +4610,11 @@ export interface components {
                 since: string;
                 withPolicy: boolean;
                 asked: {
+                    /**
+                     * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                     * @enum {string}
+                     */
+                    type?: "file" | "block";
                     /** @description bytes: how much fits in, such as 10G; 0: no limit */
                     quotaBytes?: number;
                     /** @description how many files and directories fit in; 0: no limit */
@@ -5493,6 +5513,11 @@ export interface components {
             name: string;
             shard: number;
             policy: {
+                /**
+                 * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                 * @enum {string}
+                 */
+                type?: "file" | "block";
                 /** @description bytes: how much fits in, such as 10G; 0: no limit */
                 quotaBytes: number;
                 /** @description how many files and directories fit in; 0: no limit */
@@ -5584,6 +5609,11 @@ export interface components {
                 since: string;
                 withPolicy: boolean;
                 asked: {
+                    /**
+                     * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                     * @enum {string}
+                     */
+                    type?: "file" | "block";
                     /** @description bytes: how much fits in, such as 10G; 0: no limit */
                     quotaBytes?: number;
                     /** @description how many files and directories fit in; 0: no limit */

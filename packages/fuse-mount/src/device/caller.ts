@@ -82,21 +82,27 @@ export function callerIsRoot({
   return (uid === NO_USER ? callerOf(pid)?.uid : uid) === 0;
 }
 
+/** Whether a thread may mount any file system: it has CAP_SYS_ADMIN, and not merely in a user namespace of its own. */
+export function callerMayMount(pid: number): boolean {
+  const isOurs = namespaceOf(pid, 'user') === namespaceOf('self', 'user');
+  return isOurs && callerOf(pid)?.isCapable(CAPABILITY.sysAdmin, 0) === true;
+}
+
 /** After chroot(2) a process is not shown the mount that it is in. Its ancestors in the same mount namespace are. */
 function mountsAround(pid: number): string {
-  const namespace = mountNamespaceOf(pid);
+  const namespace = namespaceOf(pid, 'mnt');
   let eldest = pid;
   for (let count = 0; namespace !== undefined && count < ANCESTORS_MAX; count++) {
     const parent = Number(/\nPPid:\s(\d+)/.exec(procText(eldest, 'status'))?.[1]);
-    if (mountNamespaceOf(parent) !== namespace) break;
+    if (namespaceOf(parent, 'mnt') !== namespace) break;
     eldest = parent;
   }
   return procText(pid, 'mountinfo') + procText(eldest, 'mountinfo');
 }
 
-function mountNamespaceOf(pid: number): string | undefined {
+function namespaceOf(pid: number | 'self', kind: 'mnt' | 'user'): string | undefined {
   try {
-    return readlinkSync(`/proc/${pid}/ns/mnt`);
+    return readlinkSync(`/proc/${pid}/ns/${kind}`);
   } catch {
     return undefined;
   }

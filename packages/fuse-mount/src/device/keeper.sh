@@ -163,6 +163,31 @@ hide_volumes() {
   done
 }
 
+# Prints the places at which a device is mounted, the latest first, as the kernel writes them.
+places_of() {
+  places=
+  while read -r source where _; do
+    if [ "$source" = "$1" ]; then places="$where $places"; fi
+  done </proc/mounts
+  printf '%s' "$places"
+}
+
+# Unmounts the block volumes, whose files show below the mountpoint. Their images keep this file system until all is written.
+# Containers that have one keep it. The last unmount waits for the cluster, so only its beginning is waited for.
+unmount_images() {
+  escaped=$(printf '%s' "$mountpoint" | sed 's/\\/\\134/g; s/ /\\040/g')
+  devices=
+  while read -r source where _; do
+    case "$source $where" in "/dev/loop"*" $escaped/"*) devices="$devices $source" ;; esac
+  done </proc/mounts
+  for device in $devices; do
+    for place in $(places_of "$device"); do
+      umount -l "$(printf '%b' "$place")" 2>/dev/null &
+      while kill -0 $! 2>/dev/null && places_of "$device" | grep -qF -- "$place "; do sleep 0.05; done
+    done
+  done
+}
+
 # Unsent changes that lie on a disk are written to it whenever anybody syncs there. So they get a tmpfs that is
 # mounted nowhere. It lasts while this process or a daemon has it open, and nothing is left when both are killed.
 provide_memory() {
@@ -215,7 +240,7 @@ adopt_device() {
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/sent" "$state/pages" "$state/requests" "$state/memory" "$state/holder"
+    "$state/sent" "$state/pages" "$state/requests" "$state/images" "$state/memory" "$state/holder"
 }
 
 # Sleeps so many seconds, once a process can be started again. Outside of 'command eval', a failed fork ends this shell.
@@ -276,6 +301,7 @@ ends_within() {
 # In the background, since only the daemon, which must go on meanwhile, can let an unmount finish.
 unmount() {
   (
+    unmount_images
     hide_volumes
     # A daemon that is starting may show them again until the unmount: so they are hidden once more after it.
     # -c: without a look at the file system first, which would wait for the cluster.

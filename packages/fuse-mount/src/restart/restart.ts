@@ -39,6 +39,8 @@ export const STATE_FILE = {
   /** Unanswered requests, where the kernel cannot send them again. */
   requests: 'requests',
   watermark: 'watermark',
+  /** The block volumes that this host has used. */
+  images: 'images',
   /** Where the running daemon serves its metrics. */
   metrics: 'metrics.sock',
   /** Directory of the client's session. */

@@ -1,5 +1,6 @@
 /** Hands each request to its handler, and makes sure that it gets exactly one reply. */
-import { errnoOf, HoldfastError, type NodeReference } from '@holdfast/protocol';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { errnoOf, HoldfastError, type NodeReference, type VolumeNumber } from '@holdfast/protocol';
 import { BodyBuffers } from '@holdfast/wire';
 import type { ServerFile } from '../daemon/database-servers.ts';
 import { BusyWait } from '../device/busy-wait.ts';
@@ -48,6 +49,7 @@ export class Dispatcher implements ChannelListener {
   readonly #state: () => MountState;
   readonly #observer: MountObserver;
   readonly #fences: VolumeFences | undefined;
+  readonly #hasImage: ((volume: VolumeNumber) => boolean) | undefined;
   readonly #dialect: () => Dialect | undefined;
   readonly #onInit: (body: InitRequest, header: RequestHeader) => Reply;
   readonly #onRead: (header: RequestHeader, oldest: number) => void;
@@ -73,6 +75,8 @@ export class Dispatcher implements ChannelListener {
     readonly state: () => MountState;
     readonly observer: MountObserver;
     readonly fences?: VolumeFences | undefined;
+    /** See MountServerOptions. */
+    readonly hasImage?: ((volume: VolumeNumber) => boolean) | undefined;
     /** The layout of requests, once INIT has agreed on it. Called for each request. */
     readonly dialect: () => Dialect | undefined;
     /** Decides on INIT; throws to refuse the connection. */
@@ -89,6 +93,7 @@ export class Dispatcher implements ChannelListener {
     this.#state = options.state;
     this.#observer = options.observer;
     this.#fences = options.fences;
+    this.#hasImage = options.hasImage;
     this.#dialect = options.dialect;
     this.#onInit = options.onInit;
     this.#onRead = options.onRead;
@@ -267,7 +272,10 @@ export class Dispatcher implements ChannelListener {
       const state = this.#state();
       refuseStale(body, state);
       this.#fences?.refuse(body.op, request.node.volume);
-      const reply = await handler(body as never, request, state);
+      const isOfImage = IMAGE_IO.has(body.op) && this.#hasImage?.(request.node.volume) === true;
+      const reply = await (isOfImage
+        ? this.#untilDone(handler, body, request)
+        : handler(body as never, request, state));
       // This daemon has closed its journals. Without a reply, the next daemon gets the request again and journals it.
       if (this.#channel.isClosed) return;
       // The handle may have become stale meanwhile. Then it is unknown which version of the file the result belongs to.
@@ -283,6 +291,31 @@ export class Dispatcher implements ChannelListener {
         this.#observer.onProblem?.('pages.lost', { volume, ino, offset: body.offset, error });
       }
       this.#answerError(request, error);
+    }
+  }
+
+  /**
+   * Repeats I/O on an image through outages and while the peers are full: one error would end the journal of its file system.
+   * It is repeated here, and not below, because each try must find its handle valid. Otherwise a write of a session that has
+   * ended could land in the next one, over the work of another host.
+   */
+  async #untilDone(
+    handler: Handler<RequestName>,
+    body: RequestBody,
+    request: PendingRequest,
+  ): Promise<Reply> {
+    for (let tries = 0; ; tries++) {
+      try {
+        return await handler(body as never, request, this.#state());
+      } catch (error) {
+        const isPassing =
+          error instanceof HoldfastError && (error.kind === 'outage' || error.code === 'ENOSPC');
+        if (!isPassing) throw error;
+        if (tries === 0) this.#observer.onProblem?.('request.postponed', { op: body.op, error });
+        await sleep(MOUNT_LIMITS.imageRetryMs);
+        if (this.#channel.isClosed || request.signal.aborted) throw error;
+        refuseStale(body, this.#state());
+      }
     }
   }
 
@@ -336,6 +369,14 @@ const BACKGROUND: ReadonlySet<RequestName> = new Set<RequestName>([
   'write',
   'release',
   'releasedir',
+]);
+
+/** What a loop device asks of its image. */
+const IMAGE_IO: ReadonlySet<RequestName> = new Set<RequestName>([
+  'read',
+  'write',
+  'fsync',
+  'fallocate',
 ]);
 
 /** Whether pages of a mapping are written back. */

@@ -81,6 +81,8 @@ export interface MountServerOptions {
   readonly observer: MountObserver;
   /** Of a mount that serves containers. */
   readonly fences?: VolumeFences | undefined;
+  /** Whether a volume is a block volume. I/O on its files waits instead of failing, for as long as the session lives. */
+  readonly hasImage?: (volume: VolumeNumber) => boolean;
   /** How the device is watched; for tests. */
   readonly readiness?: typeof watch;
   /** INIT flags (INIT_FLAG) treated as if the kernel did not offer them; for tests of older kernels. */
@@ -189,6 +191,7 @@ export class MountServer {
       state: () => this.#requireState(),
       observer: options.observer,
       fences: options.fences,
+      hasImage: options.hasImage,
       dialect: () => this.#dialect,
       onInit: (body, header) => this.#init(body, header),
       onRead: ({ requestId, isResent }, oldest) => {
@@ -225,6 +228,11 @@ export class MountServer {
 
   get #openForWriting(): NodeReference[] {
     return [...this.#handles.entries()].flatMap(([, { node, write }]) => (write ? [node] : []));
+  }
+
+  /** Makes the kernel forget a name, and unmount what any mount namespace has there. No reply may wait for it. */
+  dropName(parent: NodeReference, name: string): Promise<void> {
+    return this.#channel.notify(encodeDropEntry(parent, name));
   }
 
   /** See {@link Channel.isNotifying}. */

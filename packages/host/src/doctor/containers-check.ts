@@ -1,5 +1,5 @@
 /** Checks that no container is left with the dead mount of an earlier `holdfast run`. */
-import { mountsOfContainers } from '@holdfast/volume-driver/container-mounts';
+import { mountsOfContainers } from '@holdfast/attachment/container-mounts';
 import { type Finding, finding } from './finding.ts';
 import { probeMount } from './mount-check.ts';
 

@@ -49,6 +49,12 @@ export function volumesPath(mount: MountPoint): string {
   return join(volumesDirectory(), stateName(mount.path));
 }
 
+/** The `--volumes` of a mount whose keeper or daemon lives; undefined without either. */
+export function volumesPathOf(mount: MountPoint): string | undefined {
+  const words = (processIn(mount, 'keeper.pid') ?? processIn(mount, 'daemon.pid'))?.words;
+  return words?.find((_, at) => words[at - 1] === '--volumes');
+}
+
 /** A file name for a path: no two paths share one. */
 export function stateName(path: string): string {
   const name = path

@@ -154,7 +154,7 @@ export class VolumeLifecycle {
     const hold = { op: 'hold-snapshot', snapshot, generation, by: number } as const;
     const { held } = await this.#run(shard, base, hold);
     if (held === undefined) throw new HoldfastError('INTERNAL', 'the shard holds nothing');
-    const { quotaBytes, quotaInodes } = policy;
+    const { quotaBytes, quotaInodes } = quotasOf(policy);
     await this.#run(volume.shard, number, {
       op: 'clone-remote',
       name,
@@ -361,7 +361,8 @@ export class VolumeLifecycle {
   ): Promise<VolumeNumber | undefined> {
     const { name, number: wanted } = nameAndNumber(meant);
     const { volume } = await this.#registry.view({ view: 'volume', name });
-    if (volume?.policy.access !== 'single') return undefined;
+    // The registry refuses it for a block volume.
+    if (volume?.policy.access !== 'single' || volume.policy.type === 'block') return undefined;
     const { shard, number, attachedTo: attached } = volume;
     if (wanted !== undefined && wanted !== number) return undefined;
     const { revision = 0 } = await this.#registry.execute({
@@ -378,7 +379,7 @@ export class VolumeLifecycle {
     const { revision = 0 } = answer;
     const volume = recordOf(answer);
     const { name, shard, number, policy } = volume;
-    const { quotaBytes, quotaInodes } = policy;
+    const { quotaBytes, quotaInodes } = quotasOf(policy);
     await this.#run(shard, number, { op: 'set-quota', quotaBytes, quotaInodes, revision });
     // That may have waited for a holder, while containers ended.
     const { volume: now } = await this.#registry.view({ view: 'volume', name });
@@ -506,9 +507,15 @@ function passRefusal(error: unknown): void {
   if (!isRefusal(error)) throw error;
 }
 
+/** What the shard enforces. The size of a block volume limits its image, which a refused write would turn read-only. */
+function quotasOf({ type, quotaBytes, quotaInodes }: VolumePolicy) {
+  return { quotaBytes: type === 'block' ? 0 : quotaBytes, quotaInodes };
+}
+
 /** What makes the volume in its shard. */
 function firstOperation({ name, policy, from }: VolumeRecord): Operation {
-  const { mode, uid, gid, quotaBytes, quotaInodes } = policy;
+  const { mode, uid, gid } = policy;
+  const { quotaBytes, quotaInodes } = quotasOf(policy);
   if (from === undefined)
     return { op: 'init-volume', name, mode, uid, gid, quotaBytes, quotaInodes };
   const { volume, snapshot, generation } = from;

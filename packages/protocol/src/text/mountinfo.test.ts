@@ -8,8 +8,15 @@ describe('parseMountinfo', () => {
       '37 35 0:55 / /mnt/my\\040cluster rw - fuse.holdfast holdfast rw',
       '',
     ].join('\n');
-    expect(parseMountinfo(text)).toEqual([
-      { device: '98:0', root: '/mnt1', mountPoint: '/mnt2', type: 'ext3' },
+    expect(parseMountinfo(text)).toMatchObject([
+      {
+        device: '98:0',
+        root: '/mnt1',
+        mountPoint: '/mnt2',
+        type: 'ext3',
+        options: ['rw', 'noatime'],
+        fileSystemOptions: ['rw'],
+      },
       { device: '0:55', root: '/', mountPoint: '/mnt/my cluster', type: 'fuse.holdfast' },
     ]);
   });

@@ -11,6 +11,10 @@ export interface MountEntry {
   readonly root: string;
   readonly mountPoint: string;
   readonly type: string;
+  /** Of this mount, such as nosuid. */
+  readonly options: readonly string[];
+  /** Of its file system, such as ro. */
+  readonly fileSystemOptions: readonly string[];
 }
 
 /** Parses a mountinfo file; blanks and the like are written there as \\040 (octal). */
@@ -22,9 +26,10 @@ export function parseMountinfo(text: string): MountEntry[] {
   };
   return text.split('\n').flatMap((line) => {
     const [head = '', tail = ''] = line.split(' - ');
-    const [, , device, root, mountPoint] = head.split(' ');
-    const [type] = tail.split(' ');
+    const [, , device, root, mountPoint, own = ''] = head.split(' ');
+    const [type, , shared = ''] = tail.split(' ');
     if (device === undefined || root === undefined || mountPoint === undefined || !type) return [];
-    return [{ device, root: plain(root), mountPoint: plain(mountPoint), type }];
+    const options = { options: own.split(','), fileSystemOptions: shared.split(',') };
+    return [{ device, root: plain(root), mountPoint: plain(mountPoint), type, ...options }];
   });
 }

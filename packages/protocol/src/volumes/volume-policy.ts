@@ -69,6 +69,17 @@ const CRON =
 
 /** All fields, in the order of help texts. */
 export const POLICY_FIELDS = {
+  /** Absent: file. A block volume has a size and access 'single', and holds one image: see block-volumes.ts. */
+  type: {
+    option: 'type',
+    aliases: [],
+    kind: 'choice',
+    value: 'type',
+    help: 'file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size',
+    choices: { file: 'a replicated file system', block: 'ext4 on replicated blocks' },
+    absent: 'file',
+    fixed: 'make a volume of the other type, and bring the files into it',
+  },
   /** Bytes that fit in; 0: no limit. */
   quotaBytes: {
     option: 'size',

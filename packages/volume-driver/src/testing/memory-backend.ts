@@ -1,11 +1,14 @@
+import type { AttachedVolume } from '@holdfast/attachment';
 import {
   type BackupSource,
   backupSourceText,
   type Database,
+  DEFAULT_POLICY,
   databaseAdvice,
   HoldfastError,
   type PopulateClaim,
   type RemovedVolume,
+  type VolumeNumber,
   type VolumePolicy,
 } from '@holdfast/protocol';
 import type { IncompleteVolume, VolumeBackend, VolumeInfo } from '../backend.ts';
@@ -92,7 +95,7 @@ export class MemoryBackend implements VolumeBackend {
     return this.#removed.has(name) ? '2026-01-01T00:00:00.000Z' : undefined;
   }
 
-  async attach(name: string, host: string): Promise<void> {
+  async attach(name: string, host: string): Promise<AttachedVolume> {
     await this.#enter(`attach ${name}`);
     const { incomplete, users, usedBy } = this.#volume(name);
     if (usedBy !== undefined)
@@ -102,6 +105,17 @@ export class MemoryBackend implements VolumeBackend {
     if (incomplete !== undefined)
       throw new HoldfastError('CONFLICT', 'not complete', { detail: { restoring: true } });
     users.add(host);
+    return { number: this.#numberOf(name), policy: DEFAULT_POLICY };
+  }
+
+  async records(): ReturnType<VolumeBackend['records']> {
+    return (await this.list()).map(({ name, inUseBy }) => {
+      return { name, number: this.#numberOf(name), attachedTo: inUseBy };
+    });
+  }
+
+  #numberOf(name: string): VolumeNumber {
+    return ([...this.volumes.keys()].indexOf(name) + 1) as VolumeNumber;
   }
 
   async detach(name: string, host: string): Promise<void> {

@@ -1,10 +1,11 @@
 /** Finds each volume's directory for containers, and checks that it is really mounted. */
-import type { Dirent } from 'node:fs';
+import { type Dirent, existsSync } from 'node:fs';
 import { lstat, open, opendir, readFile, stat, statfs } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import {
   HoldfastError,
+  IMAGE_FILES,
   type MountEntry,
   parseMountinfo,
   RECEIVING_NAME,
@@ -13,9 +14,13 @@ import {
   stageAdvice,
 } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/waiting';
+import { syncFileSystem } from './system-calls.ts';
 
 /** linux/magic.h FUSE_SUPER_MAGIC, as statfs(2) tells it. */
 const FUSE_SUPER_MAGIC = 0x65735546;
+
+/** The inodes that ext4 uses for itself: ten reserved ones, and lost+found. */
+const EXT4_INODES = 11;
 
 /** Milliseconds that the mounted file system has for its answers; a busy host needs seconds, a Mount may take 50. */
 const ANSWER_MS = 20_000;
@@ -37,13 +42,22 @@ export class MountRoot {
   readonly #questions = new Semaphore(QUESTIONS_MAX);
   readonly #flushes = new Semaphore(flushesMax());
 
-  constructor(path: string) {
+  readonly #images: string | undefined;
+
+  /** `images`: the directory in which the images of block volumes are mounted, each under its volume's name. */
+  constructor(path: string, images?: string) {
     this.path = path;
+    this.#images = images;
   }
 
   /** Where the volume is when the file system is mounted. */
   mountpointOf(volume: string): string {
-    return join(this.path, volume);
+    return this.#filesOfImage(volume) ?? join(this.path, volume);
+  }
+
+  #filesOfImage(volume: string): string | undefined {
+    if (this.#images === undefined || !existsSync(join(this.#images, volume))) return undefined;
+    return join(this.#images, volume, IMAGE_FILES);
   }
 
   /** The uppermost mount at the root, as this process sees it; undefined when there is none. */
@@ -69,7 +83,7 @@ export class MountRoot {
       `the mount at ${this.path} (is its process alive?)`,
       ANSWER_MS,
       async () => {
-        await this.#requireLive();
+        await this.requireLive();
         const found = await stat(folder).catch((cause: unknown) => refuse(folder, cause));
         if (!found.isDirectory())
           throw new HoldfastError('ENOTDIR', `${folder} is not a directory`);
@@ -104,7 +118,8 @@ export class MountRoot {
     let usage = { inodes: 0, blocks: 0 };
     await this.#questions.runWithin(`the size of volume '${volume}'`, LOOK_MS, async () => {
       const { files, ffree, blocks, bfree } = await statfs(this.mountpointOf(volume));
-      usage = { inodes: files - ffree, blocks: blocks - bfree };
+      const own = this.#filesOfImage(volume) === undefined ? 0 : EXT4_INODES;
+      usage = { inodes: files - ffree - own, blocks: blocks - bfree };
     });
     return usage;
   }
@@ -119,7 +134,9 @@ export class MountRoot {
       });
       if (folder === undefined) return;
       try {
-        await folder.sync();
+        if (this.#filesOfImage(volume) === undefined) await folder.sync();
+        else if ((await syncFileSystem(folder.fd)) < 0)
+          throw Object.assign(new Error(), { code: 'EIO' });
       } catch (cause) {
         const { code } = cause as NodeJS.ErrnoException;
         const text = `the last writes to volume '${volume}' may not be stored (${code}): see the log of the mount`;
@@ -130,7 +147,8 @@ export class MountRoot {
     });
   }
 
-  async #requireLive(): Promise<void> {
+  /** Throws UNREACHABLE unless the cluster's mount is at the root, and answers. */
+  async requireLive(): Promise<void> {
     const entry = await this.entry();
     if (entry === undefined || !entry.type.startsWith('fuse')) {
       const found = entry === undefined ? 'nothing is' : `a ${entry.type} file system is`;
@@ -148,8 +166,8 @@ export class MountRoot {
   }
 }
 
-/** What a volume shows while it receives is neither what was before nor what is to be. */
-async function refuseIncomplete(volume: string, folder: string): Promise<void> {
+/** Throws CONFLICT while a volume is filled or receives: what it shows is then neither what was before nor what is to be. */
+export async function refuseIncomplete(volume: string, folder: string): Promise<void> {
   const isIncomplete = await lstat(join(folder, RECEIVING_NAME)).then(
     () => true,
     () => false,

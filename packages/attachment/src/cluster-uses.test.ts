@@ -1,7 +1,7 @@
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
 import { expect, it, vi } from 'vitest';
-import { ClusterBackend } from './cluster-backend.ts';
+import { ClusterUses } from './cluster-uses.ts';
 
 /** The cluster's record of one host's use of a volume; every call is numbered. */
 class UseRecord {
@@ -14,15 +14,19 @@ class UseRecord {
     return this.#count;
   }
 
+  async get(): Promise<object> {
+    return {};
+  }
+
   async detach(_name: string, { host, use }: { host: string; use: number }): Promise<unknown> {
     if (use === this.current) this.current = undefined;
     return { attachedTo: this.current === undefined ? [] : [host] };
   }
 }
 
-function backendOver(record: UseRecord): ClusterBackend {
+function backendOver(record: UseRecord): ClusterUses {
   const client = { volumes: record } as unknown as ClusterClient;
-  return new ClusterBackend(client, { start: () => {} }, () => 0);
+  return new ClusterUses(client);
 }
 
 it('ends its own use of a volume, also one that it no longer has the number of', async () => {

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { FILE_SYSTEM_TYPE, isShortage, type MountEntry, parseMountinfo } from '@holdfast/protocol';
 import type { MountRoot } from './mount-root.ts';
+import type { ShownFolder } from './use-records.ts';
 
 /**
  * Volumes that some mount namespace of this host has mounted by themselves, as containers do; only
@@ -47,6 +48,41 @@ export function mountsOfContainers(): ContainerMount[] {
       return { id, volume, device, path: `/proc/${pid}/root${mountPoint}` };
     });
   });
+}
+
+/**
+ * The processes of containers that have a folder, or a part of it, mounted. Never those that share their mounts with this process
+ * or with the host's first. A container that binds a directory above has only a copy of the host's own mount, at a path that ends
+ * like one of `places`, and does not count.
+ */
+export function holdersOf({ device, root }: ShownFolder, places: readonly string[]): number[] {
+  const isOfFolder = (entry: MountEntry): boolean =>
+    entry.device === device &&
+    (root === '/' || entry.root === root || entry.root.startsWith(`${root}/`));
+  const verdicts = new Map(['self', '1'].map((pid) => [namespaceOf(pid), false]));
+  const own = ['self', '1'].flatMap((pid) => mountsOf(pid, new Set())).filter(isOfFolder);
+  const paths = [...places, ...own.map(({ mountPoint }) => mountPoint)];
+  const holds = (pid: string): boolean => {
+    const namespace = namespaceOf(pid);
+    if (namespace === undefined) return false;
+    const verdict =
+      verdicts.get(namespace) ??
+      mountsOf(pid, new Set())
+        .filter(isOfFolder)
+        .some(({ mountPoint }) => !paths.some((path) => mountPoint.endsWith(path)));
+    verdicts.set(namespace, verdict);
+    return verdict;
+  };
+  return processIds().filter(holds).map(Number);
+}
+
+function namespaceOf(pid: string): string | undefined {
+  try {
+    return readlinkSync(`/proc/${pid}/ns/mnt`);
+  } catch (error) {
+    if (isShortage(error)) throw error;
+    return undefined; // it ended while we looked
+  }
 }
 
 /** Docker names the control group of a container after its id. */

@@ -1,0 +1,148 @@
+/** Makes, checks, mounts and unmounts the ext4 file system of a block volume. A process may be killed at any step. */
+import { mkdirSync, rmdirSync } from 'node:fs';
+import { chmod, chown, lstat, mkdir, open, rename, rm, utimes } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  FILE_SYSTEM_TYPE,
+  HoldfastError,
+  IMAGE_FILES,
+  IMAGE_NAME,
+  imageDirectoryName,
+  type MountEntry,
+  type VolumeNumber,
+  type VolumePolicy,
+} from '@holdfast/protocol';
+import { mountAt, mountTable, unmountAll } from '../mount-table.ts';
+import { runProgram, tryProgram } from '../system-calls.ts';
+import { BLOCK_BYTES, hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from './loop-device.ts';
+
+/** All are named, because an image moves between hosts: a newer e2fsprogs would choose some that an older host refuses. */
+const FEATURES =
+  'none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum';
+/** An inode of 256 bytes for each 16 KiB, and no space that only root may use. */
+const MAKE = `mkfs.ext4 -q -F -b ${BLOCK_BYTES} -I 256 -i 16384 -m 0 -O ${FEATURES}`.split(' ');
+/** A new image reads as zeros, so neither the journal nor the inode tables are written, now or later. */
+const LAZILY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
+const MOUNT_OPTIONS = 'errors=remount-ro,noinit_itable';
+/** Of e2fsck(8): the highest status that means that all is well now. */
+const REPAIRED = 3;
+/** Milliseconds for a loop device to end after its last unmount, and between two looks. */
+const ENDING_MS = 3_000;
+const POLL_MS = 20;
+
+/** Where a mount of the cluster has a block volume's image. */
+export function imagePath(mountPath: string, volume: VolumeNumber): string {
+  return join(mountPath, imageDirectoryName(volume), IMAGE_NAME);
+}
+
+/** Makes an image with an empty file system, unless there is one. It gets its name only when it is complete and durable. */
+export async function makeImage(path: string, bytes: number): Promise<void> {
+  if (await exists(path)) return;
+  const unfinished = `${path}.new`;
+  // The mkfs of a killed process may still be writing into it.
+  await rm(unfinished, { force: true });
+  await using image = await open(unfinished, 'wx', 0o600);
+  await image.truncate(bytes - (bytes % BLOCK_BYTES));
+  // By its descriptor, or a mkfs that starts late could find the next one's file.
+  await runProgram([...MAKE, '-E', LAZILY, `/proc/${process.pid}/fd/${image.fd}`]);
+  await image.sync();
+  await rename(unfinished, path);
+  await syncDirectory(dirname(path));
+}
+
+/** Replays the journal, and repairs what is safe to repair. Throws CORRUPT when more is wrong. */
+export async function checkFileSystem(device: string): Promise<void> {
+  const { status, output } = await tryProgram(['e2fsck', '-p', device]);
+  if (status <= REPAIRED) return;
+  throw new HoldfastError(
+    'CORRUPT',
+    `its file system did not pass the check, and is left as it is; see 'A block volume does not attach' in docs/troubleshooting.md (${output})`,
+  );
+}
+
+/**
+ * Mounts an image at a directory, which is made, and resolves to the folder with its files. `policy` gives a new image its size,
+ * and that folder its owner and mode. Throws as {@link checkFileSystem} and `LoopDevice.open`, and the errors of system calls.
+ * The caller sees to it that the image has no other loop device, and `onDevice` tells it of this one before anything is written.
+ */
+export async function mountImage(
+  path: string,
+  directory: string,
+  policy: Pick<VolumePolicy, 'quotaBytes' | 'uid' | 'gid' | 'mode'>,
+  onDevice?: (use: LoopUse) => void,
+): Promise<string> {
+  if (mountAt(directory) === undefined) {
+    await makeImage(path, policy.quotaBytes);
+    await using device = await LoopDevice.open(path);
+    onDevice?.(device.use);
+    await checkFileSystem(device.path);
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    await runProgram(['mount', '-t', 'ext4', '-o', MOUNT_OPTIONS, device.path, directory]);
+  }
+  const files = join(directory, IMAGE_FILES);
+  if (await exists(files)) return files;
+  const unfinished = `${files}.new`;
+  await mkdir(unfinished, { recursive: true });
+  await chown(unfinished, policy.uid, policy.gid);
+  await chmod(unfinished, policy.mode);
+  await rename(unfinished, files);
+  await syncDirectory(directory);
+  return files;
+}
+
+/** Whether the kernel has given up on a mounted image after an error. Newer kernels have words of their own for that. */
+export function hasFailed({ fileSystemOptions }: MountEntry): boolean {
+  return fileSystemOptions.some((option) => ['ro', 'emergency_ro', 'shutdown'].includes(option));
+}
+
+/**
+ * Unmounts the image at a directory, and wherever else this namespace shows it, and removes the directory. All that was written
+ * is then stored. Resolves to whether its loop device has ended: a container may still have a mount of its own. Throws EBUSY
+ * while a program uses it, unless it `isLazy`.
+ */
+export async function unmountImage(directory: string, { isLazy = false } = {}): Promise<boolean> {
+  const table = mountTable();
+  const device = mountAt(directory, table)?.device;
+  const use = device === undefined ? undefined : useOfLoopDevice(device);
+  const others = table.filter((one) => one.device === device && one.mountPoint !== directory);
+  for (const { mountPoint } of others.reverse()) await unmountAll(mountPoint, { isLazy });
+  await unmountAll(directory, { isLazy });
+  // A container that binds / or /mnt has copies of these mounts. They go when the directories below them go.
+  removeDirectory(directory);
+  const clusters = table.filter(({ type }) => type === FILE_SYSTEM_TYPE);
+  const standIn = others.find((one) => clusters.some(isParentOf(one)));
+  // The mount takes that as the sign to drop the name. It may be dead, and then its names are gone.
+  if (standIn !== undefined) await utimes(standIn.mountPoint, 0, 0).catch(() => {});
+  const endsAtMs = performance.now() + ENDING_MS;
+  while (use !== undefined && !hasEnded(use)) {
+    if (performance.now() > endsAtMs) return false;
+    await sleep(POLL_MS);
+  }
+  return true;
+}
+
+function isParentOf({ mountPoint: path }: MountEntry): (mount: MountEntry) => boolean {
+  return ({ mountPoint, root }) => root === '/' && mountPoint === dirname(path);
+}
+
+function removeDirectory(path: string): void {
+  try {
+    rmdirSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+  }
+}
+
+/** Only ENOENT means that it is not there. */
+function exists(path: string): Promise<boolean> {
+  return lstat(path).then(
+    () => true,
+    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? false : Promise.reject(error)),
+  );
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  await using directory = await open(path, 'r');
+  await directory.sync();
+}

@@ -1,0 +1,77 @@
+/** What attaching needs of the kernel and of other programs, where Node has no function for it. */
+import { execFile } from 'node:child_process';
+import { HoldfastError } from '@holdfast/protocol';
+import koffi from 'koffi';
+
+const libc = koffi.load(null);
+const cIoctl = libc.func('int ioctl(int fd, unsigned long request, void *argument)');
+const cFlock = libc.func('int flock(int fd, int operation)');
+const cSyncfs = libc.func('int syncfs(int fd)');
+
+/** LOCK_EX and LOCK_NB of flock(2). */
+const EXCLUSIVE_AT_ONCE = 2 | 4;
+
+/** Runs in a thread of the pool, since it may wait for the cluster. Resolves to the result, or the negative errno. */
+function inThread(call: typeof cIoctl, ...args: readonly unknown[]): Promise<number> {
+  return new Promise((resolve, reject) => {
+    call.async(...args, (error: Error | null, result: number) => {
+      if (error) reject(error);
+      else resolve(result < 0 ? -koffi.errno() : result);
+    });
+  });
+}
+
+/** ioctl(2): its result, or the negative errno. */
+export function ioctl(descriptor: number, request: number, argument?: Buffer): Promise<number> {
+  return inThread(cIoctl, descriptor, request, argument ?? null);
+}
+
+/** syncfs(2): 0 or the negative errno. */
+export function syncFileSystem(descriptor: number): Promise<number> {
+  return inThread(cSyncfs, descriptor);
+}
+
+/** Takes an exclusive flock(2) on a local file. False: somebody else has it. */
+export function tryLocalLock(descriptor: number): boolean {
+  return cFlock(descriptor, EXCLUSIVE_AT_ONCE) === 0;
+}
+
+/** Where the programs come from, for the message when one is missing. */
+const PACKAGES: Readonly<Record<string, string>> = {
+  'mkfs.ext4': 'e2fsprogs',
+  e2fsck: 'e2fsprogs',
+  resize2fs: 'e2fsprogs',
+};
+
+/** The PATH in which programs are searched: that of a service or a user may lack the system's. */
+export function programPath(): string {
+  return `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
+}
+
+/**
+ * Runs a program to its end, and resolves to its status and all that it printed. ENOTSUP when it is not installed, and
+ * UNKNOWN_OUTCOME when it could not be started or was killed.
+ */
+export function tryProgram([program = '', ...args]: readonly string[]): Promise<{
+  readonly status: number;
+  readonly output: string;
+}> {
+  const options = { env: { PATH: programPath(), LC_ALL: 'C' }, maxBuffer: 2 ** 26 };
+  return new Promise((resolve, reject) => {
+    execFile(program, args, options, (cause, stdout, stderr) => {
+      const output = `${stdout}${stderr}`.trim().replaceAll(/\s+/g, ' ').slice(-1_000);
+      const status = cause === null ? 0 : cause.code;
+      if (typeof status === 'number') return resolve({ status, output });
+      if (status !== 'ENOENT')
+        return reject(new HoldfastError('UNKNOWN_OUTCOME', `${program} did not finish`, { cause }));
+      const advice = `install ${PACKAGES[program] ?? 'util-linux or busybox'} where Holdfast runs`;
+      reject(new HoldfastError('ENOTSUP', `the program '${program}' is missing: ${advice}`));
+    });
+  });
+}
+
+/** As {@link tryProgram}, and CONFLICT with the program's words when it fails. */
+export async function runProgram(command: readonly string[]): Promise<void> {
+  const { status, output } = await tryProgram(command);
+  if (status !== 0) throw new HoldfastError('CONFLICT', `'${command.join(' ')}' failed: ${output}`);
+}

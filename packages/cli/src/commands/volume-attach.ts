@@ -1,0 +1,100 @@
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Attachments } from '@holdfast/attachment';
+import { endSoon } from '@holdfast/host/stop-signal';
+import { HoldfastError, LIMITS } from '@holdfast/protocol';
+import { connectToCluster } from '@holdfast/volume-jobs/this-host';
+import type { Command } from 'commander';
+import { contextOf } from '../context.ts';
+
+/** A host has one use by command of each volume, however often it is attached. */
+const USE = 'host';
+/** Milliseconds between two tries. */
+const AGAIN_MS = 500;
+
+/** `holdfast volume attach` and `holdfast volume detach` */
+export function addVolumeAttach(volume: Command): void {
+  volume
+    .command('attach <name>')
+    .description(
+      "take a volume for this host, and show a block volume's files at /mnt/cluster/NAME",
+    )
+    .action((name: string, _options: unknown, command: Command) =>
+      withAttachments(command, async (attachments, mountPath) => {
+        const { output } = contextOf(command);
+        await attachPatiently(attachments, name, (line) => output.progress(line));
+        const path = join(mountPath, name);
+        output.result({ attached: name, path }, () => [`volume ${name} is attached at ${path}`]);
+      }),
+    );
+  volume
+    .command('detach <name>')
+    .description(
+      "undo 'volume attach': store what was written, and let other hosts have the volume",
+    )
+    .action((name: string, _options: unknown, command: Command) =>
+      withAttachments(
+        command,
+        async (attachments) => {
+          await attachments.detach(name, USE);
+          const users = [...new Set(attachments.uses(name).map(({ user }) => user))];
+          contextOf(command).output.result({ detached: name, stillUsedBy: users }, () => [
+            users.length === 0
+              ? `volume ${name} is detached`
+              : `volume ${name} stays on this host while its containers use it (${users.join(', ')})`,
+          ]);
+        },
+        name,
+      ),
+    );
+}
+
+/** `existing` is the name of a volume that has to exist. */
+async function withAttachments(
+  command: Command,
+  work: (attachments: Attachments, mountPath: string) => Promise<void>,
+  existing?: string,
+): Promise<void> {
+  const { dataDirectory, output } = contextOf(command);
+  if (process.getuid?.() !== 0)
+    throw new HoldfastError('EPERM', 'attaching and detaching need root; run it with sudo');
+  const [{ COMMAND_USER: user }, { attachingMount, hostAttachments }] = await Promise.all([
+    import('@holdfast/attachment'),
+    import('@holdfast/host/mounts/attachments'),
+  ]);
+  const client = await connectToCluster(dataDirectory, { triesAgain: true });
+  try {
+    const mountPath = attachingMount(dataDirectory);
+    const tell = ({ event, message }: { event: string; message?: unknown }): void =>
+      output.progress(typeof message === 'string' ? message : event);
+    const log = { debug() {}, info() {}, warn: tell, error: tell };
+    const attachments = hostAttachments({ client, mountPath, user, log });
+    const isUnknown = existing !== undefined && attachments.uses(existing).length === 0;
+    if (isUnknown && (await client.volumes.get(existing)) === undefined)
+      throw new HoldfastError('NOT_FOUND', `there is no volume '${existing}'`);
+    await work(attachments, mountPath);
+  } finally {
+    await client.close();
+    endSoon();
+  }
+}
+
+/** Waits for what ends by itself: the lease of a host that has died, a fence, a mount that is starting. */
+async function attachPatiently(
+  attachments: Attachments,
+  name: string,
+  onWait: (line: string) => void,
+): Promise<void> {
+  const endsAtMs = performance.now() + LIMITS.operationWaitMs;
+  for (let tries = 0; ; tries++) {
+    try {
+      await attachments.attach(name, { id: USE });
+      return;
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || performance.now() > endsAtMs) throw error;
+      if (error.detail['isSilent'] !== true && error.detail['isPassing'] !== true) throw error;
+      if (tries === 0) onWait(`waiting: ${error.message}`);
+    }
+    await sleep(AGAIN_MS);
+  }
+}

@@ -1,0 +1,47 @@
+/** The attached volumes of this host. */
+import { join } from 'node:path';
+import { Attachments, ClusterUses } from '@holdfast/attachment';
+import type { ClientIdentity, ClusterClient } from '@holdfast/client';
+import { HoldfastError } from '@holdfast/protocol';
+import type { Log } from '@holdfast/waiting';
+import { mountPoint, mountsOf, stateName, volumesDirectory, volumesPathOf } from './mount-point.ts';
+import { canonicalPath } from './mount-target.ts';
+
+/** Where all users of a host keep their records, and mount images. It is the host's, as the cluster's record of use is. */
+export function attachmentsDirectory({
+  clusterId,
+  name,
+}: Pick<ClientIdentity, 'clusterId' | 'name'>): string {
+  return join(canonicalPath(volumesDirectory()), `${stateName(`/${clusterId}/${name}`)}.attached`);
+}
+
+/** The mount of this host on which volumes are attached: the one that serves containers, if it has several. CONFLICT without any. */
+export function attachingMount(dataDirectory: string): string {
+  const mounts = mountsOf(dataDirectory);
+  const mount = mounts.find((one) => volumesPathOf(one) !== undefined) ?? mounts[0];
+  if (mount !== undefined) return mount.path;
+  throw new HoldfastError(
+    'CONFLICT',
+    "the cluster is not mounted on this host; start 'holdfast run' or 'holdfast mount' first",
+  );
+}
+
+/** For one user. `mountPath` is where the cluster is mounted, for the host or for containers. */
+export function hostAttachments(options: {
+  readonly client: ClusterClient;
+  readonly mountPath: string;
+  readonly user: string;
+  readonly log: Log;
+}): Attachments {
+  const { client, mountPath, user, log } = options;
+  const { identity } = client.cluster;
+  const mount = mountPoint(mountPath);
+  return new Attachments({
+    cluster: new ClusterUses(client),
+    host: identity.name,
+    user,
+    mountRoot: volumesPathOf(mount) ?? mount.path,
+    directory: attachmentsDirectory(identity),
+    log,
+  });
+}

@@ -1,0 +1,21 @@
+import { DEFAULT_POLICY, type VolumePolicy } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import { completePolicy, whyTypeRefuses } from './policy.ts';
+
+const BLOCK = { type: 'block', quotaBytes: 2 ** 30 } as const;
+const whole = (asked: Partial<VolumePolicy>) => completePolicy(asked) as VolumePolicy;
+
+it('gives a block volume to one host at a time, and stores no type for a file volume', () => {
+  expect(whole(BLOCK)).toMatchObject({ type: 'block', access: 'single' });
+  expect(whyTypeRefuses(whole({ ...BLOCK, quotaBytes: 2 ** 31 }), whole(BLOCK))).toBeUndefined();
+  expect(whole({ type: 'file' })).toEqual(DEFAULT_POLICY);
+});
+
+it.each([
+  { asked: { quotaBytes: 0 }, why: /needs a size/ },
+  { asked: { quotaBytes: 2 ** 29 }, why: /not shrink/ },
+  { asked: { access: 'many' }, why: /one host at a time/ },
+  { asked: { quotaInodes: 5 }, why: /no limit of inodes/ },
+] as const)('refuses $asked for a block volume', ({ asked, why }) => {
+  expect(whyTypeRefuses(whole({ ...BLOCK, ...asked }), whole(BLOCK))).toMatch(why);
+});
