@@ -30,6 +30,8 @@ function defaults(): Record<ConfigFacts['key'], string> {
     'repair-interval': `${config.repairIntervalMs / 1_000}s`,
     'repair-rate': `${config.repairBytesPerSecond / 2 ** 20}M`,
     'orphan-age': `${config.orphanAgeMs / 3_600_000}h`,
+    'warm-after': `${config.warmAfterMs / 60_000}m`,
+    'compress-after': `${config.compressAfterMs / 86_400_000}d`,
   };
 }
 

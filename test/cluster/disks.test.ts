@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DiskReport } from '@holdfast/protocol';
+import type { DiskReport, TierBytes } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { callAdmin } from '../../packages/cli/src/admin.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -101,8 +102,24 @@ describe('a host with several disks', () => {
     expect(readFileSync(file).equals(DATA)).toBe(true);
   });
 
+  it('keeps a volume on the class that it asks for, compressed on an HDD', async () => {
+    const text = Buffer.from(DATA.toString('hex'));
+    const tiers = () => callAdmin<TierBytes>(peer, 'GET', '/v1/volumes/text/tiers');
+    await peer.holdfast('disk', 'add', peer.dataDirectory, '--class', 'hdd');
+    const path = join(await cluster.volume('text', 0, '--class', 'hdd'), 'file');
+    writeFileSync(path, text, { flush: true });
+    expect(await tiers()).toMatchObject({ ssd: 0, saved: 0 });
+    await peer.holdfast('volume', 'set', 'text', 'class=ssd');
+    await until('the way up', async () => (await tiers()).hdd === 0);
+    await peer.holdfast('volume', 'set', 'text', 'class=hdd');
+    await until('the way down', async () => (await tiers()).ssd === 0);
+    const saved = String.raw`on ssd, 6[.\d]* MiB on hdd; compression saves [56][.\d]* MiB`;
+    expect(await peer.holdfast('volume', 'inspect', 'text')).toMatch(new RegExp(`0 B ${saved}`));
+    expect(await peer.holdfast('df')).toMatch(new RegExp(`MiB ${saved}`));
+    expect(readFileSync(path).equals(text)).toBe(true);
+  });
+
   it('gives a drained disk back empty', async () => {
-    await peer.holdfast('disk', 'add', peer.dataDirectory, '--class', 'ssd');
     expect(await peer.holdfast('disk', 'drain', disk.path)).toContain('can be unmounted');
     expect(readdirSync(disk.path)).toEqual(['lost+found']);
     expect(await peer.holdfast('fsck', '--read-data')).toContain('Nothing is wrong');

@@ -27,6 +27,7 @@ const VALUES: Readonly<Record<PolicyKey, string>> = {
   minReplicas: '1',
   access: 'single',
   consistency: 'close-to-open',
+  class: 'hdd',
   trashMs: '30d',
   uid: '999',
   gid: '998',

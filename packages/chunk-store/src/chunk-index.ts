@@ -30,17 +30,18 @@ import {
   meaningOfFailure,
   noIndexSpace,
 } from './index-failure.ts';
+import type { RecordForm } from './record.ts';
+import type { CopyNotes } from './tiers/heat.ts';
 
 /** Where a chunk's record is. */
-export interface ChunkPlace {
+export interface ChunkPlace extends RecordForm {
   readonly segment: number;
   /** Of the record's head in the segment. */
   readonly offset: number;
-  readonly length: number;
   /** Copies that the chunk is to have; 0: one on every replica of its partition. */
   readonly copies: number;
-  /** CRC-32 of each 64 KiB block. */
-  readonly blocks: readonly number[];
+  /** Since feature level 2. */
+  readonly notes?: CopyNotes;
 }
 
 /** A chunk that was here and must not come back from an older segment. */
@@ -235,6 +236,27 @@ export class ChunkIndex {
       }
       await this.#batch(changesOf(changes));
       return before;
+    });
+  }
+
+  /** Changes the notes of chunks that are here, not durably; returns these with their places. `change` returns its argument to change nothing. */
+  note(
+    chunks: readonly ChunkId[],
+    change: (notes: CopyNotes) => CopyNotes,
+  ): Promise<[ChunkId, ChunkPlace][]> {
+    return this.#inTurn(async () => {
+      const found: [ChunkId, ChunkPlace][] = [];
+      const batch: Change[] = [];
+      for (const chunk of chunks) {
+        const place = this.get(chunk);
+        if (place === undefined) continue;
+        const before = place.notes ?? {};
+        const noted = { ...place, notes: change(before) };
+        if (noted.notes !== before) batch.push(put(CHUNK + chunk, noted));
+        found.push([chunk, noted]);
+      }
+      if (batch.length > 0) await this.#batch(batch);
+      return found;
     });
   }
 

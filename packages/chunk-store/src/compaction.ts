@@ -1,6 +1,5 @@
 /** Gives space back: copies the live records of a segment to the end of the log, then deletes the segment. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { readChecked } from '@holdfast/durable/checksummed-blocks';
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import type { ChunkIndex } from './chunk-index.ts';
@@ -8,11 +7,12 @@ import type { NoteDamage } from './damaged-chunks.ts';
 import type { FreeSpace } from './free-space.ts';
 import type { Retention } from './freed-chunk-retention.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
-import { RECORD_ALIGNMENT, recordBytes } from './record.ts';
+import { recordSize } from './record.ts';
 import { type FoundRecord, scanSegment } from './scan.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { compactionCandidate, type SegmentSpace } from './segment-space.ts';
 import { migrationMarker, type SegmentWriter, tombstone } from './segment-writer.ts';
+import { readStored } from './stored-bytes.ts';
 
 /** What {@link Compaction} works with. */
 export interface CompactionParts {
@@ -226,7 +226,7 @@ export class Compaction {
     for await (const record of oneByOne(records)) {
       if (!this.#isNeeded(segment, record)) continue;
       group.push(record);
-      bytes += recordBytes(record.head.length);
+      bytes += recordSize(record.head);
       if (bytes < CHUNK_STORE_LIMITS.moveBytes && group.length < CHUNK_STORE_LIMITS.moveRecords)
         continue;
       await this.#move(segment, group);
@@ -240,15 +240,13 @@ export class Compaction {
 
   async #move(segment: number, records: readonly FoundRecord[]): Promise<void> {
     const { files, index, writer, freeSpace } = this.#parts;
-    await freeSpace.checkMove(records.reduce((sum, { head }) => sum + recordBytes(head.length), 0));
+    await freeSpace.checkMove(records.reduce((sum, { head }) => sum + recordSize(head), 0));
     await Promise.all(
       records.map(async ({ head, offset }) => {
-        const { length, blocks } = head;
-        const stored = { offset: offset + RECORD_ALIGNMENT, length, blocks };
         const bytes =
-          length === 0
+          head.length === 0
             ? new Uint8Array()
-            : await files.read(segment, (file) => readChecked(file, stored, { offset: 0, length }));
+            : await files.read(segment, (file) => readStored(file, { ...head, offset }));
         if (bytes === undefined) return; // rotted since the scan: it stays, and keeps its segment
         const copies = index.get(head.chunk)?.copies ?? head.copies;
         await writer.append({ head: { ...head, copies }, bytes, movedFrom: segment });

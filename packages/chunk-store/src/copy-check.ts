@@ -2,7 +2,7 @@
 import type { ChunkId } from '@holdfast/protocol';
 import type { ChunkIndex, ChunkPlace } from './chunk-index.ts';
 import type { NoteDamage } from './damaged-chunks.ts';
-import { recordBytes } from './record.ts';
+import { recordSize } from './record.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { SegmentWriter } from './segment-writer.ts';
@@ -64,11 +64,9 @@ export class CopyCheck {
    * Whether a record lies within a file that has its name. A deleted segment can be read while it is
    * open, but is gone at the next start. `sizes` caches the sizes of segments.
    */
-  async isInFile(
-    { segment, offset, length }: ChunkPlace,
-    sizes = new Map<number, number>(),
-  ): Promise<boolean> {
-    const end = offset + recordBytes(length);
+  async isInFile(place: ChunkPlace, sizes = new Map<number, number>()): Promise<boolean> {
+    const { segment } = place;
+    const end = place.offset + recordSize(place);
     if ((sizes.get(segment) ?? 0) >= end) return true;
     const size = await this.#parts.files.sizeOf(segment);
     if (size === undefined) this.#parts.writer.abandon(segment);

@@ -31,6 +31,8 @@ export interface StoreDisk {
   readonly liveBytes: number;
   /** Records that compaction has yet to remove. */
   readonly deadBytes: number;
+  /** What the live records would take more if none were compressed. */
+  readonly savedBytes: number;
 }
 
 /** What gives a record more space than others have. */
@@ -134,6 +136,7 @@ export class FreeSpace {
       reserveBytes: Math.max(0, this.#onDiskBy(look) + look.rootBytes - freeBytes),
       liveBytes,
       deadBytes: space.totalBytes - liveBytes,
+      savedBytes: space.savedBytes,
     };
   }
 

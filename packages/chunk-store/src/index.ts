@@ -18,3 +18,4 @@ export {
 export type { ReservationLimits } from './space-reservations.ts';
 export { type StoppedDisk, StoppedStore, type StoppedStoreOptions } from './stopped-store.ts';
 export { ChunkStore, type ListedChunk } from './store.ts';
+export type { VolumeWish } from './tiers/heat.ts';

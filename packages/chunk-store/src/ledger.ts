@@ -2,7 +2,7 @@
 import { type ChunkId, HoldfastError } from '@holdfast/protocol';
 import type { ChunkIndex, ChunkPlace, DeletionMarker, IndexChange } from './chunk-index.ts';
 import type { PartitionDigests } from './digests.ts';
-import { recordBytes } from './record.ts';
+import { formOf, recordBytes, recordSize } from './record.ts';
 import { markerOf } from './recovery.ts';
 import type { SegmentSpace } from './segment-space.ts';
 import type { Appended } from './segment-writer.ts';
@@ -62,7 +62,7 @@ export class Ledger {
   /** What stood for the chunk until now does so no more. */
   #leave({ place, marker }: Known): void {
     const { space } = this.#parts;
-    if (place !== undefined) space.died(place.segment, recordBytes(place.length));
+    if (place !== undefined) space.removeCopy(place);
     if (marker === undefined) return;
     space.removeMarker(marker);
     space.drop(marker);
@@ -70,12 +70,14 @@ export class Ledger {
 
   #arrive({ append, segment, offset }: Appended, before: Known): IndexChange {
     const { space } = this.#parts;
-    const { kind, chunk, length, blocks, freedAt } = append.head;
+    const { kind, chunk, freedAt } = append.head;
     // One that was moved keeps the number that it got meanwhile.
     const { copies } = (append.movedFrom === undefined ? undefined : before.place) ?? append.head;
     if (kind === 'chunk') {
-      space.lived(segment, recordBytes(length));
-      return { chunk, place: { segment, offset, length, copies, blocks } };
+      const notes = append.notes ?? before.place?.notes;
+      const place = { segment, offset, copies, ...formOf(append.head), ...(notes && { notes }) };
+      space.addCopy(place);
+      return { chunk, place };
     }
     const marker = markerOf({ kind, ...(freedAt !== undefined && { freedAt }) }, segment, before);
     space.retain(marker);
@@ -88,5 +90,5 @@ export class Ledger {
 function endOf(batch: readonly Appended[]): { segment: number; end: number } {
   const last = batch.at(-1);
   if (last === undefined) throw new HoldfastError('INTERNAL', 'an empty batch was entered');
-  return { segment: last.segment, end: last.offset + recordBytes(last.append.head.length) };
+  return { segment: last.segment, end: last.offset + recordSize(last.append.head) };
 }

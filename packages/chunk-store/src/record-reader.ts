@@ -1,9 +1,9 @@
 import { ignoreMissing, unlessBadSector } from '@holdfast/durable';
-import { readChecked } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, HoldfastError, isWithheld } from '@holdfast/protocol';
 import type { ChunkPlace } from './chunk-index.ts';
 import { decodeHead, RECORD_ALIGNMENT } from './record.ts';
 import type { SegmentFiles } from './segment-files.ts';
+import { readPlain, readStored } from './stored-bytes.ts';
 
 /** Reads records where the index says that they are, and checks them. Throws OVERLOADED when the host withholds the file (isWithheld). */
 export class RecordReader {
@@ -15,10 +15,9 @@ export class RecordReader {
 
   /** Bytes [offset, offset + length) of a chunk, when all blocks that they touch match their checksums. */
   async bytes(place: ChunkPlace, offset: number, length: number): Promise<Uint8Array | undefined> {
-    const chunk = { ...place, offset: place.offset + RECORD_ALIGNMENT };
     try {
       return await this.#files.read(place.segment, (file) =>
-        readChecked(file, chunk, { offset, length }),
+        readPlain(file, place, { offset, length }),
       );
     } catch (error) {
       refuseWithheld(error);
@@ -26,11 +25,20 @@ export class RecordReader {
     }
   }
 
+  /** All bytes of a record as they are stored, when they are whole. */
+  async stored(place: ChunkPlace): Promise<Uint8Array | undefined> {
+    try {
+      return await this.#files.read(place.segment, (file) => readStored(file, place));
+    } catch (error) {
+      refuseWithheld(error);
+      return undefined;
+    }
+  }
+
   /** A whole chunk; undefined only when it is lost for good. Throws as unlessBadSector does. */
   async unlessLost(place: ChunkPlace, witness: string): Promise<Uint8Array | undefined> {
-    const chunk = { ...place, offset: place.offset + RECORD_ALIGNMENT };
     const all = { offset: 0, length: place.length };
-    const read = () => this.#files.read(place.segment, (file) => readChecked(file, chunk, all));
+    const read = () => this.#files.read(place.segment, (file) => readPlain(file, place, all));
     const bytes = await unlessBadSector(read, witness).catch((error) => {
       refuseWithheld(error);
       return ignoreMissing(error);

@@ -3,15 +3,18 @@
  *
  * | offset | bytes | what                                                        |
  * | 0      | 4     | magic "HFCK"                                                |
- * | 4      | 1     | version, 1                                                  |
+ * | 4      | 1     | version: 1, or 2 if the form is not 0                       |
  * | 5      | 1     | kind: 1 chunk, 2 tombstone, 3 migration, 4 gap              |
  * | 6      | 2     | number of 64 KiB blocks, 0 … 64 (little endian, as all)     |
  * | 8      | 16    | chunk id                                                    |
  * | 24     | 4     | length of the chunk in bytes                                |
  * | 28     | 1     | copies that the chunk is to have, 0: one on every replica   |
  * | 29     | 1     | 1: the first record of a flush, 0: another                  |
- * | 30     | 2     | zero                                                        |
- * | 32     | 4 n   | CRC-32 (IEEE) of each block                                 |
+ * | 30     | 1     | form of the bytes: 0 plain, 1 compressed                    |
+ * | 31     | 1     | zero                                                        |
+ * | 32     | 4 n   | CRC-32 (IEEE) of each plain block                           |
+ * | 288    | 2 n   | if compressed: bytes of each block's frame, 0: it is plain  |
+ * | 416    | 4     | if compressed: CRC-32 of all stored bytes                   |
  * | 504    | 4     | of a tombstone: when it was written, seconds since 1970     |
  * | 508    | 4     | CRC-32 of bytes 0 … 507                                     |
  * | 512    |       | the bytes, then zeros up to the next multiple of 512        |
@@ -29,6 +32,12 @@ import { type ChunkId, LIMITS, newerFormat } from '@holdfast/protocol';
 export const RECORD_ALIGNMENT = 512;
 const MAGIC = 0x4b434648;
 const VERSION = 1;
+/** Of a record whose bytes are not plain. Since feature level 2. */
+const FORM_VERSION = 2;
+const FORM_OFFSET = 30;
+const COMPRESSED = 1;
+const FRAMES_OFFSET = 288;
+const STORED_CRC_OFFSET = 416;
 const CRC_OFFSET = 508;
 const TIME_OFFSET = 504;
 const BLOCKS_OFFSET = 32;
@@ -37,15 +46,22 @@ const KINDS = ['chunk', 'tombstone', 'migration'] as const;
 
 export type RecordKind = (typeof KINDS)[number];
 
+/** What is needed to read the bytes of a record. */
+export interface RecordForm {
+  /** Of the plain bytes. */
+  readonly length: number;
+  /** CRC-32 of each 64 KiB block of the plain bytes. */
+  readonly blocks: readonly number[];
+  /** Present if they are compressed: the bytes of each block's frame (0: that block is plain), and the CRC-32 of all that is stored. */
+  readonly packed?: { readonly lengths: readonly number[]; readonly crc: number };
+}
+
 /** What a record's head says. */
-export interface RecordHead {
+export interface RecordHead extends RecordForm {
   readonly kind: RecordKind;
   readonly chunk: ChunkId;
-  readonly length: number;
   /** Copies that the chunk is to have, 1 … 255; 0: one on every replica of its partition. */
   readonly copies: number;
-  /** CRC-32 of each 64 KiB block. */
-  readonly blocks: readonly number[];
   /** Of a tombstone: when it was written, in seconds since the epoch, below 2^32. */
   readonly freedAt?: number;
 }
@@ -70,6 +86,13 @@ export function encodeHead(head: RecordHead, isFirst: boolean): Buffer {
   head.blocks.forEach((crc, index) => {
     bytes.writeUInt32LE(crc, BLOCKS_OFFSET + 4 * index);
   });
+  if (head.packed !== undefined) {
+    bytes.writeUInt8(FORM_VERSION, 4);
+    bytes.writeUInt8(COMPRESSED, FORM_OFFSET);
+    for (const [index, length] of head.packed.lengths.entries())
+      bytes.writeUInt16LE(length, FRAMES_OFFSET + 2 * index);
+    bytes.writeUInt32LE(head.packed.crc, STORED_CRC_OFFSET);
+  }
   bytes.writeUInt32LE(head.freedAt ?? 0, TIME_OFFSET);
   bytes.writeUInt32LE(crc32(bytes.subarray(0, CRC_OFFSET)), CRC_OFFSET);
   return bytes;
@@ -84,7 +107,9 @@ export function decodeHead(bytes: Buffer): StoredHead | undefined {
   const length = bytes.readUInt32LE(24);
   const fits =
     count === Math.ceil(length / LIMITS.checksumBlockBytes) && length <= LIMITS.chunkBytesMax;
-  if (bytes.readUInt8(4) !== VERSION || kind === undefined || !fits) return undefined;
+  const isPacked = kind === 'chunk' && bytes.readUInt8(FORM_OFFSET) === COMPRESSED;
+  if (bytes.readUInt8(4) !== (isPacked ? FORM_VERSION : VERSION) || kind === undefined || !fits)
+    return undefined;
   const blocks = Array.from({ length: count }, (_, index) =>
     bytes.readUInt32LE(BLOCKS_OFFSET + 4 * index),
   );
@@ -99,14 +124,22 @@ export function decodeHead(bytes: Buffer): StoredHead | undefined {
     blocks,
     isFirst,
     ...(kind === 'tombstone' && { freedAt }),
+    ...(isPacked && {
+      packed: {
+        lengths: blocks.map((_, index) => bytes.readUInt16LE(FRAMES_OFFSET + 2 * index)),
+        crc: bytes.readUInt32LE(STORED_CRC_OFFSET),
+      },
+    }),
   };
 }
 
-/** Throws NEWER_FORMAT for a sound head of a later version or kind. Taken for damage, its record would be dropped. */
+/** Throws NEWER_FORMAT for a sound head of a later version, kind or form. Taken for damage, its record would be dropped. */
 export function refuseNewerHead(bytes: Buffer): void {
   if (bytes.readUInt32LE(0) !== MAGIC) return;
   if (bytes.readUInt32LE(CRC_OFFSET) !== crc32(bytes.subarray(0, CRC_OFFSET))) return;
-  if (bytes.readUInt8(4) > VERSION || bytes.readUInt8(5) > GAP)
+  const isKnownForm =
+    bytes.readUInt8(4) === FORM_VERSION && bytes.readUInt8(FORM_OFFSET) === COMPRESSED;
+  if ((bytes.readUInt8(4) > VERSION && !isKnownForm) || bytes.readUInt8(5) > GAP)
     throw newerFormat('a record of the chunk store');
 }
 
@@ -128,7 +161,36 @@ export function decodeGap(bytes: Buffer): number | undefined {
   return bytes.readUInt8(4) === VERSION ? RECORD_ALIGNMENT + bytes.readUInt32LE(24) : undefined;
 }
 
+/** Bytes that follow a record's head, without padding; or those of its first `count` blocks. */
+export function storedLength(
+  { length, blocks, packed }: RecordForm,
+  count = blocks.length,
+): number {
+  const { checksumBlockBytes } = LIMITS;
+  if (packed === undefined) return Math.min(length, count * checksumBlockBytes);
+  const plainBytes = (index: number) =>
+    Math.min(checksumBlockBytes, length - index * checksumBlockBytes);
+  return packed.lengths
+    .slice(0, count)
+    .reduce((sum, frame, index) => sum + (frame || plainBytes(index)), 0);
+}
+
 /** Bytes that a record takes in its segment. */
+export function recordSize(record: RecordForm): number {
+  return recordBytes(record.packed === undefined ? record.length : storedLength(record));
+}
+
+/** Bytes that a record would take more if it were not compressed. */
+export function savedBytes(record: RecordForm): number {
+  return record.packed === undefined ? 0 : recordBytes(record.length) - recordSize(record);
+}
+
+/** Only the fields of a head or a place that say how to read its bytes. */
+export function formOf({ length, blocks, packed }: RecordForm): RecordForm {
+  return { length, blocks, ...(packed && { packed }) };
+}
+
+/** Bytes that a record takes in its segment, if so many follow its head. */
 export function recordBytes(length: number): number {
   return RECORD_ALIGNMENT + Math.ceil(length / RECORD_ALIGNMENT) * RECORD_ALIGNMENT;
 }

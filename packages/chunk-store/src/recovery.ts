@@ -3,7 +3,7 @@ import type { ChunkId } from '@holdfast/protocol';
 import type { ChunkIndex, ChunkPlace, DeletionMarker, IndexChange } from './chunk-index.ts';
 import type { PartitionDigests } from './digests.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
-import { encodeGap, RECORD_ALIGNMENT, recordBytes } from './record.ts';
+import { encodeGap, formOf, RECORD_ALIGNMENT, storedLength } from './record.ts';
 import { type FoundRecord, hasRemains, type Scan, scanSegment } from './scan.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { SegmentSpace } from './segment-space.ts';
@@ -158,7 +158,7 @@ function stateAfter(
   before: IndexChange,
   displaced: Map<ChunkId, ChunkPlace>,
 ): IndexChange {
-  const { kind, chunk, length, copies, blocks } = head;
+  const { kind, chunk, copies } = head;
   const place = displaced.get(chunk) ?? before.place;
   const isPlaceAhead =
     place !== undefined &&
@@ -168,7 +168,7 @@ function stateAfter(
   if (kind === 'chunk') {
     // The number of copies may have been changed since it was written.
     if (place?.segment === segment && place.offset === offset) return { chunk, place };
-    return { chunk, place: { segment, offset, length, copies, blocks } };
+    return { chunk, place: { segment, offset, copies, ...formOf(head) } };
   }
   return { chunk, marker: markerOf({ ...head, kind }, segment, before) };
 }
@@ -217,9 +217,10 @@ async function account(
 ): Promise<void> {
   for (const segment of sizes.keys()) space.dead(segment, 0);
   for await (const [chunk, place] of index.all()) {
-    space.lived(place.segment, recordBytes(place.length));
+    space.addCopy(place);
     digests.changed(chunk, undefined, place.copies);
-    const isCut = place.offset + RECORD_ALIGNMENT + place.length > (sizes.get(place.segment) ?? 0);
+    const isCut =
+      place.offset + RECORD_ALIGNMENT + storedLength(place) > (sizes.get(place.segment) ?? 0);
     if (isCut && damaged.size < CHUNK_STORE_LIMITS.damagedMax) damaged.add(chunk);
   }
   for await (const [, marker] of index.markers()) {

@@ -1,16 +1,17 @@
 /** Reads a whole segment file from front to back, and finds the records behind damaged places. */
 import type { FileHandle } from 'node:fs/promises';
 import { readAroundBadSectors } from '@holdfast/durable';
-import { matches } from '@holdfast/durable/checksummed-blocks';
 import { writtenEnd } from '@holdfast/durable/written-end';
 import {
   decodeGap,
   decodeHead,
   RECORD_ALIGNMENT,
-  recordBytes,
+  recordSize,
   refuseNewerHead,
   type StoredHead,
+  storedLength,
 } from './record.ts';
+import { isWhole } from './stored-bytes.ts';
 
 /** A record found in a segment. */
 export interface FoundRecord {
@@ -74,11 +75,11 @@ export async function scanSegment(
     }
     if (found?.isWhole === true) {
       records.push(found);
-      offset += recordBytes(found.head.length);
+      offset += recordSize(found.head);
       continue;
     }
     // Behind a head that is sound its bytes are passed over: they may look like records themselves.
-    const skipped = found === undefined ? RECORD_ALIGNMENT : recordBytes(found.head.length);
+    const skipped = found === undefined ? RECORD_ALIGNMENT : recordSize(found.head);
     const next = await nextRecord(file, offset + skipped, witness);
     if (next === undefined) break;
     if (found !== undefined) records.push(found); // its chunk is known to be bad here
@@ -118,10 +119,11 @@ async function recordAt(
     return decodeGap(bytes);
   }
   if (head.kind === 'tombstone') return { head, offset, isWhole: true };
-  if (offset + RECORD_ALIGNMENT + head.length > size) return { head, offset, isWhole: false };
-  const payload = Buffer.alloc(head.length);
+  const length = storedLength(head);
+  if (offset + RECORD_ALIGNMENT + length > size) return { head, offset, isWhole: false };
+  const payload = Buffer.alloc(length);
   const bytesRead = await readAroundBadSectors(file, payload, offset + RECORD_ALIGNMENT, witness);
-  return { head, offset, isWhole: bytesRead === head.length && matches(payload, head.blocks) };
+  return { head, offset, isWhole: bytesRead === length && isWhole(payload, head) };
 }
 
 /** Offset of the next head that is sound, if any. */

@@ -3,7 +3,7 @@ import type { ChunkId } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
 import type { ChunkIndex, ChunkPlace } from './chunk-index.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
-import { recordBytes } from './record.ts';
+import { recordSize } from './record.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { SegmentSpace } from './segment-space.ts';
 
@@ -65,7 +65,7 @@ export class Scrub {
     for await (const [chunk, place] of this.#places()) {
       if (signal.aborted) return;
       if (!(await reader.isSound(chunk, place))) onDamage(chunk, place);
-      const bytes = recordBytes(place.length);
+      const bytes = recordSize(place);
       onRead(bytes);
       sinceNote += bytes;
       if (sinceNote >= CHUNK_STORE_LIMITS.scrubNoteBytes) {

@@ -1,6 +1,6 @@
 /** Counts live and dead bytes for each segment, and says which segment to compact next. */
-import type { DeletionMarker } from './chunk-index.ts';
-import { recordBytes } from './record.ts';
+import type { ChunkPlace, DeletionMarker } from './chunk-index.ts';
+import { recordBytes, recordSize, savedBytes } from './record.ts';
 
 /** Bytes in use and not in use any more, by segment. */
 export class SegmentSpace {
@@ -9,6 +9,25 @@ export class SegmentSpace {
   readonly #retained = new Map<number, { bytes: number; freedAt: number }>();
   /** For each segment: the segments with markers of its chunks, and how many each has. */
   readonly #markers = new Map<number, Map<number, number>>();
+
+  #savedBytes = 0;
+
+  /** A chunk's record is live. */
+  addCopy(place: ChunkPlace): void {
+    this.lived(place.segment, recordSize(place));
+    this.#savedBytes += savedBytes(place);
+  }
+
+  /** The opposite of {@link addCopy}. */
+  removeCopy(place: ChunkPlace): void {
+    this.died(place.segment, recordSize(place));
+    this.#savedBytes -= savedBytes(place);
+  }
+
+  /** Bytes that the live records would take more if none were compressed. */
+  get savedBytes(): number {
+    return this.#savedBytes;
+  }
 
   lived(segment: number, bytes: number): void {
     this.#of(segment).live += bytes;
@@ -63,7 +82,7 @@ export class SegmentSpace {
   retain({ place, freedAt = 0 }: DeletionMarker): void {
     if (place === undefined || !this.has(place.segment)) return;
     const retained = this.#retained.get(place.segment) ?? { bytes: 0, freedAt: 0 };
-    retained.bytes += recordBytes(place.length);
+    retained.bytes += recordSize(place);
     retained.freedAt = Math.max(retained.freedAt, freedAt);
     this.#retained.set(place.segment, retained);
   }
@@ -72,7 +91,7 @@ export class SegmentSpace {
   drop({ place }: DeletionMarker): void {
     const retained = place && this.#retained.get(place.segment);
     if (place === undefined || retained === undefined) return;
-    retained.bytes -= recordBytes(place.length);
+    retained.bytes -= recordSize(place);
     if (retained.bytes <= 0) this.#retained.delete(place.segment);
   }
 

@@ -2,13 +2,23 @@
 import type { FileHandle } from 'node:fs/promises';
 import { type ChunkId, HoldfastError, isShortage } from '@holdfast/protocol';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
-import { encodeHead, RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
+import {
+  encodeHead,
+  RECORD_ALIGNMENT,
+  type RecordHead,
+  recordBytes,
+  recordSize,
+} from './record.ts';
 import type { SegmentFiles } from './segment-files.ts';
+import type { CopyNotes } from './tiers/heat.ts';
 
 /** A record to append. */
 export interface NewRecord {
   readonly head: RecordHead;
+  /** As they are stored. */
   readonly bytes: Uint8Array;
+  /** For the index. Absent: those that the chunk has here. */
+  readonly notes?: CopyNotes | undefined;
   /** Of a record that compaction moves: where it was. It is left out when it is there no more. */
   readonly movedFrom?: number;
 }
@@ -186,7 +196,7 @@ export class SegmentWriter {
     if (this.#failure !== undefined) throw this.#failure;
     if (appends.length === 0) return;
     if (this.#isSoiled) await this.#clean();
-    const total = appends.reduce((sum, append) => sum + recordBytes(append.head.length), 0);
+    const total = appends.reduce((sum, append) => sum + recordSize(append.head), 0);
     const isFull = this.#offset > 0 && this.#offset + total > this.#options.segmentBytes;
     if (isFull || this.isAbandoned) await this.#roll();
     const { parts, appended } = layOut(appends, this.#segment, this.#offset);
@@ -307,7 +317,7 @@ function layOut(
     appended.push({ append, segment, offset });
     parts.push(encodeHead(append.head, offset === start));
     if (append.bytes.length > 0) parts.push(append.bytes);
-    const space = recordBytes(append.head.length);
+    const space = recordSize(append.head);
     const padding = space - RECORD_ALIGNMENT - append.bytes.length;
     if (padding > 0) parts.push(ZEROS.subarray(0, padding));
     offset += space;

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import {
   type ChunkId,
+  DISK_CLASSES,
   type Epoch,
   HoldfastError,
   isChunkId,
@@ -41,6 +42,8 @@ const WRITE = shapeOf(
     epoch: EPOCH,
     copies: z.int().min(0).max(255).optional(),
     claim: CLAIM.optional(),
+    /** Of a volume that is pinned, which it can be since feature level 2. */
+    class: z.enum(DISK_CLASSES).optional(),
   }),
 );
 const PLACE = shapeOf(z.strictObject({ chunk: CHUNK }));
@@ -127,6 +130,10 @@ export function serveChunks(
   server.handle('chunk.verify', ['node'], PLACE, async ({ header: { chunk } }) => {
     return { header: { copies: await store.wantedCopies.verified(chunk) } satisfies Verified };
   });
+  server.handle('chunk.used', ['node', 'client'], CHUNKS, async ({ header: { chunks } }) => {
+    await store.tiering?.used(chunks);
+    return { header: {} };
+  });
   server.handle('chunk.space', ['node', 'client'], nothing, async () => ({
     header: await store.space(),
   }));
@@ -164,7 +171,8 @@ function serveWrites(server: WireServer, store: PeerStore, rules: ChunkRules): v
     async ({ header, body, checksums, peer }) => {
       const { chunk, epoch, copies, claim } = header;
       rules.admit({ chunk, epoch, role: peer.role });
-      const write = store.write(chunk, body, copies ?? 0, checksums, claim);
+      const notes = header.class && { class: header.class };
+      const write = store.write(chunk, body, copies ?? 0, checksums, claim, notes);
       underWay.add(write);
       await write.finally(() => underWay.delete(write));
       const hasAmpleSpace = await store.grantReservation(claim?.holder);

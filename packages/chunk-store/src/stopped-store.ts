@@ -1,11 +1,11 @@
 /** Reads chunks from the segment files of a stopped peer, without writing to them. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { readAroundBadSectors } from '@holdfast/durable';
-import { readChecked } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, isWithheld } from '@holdfast/protocol';
-import { decodeGap, decodeHead, RECORD_ALIGNMENT, recordBytes } from './record.ts';
+import { decodeGap, decodeHead, RECORD_ALIGNMENT, recordSize } from './record.ts';
 import { nextRecord } from './scan.ts';
 import { SegmentFiles } from './segment-files.ts';
+import { readPlain } from './stored-bytes.ts';
 
 /** Where the head of a record lies. */
 interface RecordPlace {
@@ -65,7 +65,7 @@ export class StoppedStore {
       const head = decodeHead(bytes);
       if (head?.kind === 'chunk')
         this.#places.set(head.chunk, [{ path, offset }, ...(this.#places.get(head.chunk) ?? [])]);
-      const length = head === undefined ? decodeGap(bytes) : recordBytes(head.length);
+      const length = head === undefined ? decodeGap(bytes) : recordSize(head);
       if (length !== undefined) offset += length;
       else offset = (await nextRecord(file, offset + RECORD_ALIGNMENT, witness)) ?? size;
     }
@@ -89,7 +89,7 @@ async function readAt(
   const bytes = Buffer.alloc(RECORD_ALIGNMENT);
   await file.read(bytes, 0, RECORD_ALIGNMENT, offset);
   const head = decodeHead(bytes);
-  return head && (await readChecked(file, { ...head, offset: offset + RECORD_ALIGNMENT }, range));
+  return head && (await readPlain(file, { ...head, offset }, range));
 }
 
 /** A failing disk must not keep the rest from being read. A shortage or a lack of rights says nothing about the data. */

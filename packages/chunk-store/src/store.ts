@@ -24,7 +24,7 @@ import { isIndexFailure } from './index-failure.ts';
 import { Ledger } from './ledger.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { type ChunkFigures, ChunkMetrics } from './metrics.ts';
-import { RECORD_ALIGNMENT, type RecordHead, recordBytes } from './record.ts';
+import { formOf, RECORD_ALIGNMENT, recordBytes } from './record.ts';
 import { RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
 import { Scrub } from './scrub.ts';
@@ -40,6 +40,7 @@ import {
 } from './segment-writer.ts';
 import type { ReservationClaim } from './space-reservations.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
+import type { CopyNotes } from './tiers/heat.ts';
 import { WantedCopies } from './wanted-copies.ts';
 
 /** A chunk as a listing shows it. `copies` 0: one on every replica of its partition. */
@@ -252,7 +253,7 @@ export class ChunkStore {
    * Stores a chunk (1 … LIMITS.chunkBytesMax bytes, which must not change meanwhile); durable when it
    * resolves. Again with the same bytes: success. `copies`: how many the chunk is to have, 0: one on
    * every replica of its partition. `blocks`: the checksum of each block, when bytes and checksums are known to
-   * belong together. `claim`: it may take space that {@link grantReservation} has set aside.
+   * belong together. `claim`: it may take space that {@link grantReservation} has set aside. `notes`: its first ones.
    * Throws CORRUPT for other bytes under a known id, CHUNK_FREED for one that was deleted, ENOSPC, OVERLOADED, DISK_FAILED, BAD_REQUEST.
    */
   async write(
@@ -261,6 +262,7 @@ export class ChunkStore {
     copies = 0,
     blocks: readonly number[] = blockChecksums(bytes),
     claim?: ReservationClaim,
+    notes?: CopyNotes,
   ): Promise<void> {
     if (!isChunkId(chunk) || bytes.length === 0 || bytes.length > LIMITS.chunkBytesMax) {
       throw new HoldfastError(
@@ -272,7 +274,9 @@ export class ChunkStore {
       throw new HoldfastError('BAD_REQUEST', 'a chunk has 0 to 255 copies');
     const head = { kind: 'chunk' as const, chunk, length: bytes.length, copies, blocks };
     const earlier = this.#writing.get(chunk) ?? Promise.resolve();
-    const write = earlier.catch(() => undefined).then(() => this.#write(head, bytes, claim));
+    const write = earlier
+      .catch(() => undefined)
+      .then(() => this.#write({ head, bytes, notes }, claim));
     this.#writing.set(chunk, write);
     try {
       await write;
@@ -281,11 +285,8 @@ export class ChunkStore {
     }
   }
 
-  async #write(
-    head: RecordHead,
-    bytes: Uint8Array,
-    claim: ReservationClaim | undefined,
-  ): Promise<void> {
+  async #write(record: NewRecord, claim: ReservationClaim | undefined): Promise<void> {
+    const { head, bytes } = record;
     const { chunk, blocks } = head;
     const known = this.#parts.index.get(chunk);
     if (known !== undefined) {
@@ -305,7 +306,7 @@ export class ChunkStore {
     if (this.#deleting.has(chunk) || this.isFreed(chunk))
       throw new HoldfastError('CHUNK_FREED', `chunk ${chunk} was deleted`);
     this.#freeSpace.take(recordBytes(bytes.length), use);
-    await this.#writer.append({ head, bytes });
+    await this.#writer.append(record);
     this.#metrics.writtenBytes.inc(bytes.length);
   }
 
@@ -359,14 +360,14 @@ export class ChunkStore {
     for (const chunk of chunks) await this.#freed.undelete(chunk);
   }
 
-  /** A whole chunk, verified, for another store to take in. Undefined when it is not here, or damaged. */
+  /** A chunk's record as it is stored, verified, for another store to take in. Undefined when it is not here, or damaged. */
   async copyOf(chunk: ChunkId): Promise<NewRecord | undefined> {
     const { index } = this.#parts;
     for (let place = index.get(chunk); place !== undefined; place = index.get(chunk)) {
-      const bytes = await this.#reader.bytes(place, 0, place.length);
-      const { length, copies, blocks } = place;
+      const bytes = await this.#reader.stored(place);
+      const { copies, notes } = place;
       if (bytes !== undefined)
-        return { head: { kind: 'chunk', chunk, length, copies, blocks }, bytes };
+        return { head: { kind: 'chunk', chunk, copies, ...formOf(place) }, bytes, notes };
       if (this.#noteDamage(chunk, place)) break;
     }
     return undefined;
@@ -379,7 +380,19 @@ export class ChunkStore {
   async takeIn(copy: NewRecord): Promise<void> {
     await this.#checkSpace(copy.bytes.length);
     this.#freeSpace.take(recordBytes(copy.bytes.length), {});
+    const isReplacement = this.length(copy.head.chunk) !== undefined;
     await this.#writer.append(copy);
+    if (isReplacement) this.#compaction.soon();
+  }
+
+  /** What the index has of a chunk; undefined when it is not here. */
+  entry(chunk: ChunkId): ChunkPlace | undefined {
+    return this.#parts.index.get(chunk);
+  }
+
+  /** See ChunkIndex.note. */
+  note(...what: Parameters<ChunkIndex['note']>): ReturnType<ChunkIndex['note']> {
+    return this.#parts.index.note(...what);
   }
 
   /** See ChunkIndex.pages. */
@@ -401,10 +414,10 @@ export class ChunkStore {
     return this.digests.total === 0 && this.#writing.size === 0 && this.#writer.pendingBytes === 0;
   }
 
-  /** Where the bytes of a chunk lie now, until compaction moves them; undefined when it is not here. */
+  /** Where the bytes of a chunk lie now, until compaction moves them; undefined when it is not here, or compressed. */
   place(chunk: ChunkId): CopyOnDisk | undefined {
     const place = this.#parts.index.get(chunk);
-    if (place === undefined) return undefined;
+    if (place === undefined || place.packed !== undefined) return undefined;
     const { segment, offset, length, blocks } = place;
     const file = this.#parts.files.path(segment);
     return { file, offset: offset + RECORD_ALIGNMENT, length, blocks };

@@ -6,6 +6,7 @@ import {
   type ChunkId,
   type ClusterMap,
   codeOf,
+  type DiskClass,
   HoldfastError,
   hasEnoughPeers,
   LIMITS,
@@ -44,6 +45,8 @@ export interface CopyPolicy {
   readonly minReplicas: number;
   /** The bytes are durable elsewhere, and will be dropped there. They must not end up on a lone peer: see `lonePeer`. */
   readonly isRewrite?: boolean;
+  /** The disks that are to have them. */
+  readonly class?: DiskClass | 'auto';
 }
 
 /** A chunk's bytes, and their `blockChecksums`. */
@@ -74,6 +77,7 @@ interface Place extends WriteQuorum {
   readonly peers: readonly PeerNumber[];
   /** Copies that the chunk is to have once all is well. */
   readonly copies: number;
+  readonly class: CopyPolicy['class'];
 }
 
 /** Stores chunks on all their replicas at once; enough durable copies make a write. */
@@ -244,7 +248,7 @@ export class ChunkWriter {
    */
   #place(
     map: ClusterMap,
-    { replicas, minReplicas, isRewrite }: CopyPolicy,
+    { replicas, minReplicas, isRewrite, class: diskClass }: CopyPolicy,
     full: ReadonlySet<PeerNumber>,
     { isLastResort = false, isAfterOutage = false } = {},
   ): Place {
@@ -281,6 +285,7 @@ export class ChunkWriter {
       peers: quorum.isEnough(best.up) && !isAfterOutage ? best.up : best.row,
       ...quorum,
       copies: replicas,
+      class: diskClass,
     };
   }
 
@@ -327,7 +332,8 @@ export class ChunkWriter {
     const mayGoOn = Promise.withResolvers<boolean>();
     this.#neededMax = Math.max(this.#neededMax, needed);
     this.#unfinishedBytes += bytes.length;
-    const asked = { chunk, copies: place.copies, ...this.#claim(usesReservation) };
+    const pin = place.class !== undefined && place.class !== 'auto' && { class: place.class };
+    const asked = { chunk, copies: place.copies, ...pin, ...this.#claim(usesReservation) };
     const durable: PeerNumber[] = [];
     let left = peers;
     const failures: unknown[] = [];
@@ -411,7 +417,13 @@ function placeOf(map: ClusterMap, policy: CopyPolicy, chunk: ChunkId): Place {
   const row = placementOf(map, partitionOf(chunk)).replicas.slice(0, replicas);
   const up = row.filter((peer) => map.peers.some((n) => n.number === peer && n.state === 'up'));
   const quorum = writeQuorum(map, minReplicas, row, isRewrite);
-  return { chunk, peers: quorum.isEnough(up) ? up : row, ...quorum, copies: replicas };
+  return {
+    chunk,
+    peers: quorum.isEnough(up) ? up : row,
+    ...quorum,
+    copies: replicas,
+    class: policy.class,
+  };
 }
 
 /** The failure of a write: a refusal that none of the peers will take back, else an outage. */

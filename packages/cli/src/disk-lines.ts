@@ -1,5 +1,11 @@
-/** The table of disks, for `disk ls` and `status`. */
-import { bytesText, type DiskReport, isDiskOut } from '@holdfast/protocol';
+/** Says where bytes lie: on which disks, and in which tiers. */
+import {
+  bytesText,
+  type DiskReport,
+  isDiskOut,
+  type TierBytes,
+  type VolumePolicy,
+} from '@holdfast/protocol';
 import { table } from './output.ts';
 
 interface HostWithDisks {
@@ -15,16 +21,34 @@ export function disksOf(hosts: readonly HostWithDisks[]): (DiskReport & { host: 
 /** One line for each disk. */
 export function diskLines(hosts: readonly HostWithDisks[]): string[] {
   return table(
-    ['HOST', 'DISK', 'CLASS', 'STATE', 'USED', 'FREE', 'OF', ''],
+    ['HOST', 'DISK', 'CLASS', 'STATE', 'USED', 'SAVED', 'FREE', 'OF', ''],
     disksOf(hosts).map((disk) => [
       disk.host,
       disk.path,
       disk.class,
       disk.state,
-      ...[disk.usedBytes, disk.freeBytes, disk.totalBytes].map((bytes) =>
+      ...[disk.usedBytes, disk.savedBytes, disk.freeBytes, disk.totalBytes].map((bytes) =>
         isDiskOut(disk) ? '-' : bytesText(bytes),
       ),
       disk.problem ?? '',
     ]),
   );
+}
+
+/** For people: '3 GiB on ssd, 1 GiB on hdd; compression saves 2 GiB'. */
+export function tiersText({ ssd, hdd, saved }: TierBytes): string {
+  return `${bytesText(ssd)} on ssd, ${bytesText(hdd)} on hdd; compression saves ${bytesText(saved)}`;
+}
+
+/** Names of the hosts that have no disk of the class that a volume is pinned to. They use what they have. */
+export function hostsWithout(
+  pin: VolumePolicy['class'],
+  hosts: readonly (HostWithDisks & { readonly weight: number })[],
+): string[] {
+  if (pin === undefined || pin === 'auto') return [];
+  const lacks = (disks: readonly DiskReport[]) =>
+    !disks.some((disk) => disk.class === pin && disk.state === 'up');
+  return hosts
+    .filter(({ disks, weight }) => weight > 0 && disks !== undefined && lacks(disks))
+    .map(({ name }) => name);
 }

@@ -2,7 +2,13 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ChunkReader, ChunkWriter, memoryForSegment, SegmentCache } from '@holdfast/chunks';
+import {
+  ChunkReader,
+  ChunkWriter,
+  memoryForSegment,
+  ReadReports,
+  SegmentCache,
+} from '@holdfast/chunks';
 import { budgeted } from '@holdfast/memory/budget';
 import { emptyWhenIdle } from '@holdfast/memory/idle';
 import {
@@ -133,6 +139,7 @@ export class ClusterClient {
   readonly snapshots: Snapshots;
   readonly repositories: Repositories;
   readonly jobs: BackupRuns;
+  readonly #reads: ReadReports;
   readonly #options: ClusterClientOptions;
   /** The voters of each shard, kept until the map changes: each `fsync` asks for them. */
   readonly #voters = new Map<ShardId, { map: ClusterMap; peers: readonly PeerNumber[] }>();
@@ -144,6 +151,7 @@ export class ClusterClient {
 
   private constructor(cluster: Cluster, options: ClusterClientOptions) {
     this.cluster = cluster;
+    this.#reads = new ReadReports(cluster);
     this.volumes = new Volumes(cluster);
     this.repositories = new Repositories(cluster);
     this.jobs = new BackupRuns(cluster);
@@ -309,6 +317,8 @@ export class ClusterClient {
       directory: journalDirectory && join(journalDirectory, 'dirty'),
       writer,
       source,
+      // Only a mount has a journal. Backups and exports must not make data warm.
+      onRead: journalDirectory === undefined ? undefined : (chunk) => this.#reads.note(chunk),
       isWriteBack: ({ number }) => volumes.get(number)?.delegation.isWritable === true,
       policyOf: (volume) => records.recentPolicy(volume) ?? records.policyOf(volume),
       notes: log.chunkNotes,
@@ -431,6 +441,7 @@ export class ClusterClient {
   /** Ends the session and every connection. */
   async close(): Promise<void> {
     this.#certificate?.close();
+    this.#reads.close();
     await this.#files?.volumes.close();
     this.#files?.snapshotNumbers.close();
     this.#stopEmptying?.();
@@ -440,6 +451,7 @@ export class ClusterClient {
   /** Closes the connections, but leaves the session to the journal's next process. */
   async abandon(): Promise<void> {
     this.#certificate?.close();
+    this.#reads.close();
     this.#files?.volumes.abandon();
     this.#files?.snapshotNumbers.close();
     this.#stopEmptying?.();

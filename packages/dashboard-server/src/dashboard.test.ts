@@ -145,6 +145,7 @@ describe('every route', () => {
         'GET /v1/volumes',
         'GET /v1/volumes/{name}',
         'GET /v1/volumes/{name}/snapshots',
+        'GET /v1/volumes/{name}/tiers',
         'GET /v1/what-if',
       ].sort(),
     );

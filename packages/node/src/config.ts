@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { TIER_LIMITS } from '@holdfast/chunk-store/tier-limits';
 import { HoldfastError, parseDuration, parseSize } from '@holdfast/protocol';
 import { REPAIR_DEFAULTS } from '@holdfast/repair/limits';
 import { checkOwnAddress, DEFAULT_PORT, splitAddress } from '@holdfast/rpc';
@@ -80,6 +81,12 @@ const KEYS = {
   'orphan-age': duration(1_000, 30 * 86_400_000).describe(
     'time after which chunks that nothing names are freed',
   ),
+  'warm-after': duration(1_000, 3_600_000).describe(
+    'time after which a second read of data moves it to an SSD',
+  ),
+  'compress-after': duration(1_000, 3_660 * 86_400_000).describe(
+    'time after which data that was not read twice is compressed',
+  ),
 } as const;
 
 const SCHEMA = z.strictObject(KEYS).partial();
@@ -136,6 +143,8 @@ export interface PeerConfig {
   /** Infinity: no limit. */
   readonly repairBytesPerSecond: number;
   readonly orphanAgeMs: number;
+  readonly warmAfterMs: number;
+  readonly compressAfterMs: number;
   readonly adminSocket: string;
 }
 
@@ -179,6 +188,8 @@ function complete(given: z.infer<typeof SCHEMA>): PeerConfig {
     repairBytesPerSecond:
       (given['repair-rate'] ?? REPAIR_DEFAULTS.bytesPerSecond) || Number.POSITIVE_INFINITY,
     orphanAgeMs: given['orphan-age'] ?? 86_400_000,
+    warmAfterMs: given['warm-after'] ?? TIER_LIMITS.warmAfterMs,
+    compressAfterMs: given['compress-after'] ?? TIER_LIMITS.compressAfterMs,
     adminSocket: join(dataDirectory, DATA_NAMES.adminSocket),
   };
 }

@@ -299,6 +299,7 @@ async function serve(
   await openShards(core);
   await listenWire(core);
   repair.start();
+  startAll(teardown, { wishes: chunks.wishes });
   const discovery = beginDiscovery(core);
   heartbeat = beginHeartbeat(core, { liveness, discovery, store });
   void watchOwnReach(core, core.leadership.reach);

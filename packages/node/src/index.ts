@@ -17,6 +17,7 @@ export { createLog, type EventFields, type Log } from './process/log.ts';
 export type { RecoveryReport } from './recovery/report.ts';
 export type { DividedSpace, SpaceBreakdown, SpaceParts } from './space/breakdown.ts';
 export type { UsedVolume } from './space/space-survey.ts';
+export type { VolumeTierBytes } from './space/volume-tiers.ts';
 export { startPeer } from './start.ts';
 export type { HostPart } from './status/host-parts.ts';
 export type { ShardStatus } from './status/peer-answer.ts';

@@ -6,6 +6,7 @@ import {
   type DiskReport,
   type Epoch,
   HoldfastError,
+  levelOf,
   type PeerNumber,
   ROOT_VOLUME,
   type ShardId,
@@ -39,6 +40,7 @@ import type { Teardown } from './process/teardown.ts';
 import { ChunkCollector } from './shards/gc/chunk-collector.ts';
 import { type AskReplica, askReplicas, knownToAny } from './shards/gc/replica-answers.ts';
 import { HostEncryption } from './space/host-encryption.ts';
+import { VolumeWishes } from './space/volume-wishes.ts';
 
 /** What of a peer its chunks need. */
 export interface ChunkParts {
@@ -51,6 +53,8 @@ export interface ChunkParts {
     readonly repairIntervalMs: number;
     readonly repairBytesPerSecond: number;
     readonly orphanAgeMs: number;
+    readonly warmAfterMs: number;
+    readonly compressAfterMs: number;
   };
   readonly map: MapCache;
   readonly incarnation: Incarnation;
@@ -72,6 +76,7 @@ interface OpenChunks {
   readonly repair: Repair;
   readonly orphans: Orphans;
   readonly copies: ChangedCopies;
+  readonly wishes: VolumeWishes;
   readonly findAbsent: FindAbsentData;
   readonly fsckParts: FsckParts;
   readonly encryption: HostEncryption;
@@ -96,6 +101,9 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     owner: { clusterId: parts.identity.clusterId, peer: self },
     registry: metrics,
     ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
+    warmAfterMs: config.warmAfterMs,
+    compressAfterMs: config.compressAfterMs,
+    isAllowed: () => levelOf(map.current) >= 2,
     beforeLoss: (chunks) => freedChunkReview.beforeLoss(chunks),
     onFreedRead: (chunk) => freedChunkReview.wasRead(chunk),
     // The next start makes it anew from the segments.
@@ -146,6 +154,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     repair,
     orphans: searchOrphans(parts, store),
     copies: followCopies(parts, store, repair),
+    wishes: new VolumeWishes({ ...parts, tiering: store.tiering }),
     findAbsent: absentDataFinder(fsckParts),
     fsckParts,
     encryption,

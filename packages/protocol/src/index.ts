@@ -15,6 +15,8 @@ export {
   type DiskReport,
   type DiskState,
   isDiskOut,
+  sumOfTiers,
+  type TierBytes,
 } from './cluster/disks.ts';
 export * from './cluster/peer-holdings.ts';
 export * from './cluster/recovery.ts';

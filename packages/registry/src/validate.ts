@@ -77,6 +77,7 @@ const policy = fieldsOf<VolumePolicy>({
   minReplicas: option('minReplicas'),
   access: option('access'),
   consistency: FIELD_CHECKS.since(2, option('consistency')),
+  class: FIELD_CHECKS.since(2, option('class')),
   trashMs: option('trashMs'),
   uid: option('uid'),
   gid: option('gid'),

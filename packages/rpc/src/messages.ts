@@ -30,6 +30,7 @@ export const RPC = {
   replica: '/holdfast.v1.Shards/Replica',
   figures: '/holdfast.v1.Shards/Figures',
   disk: '/holdfast.v1.Shards/Disk',
+  tiers: '/holdfast.v1.Shards/Tiers',
   shards: '/holdfast.v1.Shards/Status',
   digests: '/holdfast.v1.Shards/Digests',
   report: '/holdfast.v1.History/Report',

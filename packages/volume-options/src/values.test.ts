@@ -18,6 +18,7 @@ const WRITTEN: Readonly<Record<PolicyKey, readonly [string, unknown]>> = {
   minReplicas: ['1', 1],
   access: ['single', 'single'],
   consistency: ['close-to-open', 'close-to-open'],
+  class: ['hdd', 'hdd'],
   trashMs: ['0', 0],
   uid: ['0', 0],
   gid: ['999', 999],
@@ -60,7 +61,9 @@ describe('an option of a volume', () => {
 
   it('is shown to people as they would write it', () => {
     const shown = POLICY_KEYS.map((key) => valueText(key, DEFAULT_POLICY[key])).join(' ');
-    expect(shown).toBe('file none none 3 2 many strict 1w 0 0 0755 none none none none none all');
+    expect(shown).toBe(
+      'file none none 3 2 many strict auto 1w 0 0 0755 none none none none none all',
+    );
     expect(valueText('backupSchedule', '0 0 * * *')).toBe("'0 0 * * *'");
     expect(valueText('backupPeriodMs', 86_400_000)).toBe('1d');
   });

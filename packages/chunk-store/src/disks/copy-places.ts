@@ -1,13 +1,20 @@
 /** Finds the disk that has a chunk, chooses one for a new copy, and moves copies between disks. */
 import type { ChunkId, DiskClass } from '@holdfast/protocol';
 import { recordBytes } from '../record.ts';
+import type { NewRecord } from '../segment-writer.ts';
+import { pack, unpack } from '../stored-bytes.ts';
 import { ChunkTurns } from './chunk-turns.ts';
 import type { Disk, OpenDisk } from './disk.ts';
 import type { Disks } from './disks.ts';
 
+/** How the bytes of a copy are stored. */
+export type CopyForm = 'plain' | 'compressed';
+
 /** Where the copies of a peer lie. At each moment of a move, and after a crash at any, some disk has the chunk. */
 export class CopyPlaces {
   readonly turns = new ChunkTurns();
+  /** Chunks that have arrived on a disk, and whose departure from the other is not written yet. */
+  readonly doubled = new Set<ChunkId>();
   readonly #disks: Disks;
   readonly #listings = new Set<Promise<unknown>>();
 
@@ -56,14 +63,23 @@ export class CopyPlaces {
 
   /**
    * Moves a copy: reads and checks it, makes it durable on `to`, and only then writes its departure on `from`, unless that
-   * disk is out. Resolves to the bytes of the chunk; 0 if it is gone or damaged. Throws as ChunkStore.write.
+   * disk is out. On the same disk, the new record replaces the old. It keeps its form unless `form` is given; what does
+   * not shrink stays plain. Resolves to the bytes of the chunk; 0 if it is gone or damaged. Throws as ChunkStore.write.
    */
-  move(chunk: ChunkId, from: Disk, to: OpenDisk): Promise<number> {
+  move(chunk: ChunkId, from: Disk, to: OpenDisk, form?: CopyForm): Promise<number> {
     return this.turns.run([chunk], async () => {
-      const copy = await from.run((store) => store.copyOf(chunk));
-      if (copy === undefined) return 0;
+      const found = await from.run((store) => store.copyOf(chunk));
+      if (found === undefined) return 0;
+      const copy = await inForm(found, form);
+      if (to === from && copy.bytes === found.bytes) {
+        await to.store.note([chunk], (notes) => ({ ...notes, ...copy.notes }));
+        return copy.head.length;
+      }
       await to.run((store) => store.takeIn(copy));
+      if (to === from) return copy.head.length;
+      this.doubled.add(chunk);
       await this.#depart(chunk, from, to);
+      this.doubled.delete(chunk);
       return copy.head.length;
     });
   }
@@ -103,4 +119,17 @@ export class CopyPlaces {
     if (from.problem === undefined && kept.problem === undefined)
       await from.run((store) => store.release([chunk]));
   }
+}
+
+/** The same record, perhaps with new notes, if it has that form or cannot get it. */
+async function inForm(copy: NewRecord, form: CopyForm | undefined): Promise<NewRecord> {
+  const { packed, ...plainHead } = copy.head;
+  if (form === 'plain' && packed !== undefined) {
+    const bytes = unpack(copy.bytes, copy.head);
+    return bytes === undefined ? copy : { ...copy, head: plainHead, bytes };
+  }
+  if (form !== 'compressed' || packed !== undefined || copy.notes?.isIncompressible) return copy;
+  const smaller = await pack(copy.bytes, copy.head);
+  if (smaller === undefined) return { ...copy, notes: { ...copy.notes, isIncompressible: true } };
+  return { ...copy, head: { ...plainHead, packed: smaller.packed }, bytes: smaller.bytes };
 }

@@ -3,7 +3,6 @@ import {
   type ChunkId,
   type CopyOnDisk,
   codeOf,
-  type DiskClass,
   type DiskReport,
   HoldfastError,
   type PartitionId,
@@ -14,7 +13,9 @@ import type { StoreDisk, StoreSpace } from '../free-space.ts';
 import type { PeerStore } from '../peer-store.ts';
 import type { ReservationClaim } from '../space-reservations.ts';
 import type { ChunkStore, ListedChunk } from '../store.ts';
+import type { CopyNotes } from '../tiers/heat.ts';
 import { Mover, type MoverOptions } from '../tiers/mover.ts';
+import type { Tiering } from '../tiers/tiering.ts';
 import { CopyPlaces } from './copy-places.ts';
 import { type Disk, reportOf } from './disk.ts';
 import { Disks, type DisksOptions } from './disks.ts';
@@ -65,23 +66,27 @@ export class DiskSet implements PeerStore {
     return this.disks.members.length < this.disks.all.length;
   }
 
-  /** A new chunk goes to the disk of class `wanted` with the most space, or else to any that has space. */
+  get tiering(): Tiering {
+    return this.mover.tiering;
+  }
+
+  /** A new chunk goes to the SSD with the most space, unless its notes ask for an HDD; or else to any disk that has space. */
   write(
     chunk: ChunkId,
     bytes: Uint8Array,
     copies?: number,
     blocks?: readonly number[],
     claim?: ReservationClaim,
+    notes?: CopyNotes,
   ): Promise<void> {
     return this.#places.turns.run([chunk], async () => {
       const { all, home } = this.disks;
-      const write = (store: ChunkStore) => store.write(chunk, bytes, copies, blocks, claim);
+      const write = (store: ChunkStore) => store.write(chunk, bytes, copies, blocks, claim, notes);
       if (all.length === 1 && !home.settings.isDraining) return write(home.store);
       const holder = this.#places.holderOf(chunk);
       if (holder !== undefined && (await unlessOut(holder, write))) return;
       if (this.isFreed(chunk)) throw new HoldfastError('CHUNK_FREED', `chunk ${chunk} was deleted`);
-      const wanted: DiskClass = 'ssd';
-      for (const disk of this.#places.targets(wanted, bytes.length)) {
+      for (const disk of this.#places.targets(notes?.class ?? 'ssd', bytes.length)) {
         if (await unlessOut(disk, write).catch(unlessFull)) return;
       }
       throw this.#noSpace();

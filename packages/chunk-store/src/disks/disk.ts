@@ -52,8 +52,16 @@ export function reportOf(disk: Disk): DiskReport {
   const failure = store?.failure && { state: 'failed' as const, message: store.failure.message };
   const { state, message } = problem ?? failure ?? {};
   if (state !== undefined && message !== undefined)
-    return { ...named, state, problem: message, totalBytes: 0, freeBytes: 0, usedBytes: 0 };
-  const { freeBytes = 0, liveBytes = 0, deadBytes = 0 } = store?.lastDisk ?? {};
+    return {
+      ...named,
+      state,
+      problem: message,
+      totalBytes: 0,
+      freeBytes: 0,
+      usedBytes: 0,
+      savedBytes: 0,
+    };
+  const { freeBytes = 0, liveBytes = 0, deadBytes = 0, savedBytes = 0 } = store?.lastDisk ?? {};
   const isDrained = disk instanceof HomeDisk && disk.store.digests.total === 0;
   return {
     ...named,
@@ -61,5 +69,6 @@ export function reportOf(disk: Disk): DiskReport {
     totalBytes: store?.lastSpace.totalBytes ?? 0,
     freeBytes: freeBytes + deadBytes,
     usedBytes: liveBytes,
+    savedBytes,
   };
 }

@@ -7,20 +7,26 @@ import type { Disks } from '../disks/disks.ts';
 import { CHUNK_STORE_LIMITS } from '../limits.ts';
 import type { ChunkStoreOptions } from '../store-options.ts';
 import { TIER_LIMITS } from './limits.ts';
+import { Pace } from './pace.ts';
+import { Tiering, type TieringOptions } from './tiering.ts';
 
 /** What the mover is told. */
-export interface MoverOptions extends Pick<ChunkStoreOptions, 'moveBytesPerSecond' | 'beforeLoss'> {
+export interface MoverOptions
+  extends TieringOptions,
+    Pick<ChunkStoreOptions, 'moveBytesPerSecond'> {
   /** Told of work that has failed, and will be tried again. */
   readonly onMoveError?: (error: unknown) => void;
 }
 
 /** Works in rounds, at the rate of compaction. It keeps no record: after a restart it finds its work again. */
 export class Mover {
+  readonly tiering: Tiering;
   readonly #disks: Disks;
+  readonly #pace: Pace;
   readonly #places: CopyPlaces;
   readonly #options: MoverOptions;
   readonly #stop = new AbortController();
-  /** Disks that were opened or have failed since the last round, or on which a move was cut short. */
+  /** Disks that were opened or have failed since the last round. */
   readonly #unchecked: Set<Disk>;
   readonly #obstacles = new WeakMap<Disk, string>();
   #wake = new AbortController();
@@ -30,6 +36,9 @@ export class Mover {
     this.#disks = disks;
     this.#places = places;
     this.#options = options;
+    const { moveBytesPerSecond = CHUNK_STORE_LIMITS.moveBytesPerSecond } = options;
+    this.#pace = new Pace(moveBytesPerSecond, this.#stop.signal);
+    this.tiering = new Tiering(disks, places, this.#pace, options);
     this.#unchecked = new Set(disks.all.slice(1));
   }
 
@@ -67,20 +76,31 @@ export class Mover {
 
   /** Does what is due now. Never rejects. */
   async round(): Promise<void> {
-    const { onMoveError } = this.#options;
+    const { onMoveError = () => {} } = this.#options;
+    await this.#endMoves().catch(onMoveError);
     const unchecked = [...this.#unchecked];
     this.#unchecked.clear();
     for (const disk of unchecked) {
       await this.#check(disk).catch((error: unknown) => {
         this.#unchecked.add(disk);
-        onMoveError?.(error);
+        onMoveError(error);
       });
     }
     for (const disk of this.#disks.members.filter(({ settings }) => settings.isDraining)) {
       await this.#drain(disk).catch((error: unknown) => {
         this.#obstacles.set(disk, describeFailure(error));
-        onMoveError?.(error);
+        onMoveError(error);
       });
+    }
+    await this.tiering.balance().catch(onMoveError);
+    await this.tiering.survey().catch(onMoveError);
+  }
+
+  /** Those whose departure could not be written. */
+  async #endMoves(): Promise<void> {
+    for (const chunk of this.#places.doubled) {
+      await this.#places.keepOne(chunk);
+      this.#places.doubled.delete(chunk);
     }
   }
 
@@ -119,12 +139,7 @@ export class Mover {
     const [to] = this.#places.targets(from.settings.class, length);
     if (to === undefined)
       throw new HoldfastError('ENOSPC', 'no other disk of this host takes data');
-    try {
-      return await this.#places.move(chunk, from, to);
-    } catch (error) {
-      if (to.store.length(chunk) !== undefined) this.#unchecked.add(to);
-      throw error;
-    }
+    return this.#places.move(chunk, from, to);
   }
 
   /** `work` resolves to the bytes that it has moved. */
@@ -132,21 +147,7 @@ export class Mover {
     const { store, problem } = disk;
     for await (const page of store?.pages() ?? []) {
       if (this.#stop.signal.aborted || disk.problem !== problem) return;
-      await this.#paced(page, ([chunk]) => work(chunk));
-    }
-  }
-
-  /** Throws the first failure, when the moves beside it have ended. */
-  async #paced<T>(items: readonly T[], work: (item: T) => Promise<number>): Promise<void> {
-    const { moveBytesPerSecond = CHUNK_STORE_LIMITS.moveBytesPerSecond } = this.#options;
-    const { signal } = this.#stop;
-    for (let at = 0; at < items.length && !signal.aborted; at += TIER_LIMITS.chunksInFlight) {
-      const beganMs = performance.now();
-      const moves = items.slice(at, at + TIER_LIMITS.chunksInFlight).map(work);
-      await Promise.allSettled(moves);
-      const bytes = (await Promise.all(moves)).reduce((sum, one) => sum + one, 0);
-      const restMs = (bytes / moveBytesPerSecond) * 1000 - (performance.now() - beganMs);
-      if (restMs > 0) await pause(restMs, signal);
+      await this.#pace.each(page, ([chunk]) => work(chunk));
     }
   }
 }

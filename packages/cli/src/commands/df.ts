@@ -2,6 +2,7 @@ import type { DividedSpace, SpaceBreakdown, SpaceParts } from '@holdfast/node';
 import { bytesText, countText, durationText } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { tiersText } from '../disk-lines.ts';
 import { table } from '../output.ts';
 
 type Part = keyof SpaceParts;
@@ -59,6 +60,8 @@ export function spaceLines(space: SpaceBreakdown, isAll: boolean, nowMs: number)
       ],
     ),
     '',
+    `all copies: ${tiersText(space.tiers)}`,
+    '',
     ...partsTable(
       'HOST',
       PARTS,
@@ -96,7 +99,7 @@ function partsTable(
 }
 
 /** What the figures leave out. */
-function notes({ hosts, volumes, countedAt }: SpaceBreakdown, nowMs: number): string[] {
+function notes({ hosts, volumes, countedAt, tiers }: SpaceBreakdown, nowMs: number): string[] {
   const silent = hosts.filter(({ space }) => space === undefined).map(({ name }) => name);
   const uncounted = volumes.filter(({ space }) => space === undefined).length;
   const ageMs = countedAt === undefined ? 0 : nowMs - Date.parse(countedAt);
@@ -105,6 +108,7 @@ function notes({ hosts, volumes, countedAt }: SpaceBreakdown, nowMs: number): st
     ...(uncounted > 0
       ? [`unexplained until counted: ${countText(uncounted, 'volume')}; ask again in a while`]
       : []),
+    ...(tiers.saved > 0 ? ['the figures of volumes are those before compression'] : []),
     ...(ageMs >= OLD_MS ? [`the volumes were counted ${durationText(ageMs)} ago`] : []),
   ];
   return lines.length === 0 ? [] : ['', ...lines];

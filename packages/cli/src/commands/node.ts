@@ -28,6 +28,8 @@ const FLAGS = {
     'bytes per second that repair copies at most (default: 100M; 0: no limit)',
   '--orphan-age <duration>':
     'time after which chunks of writes that were given up are freed (default: 1d)',
+  '--warm-after <duration>': 'time after which a second read moves data to an SSD (default: 2m)',
+  '--compress-after <duration>': 'time after which cold data is compressed (default: 7d)',
   '--seeds <host[:port],...>': 'where to look for peers when the known addresses do not answer',
   '--no-discovery': 'do not use kad-dht; find peers only by the addresses on disk',
 } as const;

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { staleFilesOf, staleFilesText } from '@holdfast/fuse-mount/stale-files';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
-import type { ClusterStatus, UsedVolume } from '@holdfast/node';
+import type { ClusterStatus, UsedVolume, VolumeTierBytes } from '@holdfast/node';
 import {
   askAnew,
   backupSourceText,
@@ -22,6 +22,7 @@ import {
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { hostsWithout, tiersText } from '../disk-lines.ts';
 import { type Completeness, completenessOf, withCompleteness } from '../incomplete-volume.ts';
 import { activityFacts, type VolumeActivity, volumeActivities } from '../load-lines.ts';
 import { table } from '../output.ts';
@@ -114,7 +115,7 @@ function addInspect(volume: Command): void {
         isMeasured: true,
         onProgress: (line) => output.progress(line),
       });
-      const { copyChanges } = await admin<ClusterStatus>('GET', '/v1/status');
+      const { copyChanges, nodes } = await admin<ClusterStatus>('GET', '/v1/status');
       const copying = copyChanges.find(({ volume: changed }) => changed === name);
       const { number } = found;
       const voidFiles = staleFilesOf(mountsDirectory(), resolve(dataDirectory), number);
@@ -125,7 +126,10 @@ function addInspect(volume: Command): void {
           ? (await admin<{ files: SharedMemoryUse[] }>('GET', `${path}/shared-memory`)).files
           : [];
       const activity = (await volumeActivities(admin))(name);
+      // A peer of an earlier build has no such route.
+      const tiers = await admin<VolumeTierBytes>('GET', `${path}/tiers`).catch(() => undefined);
       const all = {
+        tiers,
         ...found,
         ...activity,
         ...completeness,
@@ -136,6 +140,7 @@ function addInspect(volume: Command): void {
       };
       output.result(all, () => [
         ...describe(found, completeness, activity),
+        ...tierLines(tiers, hostsWithout(found.policy.class, nodes)),
         ...(copying === undefined ? [] : [copyingText(copying)]),
         ...(voidFiles === 0
           ? []
@@ -147,6 +152,17 @@ function addInspect(volume: Command): void {
         ...snapshotLines(snapshots),
       ]);
     });
+}
+
+/** Where its bytes lie. `lacking`: the hosts without the class that it asks for. */
+function tierLines(tiers: VolumeTierBytes | undefined, lacking: readonly string[]): string[] {
+  if (tiers === undefined) return [];
+  const parts = [
+    tiersText(tiers),
+    ...(tiers.uncounted.length > 0 ? [`not counted yet: ${tiers.uncounted.join(', ')}`] : []),
+    ...(lacking.length > 0 ? [`no disk of its class on ${lacking.join(', ')}`] : []),
+  ];
+  return [`${'all copies:'.padEnd(FACT_COLUMNS)}${parts.join('; ')}`];
 }
 
 /** How far its data is from the number of copies that it is to have. */

@@ -422,6 +422,71 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/volumes/{name}/tiers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Where a volume's bytes lie. What a clone shares counts for its origin */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            /** @description bytes that all copies take on SSDs */
+                            ssd: number;
+                            /** @description likewise on HDDs */
+                            hdd: number;
+                            /** @description bytes that they would take more without compression */
+                            saved: number;
+                            /** @description hosts that do not answer, or are still counting */
+                            readonly uncounted: string[];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/level": {
         parameters: {
             query?: never;
@@ -1421,6 +1486,11 @@ export interface paths {
                              * @enum {string}
                              */
                             consistency?: "strict" | "close-to-open";
+                            /**
+                             * @description which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs
+                             * @enum {string}
+                             */
+                            class?: "auto" | "ssd" | "hdd";
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
                             /** @description owner of the volume's root */
@@ -1633,6 +1703,11 @@ export interface paths {
                              * @enum {string}
                              */
                             consistency?: "strict" | "close-to-open";
+                            /**
+                             * @description which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs
+                             * @enum {string}
+                             */
+                            class?: "auto" | "ssd" | "hdd";
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
                             /** @description owner of the volume's root */
@@ -4250,6 +4325,8 @@ export interface components {
             freeBytes: number;
             /** @description by chunks that are in use */
             usedBytes: number;
+            /** @description by compression */
+            savedBytes: number;
         };
         PartInput: {
             /** @description such as mount or volume-driver */
@@ -4537,6 +4614,11 @@ export interface components {
                  * @enum {string}
                  */
                 consistency?: "strict" | "close-to-open";
+                /**
+                 * @description which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs
+                 * @enum {string}
+                 */
+                class?: "auto" | "ssd" | "hdd";
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
                 /** @description owner of the volume's root */
@@ -4633,6 +4715,11 @@ export interface components {
                      * @enum {string}
                      */
                     consistency?: "strict" | "close-to-open";
+                    /**
+                     * @description which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs
+                     * @enum {string}
+                     */
+                    class?: "auto" | "ssd" | "hdd";
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
                     /** @description owner of the volume's root */
@@ -5028,11 +5115,20 @@ export interface components {
             totalBytes: number;
             parts: components["schemas"]["SpacePartsInput"];
         };
+        TierBytesInput: {
+            /** @description bytes that all copies take on SSDs */
+            ssd: number;
+            /** @description likewise on HDDs */
+            hdd: number;
+            /** @description bytes that they would take more without compression */
+            saved: number;
+        };
         /** @description the disks of all hosts that answer */
         SpaceInput: {
             /** @description the sum of the parts */
             totalBytes: number;
             parts: components["schemas"]["SpacePartsInput"];
+            tiers: components["schemas"]["TierBytesInput"];
             readonly hosts: {
                 number: number;
                 name: string;
@@ -5046,7 +5142,7 @@ export interface components {
                 /** @enum {string} */
                 state: "creating" | "ready" | "trashed" | "removing";
                 copies: number;
-                /** @description what its chunks take on all disks; absent until they are counted */
+                /** @description what its chunks take on all disks before compression; absent until they are counted */
                 space?: components["schemas"]["DividedSpaceInput"];
             }[];
             /** @description ISO 8601: when the oldest count of chunks began */
@@ -5249,6 +5345,8 @@ export interface components {
             freeBytes: number;
             /** @description by chunks that are in use */
             usedBytes: number;
+            /** @description by compression */
+            savedBytes: number;
         };
         Part: {
             /** @description such as mount or volume-driver */
@@ -5536,6 +5634,11 @@ export interface components {
                  * @enum {string}
                  */
                 consistency?: "strict" | "close-to-open";
+                /**
+                 * @description which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs
+                 * @enum {string}
+                 */
+                class?: "auto" | "ssd" | "hdd";
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
                 /** @description owner of the volume's root */
@@ -5632,6 +5735,11 @@ export interface components {
                      * @enum {string}
                      */
                     consistency?: "strict" | "close-to-open";
+                    /**
+                     * @description which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs
+                     * @enum {string}
+                     */
+                    class?: "auto" | "ssd" | "hdd";
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
                     /** @description owner of the volume's root */
@@ -6027,11 +6135,20 @@ export interface components {
             totalBytes: number;
             parts: components["schemas"]["SpaceParts"];
         };
+        TierBytes: {
+            /** @description bytes that all copies take on SSDs */
+            ssd: number;
+            /** @description likewise on HDDs */
+            hdd: number;
+            /** @description bytes that they would take more without compression */
+            saved: number;
+        };
         /** @description the disks of all hosts that answer */
         Space: {
             /** @description the sum of the parts */
             totalBytes: number;
             parts: components["schemas"]["SpaceParts"];
+            tiers: components["schemas"]["TierBytes"];
             readonly hosts: {
                 number: number;
                 name: string;
@@ -6045,7 +6162,7 @@ export interface components {
                 /** @enum {string} */
                 state: "creating" | "ready" | "trashed" | "removing";
                 copies: number;
-                /** @description what its chunks take on all disks; absent until they are counted */
+                /** @description what its chunks take on all disks before compression; absent until they are counted */
                 space?: components["schemas"]["DividedSpace"];
             }[];
             /** @description ISO 8601: when the oldest count of chunks began */

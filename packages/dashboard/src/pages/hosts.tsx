@@ -8,6 +8,7 @@ import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { DiskTable } from '../parts/disks.tsx';
 import { HOST_TONES } from '../parts/health.ts';
 import { daysText, HostSpace } from '../parts/host-space.tsx';
 import { Loaded, Page, Problem } from '../parts/layout.tsx';
@@ -140,6 +141,7 @@ export function HostsPage() {
                 empty={null}
               />
             </div>
+            <DiskTable hosts={status.nodes} />
             <LoadCharts
               title={`History of ${chosen}`}
               scope={{ host: chosen }}

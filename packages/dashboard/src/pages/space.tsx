@@ -6,6 +6,7 @@ import { Database } from 'lucide-react';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { TierFigures } from '../parts/disks.tsx';
 import { Empty, Figure, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, Muted, VolumeLink } from '../parts/marks.tsx';
 import { UntilFull } from '../parts/until-full.tsx';
@@ -114,6 +115,7 @@ export function SpacePage() {
               </Figure>
               <UntilFull />
             </SimpleGrid>
+            <TierFigures tiers={space.tiers} />
             <AllDisks space={space} />
             <Volumes volumes={space.volumes} />
             <SimpleGrid cols={{ base: 1, md: 2 }}>

@@ -10,6 +10,7 @@ import { RemoveVolume, ResizeVolume } from '../actions/volume-actions.tsx';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
+import { TierFigures } from '../parts/disks.tsx';
 import { RecentEvents } from '../parts/event-list.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Figure, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
@@ -63,6 +64,11 @@ function KnownVolume({ volume }: { volume: Volume }) {
   const reasons = useLive('/v1/status').data?.reasons.filter(
     ({ subject }) => subject.kind === 'volume' && subject.name === name,
   );
+  const { data: tiers } = useQuery({
+    queryKey: ['tiers', name],
+    queryFn: () => ask(api.GET('/v1/volumes/{name}/tiers', { params: { path: { name } } })),
+    refetchInterval: 30_000,
+  });
   const lead = (
     <Group gap={8}>
       <span>
@@ -88,6 +94,7 @@ function KnownVolume({ volume }: { volume: Volume }) {
         >{`${message}; ${fix}`}</Problem>
       ))}
       <Figures volume={volume} activity={activity} />
+      <TierFigures tiers={tiers} />
       <LoadCharts
         title="Load"
         scope={{ volume: name }}

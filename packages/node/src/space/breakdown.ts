@@ -1,6 +1,12 @@
 /** Divides the disks of a cluster into what takes them. No part is negative, and the parts add up to the byte. */
 import type { ChunkContents } from '@holdfast/metadata';
-import type { PeerRecord, VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+import {
+  type PeerRecord,
+  sumOfTiers,
+  type TierBytes,
+  type VolumeNumber,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import type { HostDisk } from './host-disk.ts';
 
 const NOTHING = {
@@ -33,11 +39,13 @@ export interface SpaceBreakdown extends DividedSpace {
   readonly hosts: readonly (Pick<PeerRecord, 'number' | 'name' | 'zone'> & {
     readonly space?: DividedSpace;
   })[];
-  /** `space` is what the volume's chunks take with all their copies. It is absent until they are counted. */
+  /** `space` is what the volume's chunks take with all their copies, before compression. It is absent until they are counted. */
   readonly volumes: readonly (Pick<VolumeRecord, 'number' | 'name' | 'state'> & {
     readonly copies: number;
     readonly space?: DividedSpace;
   })[];
+  /** Where the chunks lie that are in use. */
+  readonly tiers: TierBytes;
   /** When the oldest count of chunks began, ISO 8601. What was written since is unexplained. */
   readonly countedAt?: string;
 }
@@ -77,7 +85,10 @@ export function breakDown({ hosts, volumes, contents, copiesMax }: BreakdownInpu
     return { number, name, state, copies, ...(space && { space }) };
   });
   const expected = sumOf(ofVolumes.map(({ space }) => space));
-  const onDisks = new Budget(hosts.reduce((sum, { disk }) => sum + (disk?.liveBytes ?? 0), 0));
+  const tiers = sumOfTiers(hosts.map(({ disk }) => disk?.tiers));
+  const onDisks = new Budget(
+    hosts.reduce((sum, { disk }) => sum + (disk?.liveBytes ?? 0), tiers.saved),
+  );
   const pool = { ...NOTHING };
   for (const part of CHUNK_PARTS) pool[part] = onDisks.take(expected[part]);
   pool.unexplained = onDisks.left;
@@ -88,7 +99,7 @@ export function breakDown({ hosts, volumes, contents, copiesMax }: BreakdownInpu
     ...(disk && { space: divided(hostParts(isWitness ? withoutFree(disk) : disk, pool)) }),
   }));
   const whole = divided(sumOf(ofHosts.map(({ space }) => space)));
-  return { ...whole, hosts: ofHosts, volumes: ofVolumes };
+  return { ...whole, tiers, hosts: ofHosts, volumes: ofVolumes };
 }
 
 function volumeParts({ state }: VolumeRecord, counted: ChunkContents, copies: number): SpaceParts {
@@ -115,7 +126,9 @@ function hostParts(disk: HostDisk, pool: Record<Part, number>): SpaceParts {
   const budget = new Budget(disk.totalBytes);
   const free = budget.take(disk.freeBytes);
   const reserve = budget.take(disk.reserveBytes);
-  const chunks = draw(pool, budget.take(disk.liveBytes));
+  const storedBytes = budget.take(disk.liveBytes);
+  // Compression shrinks all parts alike.
+  const chunks = draw({ ...draw(pool, storedBytes + (disk.tiers?.saved ?? 0)) }, storedBytes);
   const metadata = chunks.metadata + budget.take(disk.metadataBytes);
   const freed = chunks.freed + budget.take(disk.deadBytes);
   return { ...chunks, free, reserve, metadata, freed, other: budget.left };

@@ -2,10 +2,13 @@
 import { lstat, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { type DiskSet, isSegmentName, type StoreDisk } from '@holdfast/chunk-store';
+import { sumOfTiers, type TierBytes } from '@holdfast/protocol';
 import { DATA_NAMES } from '../membership/data-directory.ts';
 
-/** Bytes of the disk that has a peer's chunks. */
-export interface HostDisk extends StoreDisk {
+/** Bytes of the disks that have a peer's chunks. */
+export interface HostDisk extends Omit<StoreDisk, 'savedBytes'> {
+  /** Absent from builds that know no tiers. */
+  readonly tiers?: TierBytes;
   /** Of all other files of the data directory on that disk: the Raft log, the shards' state, the index of chunks. */
   readonly metadataBytes: number;
 }
@@ -14,7 +17,13 @@ export interface HostDisk extends StoreDisk {
 export async function hostDisk(store: DiskSet, dataDirectory: string): Promise<HostDisk> {
   const { dev } = await stat(join(dataDirectory, DATA_NAMES.chunks));
   const metadataBytes = await bytesBelow(dataDirectory, dev);
-  return { ...(await store.disk()), metadataBytes };
+  const disks = await store.disk();
+  const tiers = sumOfTiers(
+    store
+      .report()
+      .map((disk) => ({ ssd: 0, hdd: 0, [disk.class]: disk.usedBytes, saved: disk.savedBytes })),
+  );
+  return { ...disks, tiers, metadataBytes };
 }
 
 async function bytesBelow(directory: string, device: number): Promise<number> {

@@ -15,6 +15,7 @@ import type { Registry } from '../membership/registry.ts';
 import { breakDown, type SpaceBreakdown } from './breakdown.ts';
 import { type HostDisk, hostDisk } from './host-disk.ts';
 import { ReplicaFigures, type ReplicaFiguresParts } from './replica-figures.ts';
+import { VolumeTiers, type VolumeTiersParts } from './volume-tiers.ts';
 
 /** A volume with its usage as of the last write-back. That is absent if no replica of its shard answers. */
 export type UsedVolume = VolumeRecord & Partial<VolumeUsage>;
@@ -27,7 +28,7 @@ export interface VolumeListing {
 }
 
 /** What {@link SpaceSurvey} works with. */
-export interface SpaceSurveyParts extends ReplicaFiguresParts {
+export interface SpaceSurveyParts extends ReplicaFiguresParts, VolumeTiersParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly rpc: RpcServer;
   readonly config: { readonly dataDirectory: string };
@@ -40,6 +41,7 @@ const DISK_MS = 5_000;
 
 /** Runs on every peer. It must be made before the peer's RPC server listens. */
 export class SpaceSurvey {
+  readonly tiers: VolumeTiers;
   readonly #parts: SpaceSurveyParts;
   readonly #replicas: ReplicaFigures;
   readonly #diskHere: () => Promise<HostDisk>;
@@ -48,6 +50,7 @@ export class SpaceSurvey {
     this.#parts = parts;
     this.#replicas = new ReplicaFigures(parts);
     this.#diskHere = sharingRuns(() => hostDisk(store, parts.config.dataDirectory));
+    this.tiers = new VolumeTiers(parts, store.tiering);
     this.#replicas.serve(parts.rpc);
     parts.rpc.handle(RPC.disk, ['node'], nothing, this.#diskHere);
   }

@@ -29,6 +29,17 @@ export interface DiskReport {
   readonly freeBytes: number;
   /** Bytes that the chunks take which are in use. */
   readonly usedBytes: number;
+  /** Bytes that they would take more if none were compressed. */
+  readonly savedBytes: number;
+}
+
+/** Bytes that copies take on the disks of each class, and those that compression has saved. */
+export type TierBytes = Readonly<Record<DiskClass | 'saved', number>>;
+
+/** Adds up those that are known. */
+export function sumOfTiers(all: readonly (TierBytes | undefined)[]): TierBytes {
+  const sum = (tier: keyof TierBytes) => all.reduce((bytes, one) => bytes + (one?.[tier] ?? 0), 0);
+  return { ssd: sum('ssd'), hdd: sum('hdd'), saved: sum('saved') };
 }
 
 /** Whether a disk's copies do not count now. */

@@ -146,6 +146,17 @@ export const POLICY_FIELDS = {
     absent: 'strict',
     usually: 'strict',
   },
+  /** The disks on which its data lies, where a host has both classes. Absent: auto. Since feature level 2. */
+  class: {
+    option: 'class',
+    aliases: [],
+    kind: 'choice',
+    value: 'class',
+    help: 'which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs',
+    choices: { auto: 'by how it is used', ssd: 'always on SSDs', hdd: 'always on HDDs' },
+    absent: 'auto',
+    usually: 'auto',
+  },
   /** Milliseconds for which the volume can be brought back after its removal; 0: not at all. Absent: a week. */
   trashMs: {
     option: 'trash',

@@ -61,6 +61,8 @@ export interface DirtyChunksOptions {
   >;
   /** Reads chunks that are already stored. */
   readonly source: ChunkSource;
+  /** Told of each read of a stored chunk, but not of what is fetched ahead. */
+  readonly onRead?: ((chunk: ChunkId) => void) | undefined;
   /** Whether a volume uses write-back. If not, its bytes are stored at once. */
   readonly isWriteBack: (volume: VolumeRecord) => boolean;
   /** As Volumes.policyOf. Returns a promise only if the policy has to be fetched. */
@@ -219,6 +221,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     // Copy, because the memory may be reused for another chunk before the reader is done.
     if (bytes !== undefined)
       return [Uint8Array.prototype.slice.call(bytes, offset, offset + length)];
+    this.#options.onRead?.(chunk);
     return this.#options.source.read(chunk, chunkLength, offset, length, done);
   }
 

@@ -38,6 +38,7 @@ const VIEWER_PATHS: ReadonlySet<string> = new Set([
   '/v1/volumes',
   '/v1/volumes/:name',
   '/v1/volumes/:name/snapshots',
+  '/v1/volumes/:name/tiers',
   '/v1/load',
   '/v1/history',
   '/v1/events',

@@ -39,7 +39,7 @@ import { noteChanges } from './route-events.ts';
 import * as schemas from './schemas.ts';
 import { addSharedMemory } from './shared-memory-route.ts';
 import { addSnapshots } from './snapshot-routes.ts';
-import { addSpace, type SpaceOperations } from './space-routes.ts';
+import { addSpace, addVolumeTiers, type SpaceOperations } from './space-routes.ts';
 import { addTrash } from './trash-routes.ts';
 import { addWebhook } from './webhook-routes.ts';
 
@@ -79,6 +79,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addProbes(api, operations);
   addCluster(api, operations);
   addSpace(api, operations);
+  addVolumeTiers(api, operations);
   addLevel(api, operations);
   addNodes(api, operations);
   addDrains(api, operations);

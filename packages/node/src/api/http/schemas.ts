@@ -211,6 +211,7 @@ export const DISK = z
     totalBytes: COUNT.describe('that chunks may take'),
     freeBytes: z.number().min(0).describe('now, or when deleted chunks are compacted'),
     usedBytes: COUNT.describe('by chunks that are in use'),
+    savedBytes: COUNT.describe('by compression'),
   })
   .meta({ id: 'Disk' });
 

@@ -1,12 +1,12 @@
 /** Routes of the admin API that tell where the space has gone, and what would happen without some hosts. */
 import type { AskHistory } from '@holdfast/history/questions';
-import type { ClusterMap } from '@holdfast/protocol';
+import { type ClusterMap, HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { SpaceSurvey } from '../../space/space-survey.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import { FATES, peersNamed, type WhatIfInput, whatIf } from '../../status/what-if.ts';
 import type { Api } from './api.ts';
-import { answers, NO_QUERY } from './schemas.ts';
+import { answers, NAME, NO_QUERY } from './schemas.ts';
 
 const COUNT = z.int().min(0);
 const NAMES = z.array(z.string()).readonly();
@@ -35,9 +35,19 @@ const DIVIDED_FIELDS = {
     .meta({ id: 'SpaceParts' }),
 };
 const DIVIDED = z.object(DIVIDED_FIELDS).meta({ id: 'DividedSpace' });
+const TIER_FIELDS = {
+  ssd: COUNT.describe('bytes that all copies take on SSDs'),
+  hdd: COUNT.describe('likewise on HDDs'),
+  saved: COUNT.describe('bytes that they would take more without compression'),
+};
+const VOLUME_TIERS = z.object({
+  ...TIER_FIELDS,
+  uncounted: NAMES.describe('hosts that do not answer, or are still counting'),
+});
 const SPACE = z
   .object({
     ...DIVIDED_FIELDS,
+    tiers: z.object(TIER_FIELDS).meta({ id: 'TierBytes' }),
     hosts: z
       .array(
         z.object({
@@ -58,7 +68,7 @@ const SPACE = z
           state: z.enum(['creating', 'ready', 'trashed', 'removing']),
           copies: COUNT,
           space: DIVIDED.optional().describe(
-            'what its chunks take on all disks; absent until they are counted',
+            'what its chunks take on all disks before compression; absent until they are counted',
           ),
         }),
       )
@@ -146,6 +156,22 @@ export function addSpace(
     ]);
     const users = new Map(load?.volumes.map((volume) => [volume.name, volume]));
     return whatIf({ without, map: map(), nodes, shards, volumes, users, config });
+  });
+}
+
+/** Adds GET /v1/volumes/:name/tiers. */
+export function addVolumeTiers(api: Api, { space }: Pick<SpaceOperations, 'space'>): void {
+  const schema = {
+    tags: ['volumes'],
+    summary: "Where a volume's bytes lie. What a clone shares counts for its origin",
+    querystring: NO_QUERY,
+    params: NAME,
+    response: answers(VOLUME_TIERS),
+  };
+  api.get('/v1/volumes/:name/tiers', { schema }, async ({ params: { name } }) => {
+    const volume = (await space.list()).volumes.find((one) => one.name === name);
+    if (volume === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
+    return space.tiers.of(volume);
   });
 }
 

@@ -18,6 +18,7 @@ const REFUSALS = ['FORBIDDEN', 'ENOENT', 'NOT_FOUND'];
 const ANSWERED = {
   wire: [
     'chunk.space',
+    'chunk.used',
     'history.report',
     'intents.begin',
     'intents.settle',

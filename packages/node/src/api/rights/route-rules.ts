@@ -91,6 +91,7 @@ export const ROUTE_RULES: ReadonlyMap<string, RouteRule | 'never'> = new Map(
     'GET /v1/volumes/:name/shared-memory': named('read'),
     'GET /v1/volumes/:name/since': named('read'),
     'GET /v1/volumes/:name/snapshot-sizes': named('read'),
+    'GET /v1/volumes/:name/tiers': named('read'),
     'GET /v1/volumes/:name/snapshots': named('read'),
     'POST /v1/volumes/:name/snapshots': named('write'),
     'GET /v1/volumes/:name/snapshots/:snapshot': named('read'),

@@ -53,6 +53,8 @@ export function wireRules(parts: WireRuleParts): ReadonlyMap<string, WireRule> {
       ...volumeRules(parts),
       ...snapshotRules(parts),
       ...backupRules(parts),
+      // It only decides on which disk a chunk lies, and its answer is the same for any id.
+      'chunk.used': open,
       'registry.map': open,
       'registry.revision': open,
       'registry.status': never,

@@ -1,0 +1,21 @@
+import type { VolumePolicy, VolumeRecord } from '@holdfast/protocol';
+import { expect, it } from 'vitest';
+import { wishesOf } from './volume-wishes.ts';
+
+type Class = VolumePolicy['class'];
+
+/** Each volume is a clone of the one before. */
+function classesInChain(asked: readonly Class[]): Class[] {
+  const volumes = asked.map((one, at) => ({
+    number: at + 1,
+    policy: { class: one },
+    from: { volume: at },
+  }));
+  return Array.from(wishesOf(volumes as unknown as VolumeRecord[]).values(), (wish) => wish.class);
+}
+
+it('gives shared chunks the fastest class of the volumes that show them', () => {
+  expect(classesInChain(['hdd', undefined, 'ssd', 'hdd'])).toEqual(['ssd', 'ssd', 'ssd', 'hdd']);
+  expect(classesInChain(['hdd', undefined])).toEqual([undefined, undefined]);
+  expect(classesInChain(['hdd', 'hdd'])).toEqual(['hdd', 'hdd']);
+});

@@ -1,0 +1,111 @@
+/** Brings the option `class` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
+import type { DiskSet, VolumeWish } from '@holdfast/chunk-store';
+import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+import { type Log, Rounds } from '@holdfast/waiting';
+import type { QueryShard } from '../leaders/shard-calls.ts';
+import type { Registry } from '../membership/registry.ts';
+import { chunksOfVolume } from './volume-chunks.ts';
+
+/** What {@link VolumeWishes} works with. */
+export interface VolumeWishesParts {
+  readonly registry: Pick<Registry, 'view'>;
+  readonly queryShard: QueryShard;
+  readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'wish'>;
+  readonly log: Pick<Log, 'debug'>;
+}
+
+/** Milliseconds between two looks at the volumes. */
+const LOOK_MS = 5_000;
+/** Milliseconds between two walks through a volume whose wish is old. */
+const AGAIN_MS_MAX = 600_000;
+/** The rest after a walk is at least so many times as long as it took: shards have clients. */
+const REST_FACTOR = 10;
+
+interface Walk {
+  /** As JSON. */
+  readonly wish: string;
+  readonly firstMs: number;
+  readonly nextMs: number;
+}
+
+/** What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins. */
+export function wishesOf(
+  volumes: readonly VolumeRecord[],
+): Map<VolumeRecord, Required<VolumeWish>> {
+  const clones = Map.groupBy(volumes, ({ from }) => from?.volume);
+  const familyOf = (volume: VolumeRecord): VolumeRecord[] => [
+    volume,
+    ...(clones.get(volume.number) ?? []).flatMap(familyOf),
+  ];
+  return new Map(
+    volumes.map((volume) => {
+      const classes = familyOf(volume).map(({ policy }) => policy.class);
+      const slowest = classes.every((one) => one === 'hdd') ? 'hdd' : undefined;
+      return [volume, { class: classes.includes('ssd') ? 'ssd' : slowest }];
+    }),
+  );
+}
+
+/**
+ * Walks through each volume once, and when its wish changes. One that has a wish is walked again and again: writers
+ * name the class, but repair does not. Nothing is recorded, and a peer with one class of disks does nothing.
+ */
+export class VolumeWishes {
+  readonly #parts: VolumeWishesParts;
+  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  #walks = new Map<VolumeNumber, Walk>();
+
+  constructor(parts: VolumeWishesParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    this.#rounds.start();
+  }
+
+  /** Ends after the page under way. */
+  close(): Promise<void> {
+    return this.#rounds.stop();
+  }
+
+  async #round(signal: AbortSignal): Promise<number> {
+    const { tiering, log } = this.#parts;
+    const failed = (error: unknown): void => log.debug({ event: 'class.unchanged', error });
+    if (tiering.isTiered) await this.#walkAll(signal, failed).catch(failed);
+    else this.#walks.clear();
+    return LOOK_MS;
+  }
+
+  async #walkAll(signal: AbortSignal, failed: (error: unknown) => void): Promise<void> {
+    const { volumes } = await this.#parts.registry.view({ view: 'volumes' });
+    const numbers = new Set(volumes.map(({ number }) => number));
+    this.#walks = new Map([...this.#walks].filter(([number]) => numbers.has(number)));
+    for (const [volume, wish] of wishesOf(volumes)) {
+      if (signal.aborted) return;
+      if (volume.state === 'ready') await this.#walk(volume, wish, signal).catch(failed);
+    }
+  }
+
+  async #walk(
+    volume: VolumeRecord,
+    wish: Required<VolumeWish>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { queryShard, tiering } = this.#parts;
+    const [beganMs, text] = [performance.now(), JSON.stringify(wish)];
+    const last = this.#walks.get(volume.number);
+    if (last?.wish === text && beganMs < last.nextMs) return;
+    for await (const chunks of chunksOfVolume(queryShard, volume, signal))
+      await tiering.wish(chunks, wish);
+    const nowMs = performance.now();
+    const firstMs = last?.wish === text ? last.firstMs : beganMs;
+    const restMs = Math.max(
+      Math.min(nowMs - firstMs, AGAIN_MS_MAX),
+      REST_FACTOR * (nowMs - beganMs),
+    );
+    // Writers go on with an old class for a while, so the end of a wish is also walked more than once.
+    const isSettled = text === '{}' && (last === undefined || nowMs - firstMs > AGAIN_MS_MAX);
+    const nextMs = isSettled ? Number.POSITIVE_INFINITY : nowMs + restMs;
+    this.#walks.set(volume.number, { wish: text, firstMs, nextMs });
+  }
+}
