@@ -26,8 +26,9 @@ const command = (...args: string[]): Promise<string> =>
   shop.holdfast('--host', `127.0.0.1:${peer.port + 2}`, ...args);
 
 beforeAll(async () => {
-  cluster = await startLocalCluster({ peers: 1 });
+  cluster = await startLocalCluster({ peers: 3, mounts: false });
   peer = cluster.peer(0);
+  await Promise.all([peer.startMount(), cluster.untilThreeMembers()]);
   for (const volume of ['bank', 'golden', 'assets', 'shop-db']) {
     await fs.mkdir(there(volume));
     await fs.writeFile(there(volume, 'large'), LARGE, { flush: true });
@@ -35,7 +36,7 @@ beforeAll(async () => {
   const create = ['token', 'create', '--role', 'client', '--volumes', GRANTS];
   const { token, id } = JSON.parse(await peer.holdfast('--json', ...create));
   tokenId = id;
-  shop = new LocalPeer(cluster.root, 2, { port: 0, discovery: false });
+  shop = new LocalPeer(cluster.root, 4, { port: 0, discovery: false });
   const where = ['--peer', `127.0.0.1:${peer.port}`, '--name', 'shop'];
   await shop.holdfast('join', token, '--role', 'client', ...where);
   await shop.startMount();
@@ -82,6 +83,17 @@ describe('the mount of a restricted client', () => {
     await fs.mkdir(here('shop-new'));
     await expect(fs.mkdir(here('other'))).rejects.toMatchObject({ code: 'EPERM' });
     await expect(fs.rmdir(here('shop-new'))).rejects.toMatchObject({ code: 'EPERM' });
+  });
+
+  it('keeps what was written when its daemon is killed', { tags: 'long' }, async () => {
+    await takeDelegation('shop-db');
+    await using file = await fs.open(here('shop-db', 'interrupted'), 'w+');
+    await file.write(LARGE, 0, 3 * 2 ** 20);
+    process.kill(await shop.mountDaemonPid(), 'SIGKILL');
+    await file.write(LARGE, 3 * 2 ** 20);
+    await file.sync();
+    expect(await isLarge(here('shop-db', 'interrupted'))).toBe(true);
+    expect(await isLarge(there('shop-db', 'interrupted'))).toBe(true);
   });
 
   it.each([1, 2])(
@@ -134,6 +146,8 @@ describe('a restricted client', () => {
     await command('volume', 'export', 'shop-db', '-o', archive);
     await command('volume', 'import', 'shop-imported', archive);
     expect(await isLarge(there('shop-imported', 'large'))).toBe(true);
+    await peer.holdfast('snapshot', 'create', 'assets@s');
+    await command('volume', 'export', 'assets@s', '-o', join(cluster.root, 'assets.tar'));
     await expect(command('volume', 'rm', 'shop-db')).rejects.toThrow(/may not manage volume/);
     await expect(command('df')).rejects.toThrow(/do it on a peer/);
   });
@@ -143,11 +157,11 @@ describe('a restricted client', () => {
     expect(JSON.parse(await peer.holdfast('--json', 'client', 'ls'))).toMatchObject([
       { name: 'shop', token: tokenId, volumes: GRANTS.split(',') },
     ]);
-    await peer.holdfast('token', 'revoke', tokenId);
+    const T=Date.now();await peer.holdfast('token', 'revoke', tokenId);
     await until('no connection', async () =>
       (await peer.status()).builds.every(({ host }) => host !== 'shop'),
     );
-    await fs.writeFile(there('shop-db', 'after'), 'x');
+console.log('CUT',Date.now()-T);    await fs.writeFile(there('shop-db', 'after'), 'x');console.log('WROTE',Date.now()-T);
     // A mount without a cluster takes long to end.
     await shop.loseMount();
   });

@@ -97,6 +97,9 @@ describe('chunks', () => {
     const intent = encode({ volume, sequence: 1_000, ...batch });
     const append = shop.call('intents.append', { ...log, index: 1, settled: 1, intent });
     expect(await outcomeOf(append)).toBe('FORBIDDEN');
+    const steps = [{ timeNs: 1n, operation: { op: 'unlink', parent: 1, name: 'thief' } }];
+    const honest = encode({ volume, sequence: 1_000, ...batch, steps });
+    await shop.call('intents.append', { ...log, index: 1, settled: 1, intent: honest });
   });
 });
 

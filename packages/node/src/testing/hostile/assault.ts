@@ -14,6 +14,7 @@ import {
   type ShardId,
   type VolumeNumber,
   type VolumeRecord,
+  VolumeRights,
 } from '@holdfast/protocol';
 import { RPC, RpcClient } from '@holdfast/rpc';
 import { createRequest, issue, type KeyPair, newSerial } from '@holdfast/rpc/certificates';
@@ -34,7 +35,8 @@ const GROWTH_BYTES_MAX = 128 * 2 ** 20;
 /** Batches between two looks at it: all garbage is collected first, for attackers share the process. */
 const BATCHES_PER_LOOK = 8;
 
-type Role = 'node' | 'client' | 'admin';
+/** 'restricted': a client that may manage the volume of the samples, and no other. */
+type Role = 'node' | 'client' | 'restricted' | 'admin';
 
 /** What came of an assault. */
 export interface AssaultReport {
@@ -59,7 +61,7 @@ export async function assault(options: AssaultOptions): Promise<AssaultReport> {
   try {
     const volume = await createVolume(cluster, 'hostile');
     witness = await Witness.begin(cluster);
-    for (const role of ['client', 'node', 'admin', undefined] as const)
+    for (const role of ['client', 'node', 'admin', undefined, 'restricted'] as const)
       attackers.push(await Attacker.begin(cluster, role, volume));
     const tls = await certificate(cluster, 'client', 'nonsense');
     const { grpc, wire, admin, probe } = cluster.peer('n1').core.ports;
@@ -118,7 +120,9 @@ async function certificate(cluster: TestCluster, role: Role, name: string): Prom
   const { clusterId, authority } = cluster.peer('n1').core.identity;
   const { request, key } = await createRequest();
   const peer = role === 'node' ? { number: 900 as never } : {};
-  const subject = { clusterId, role, name, hosts: [], ...peer };
+  const restricted = { role: 'client', rights: new VolumeRights(['hostile:manage']) } as const;
+  const who = role === 'restricted' ? restricted : { role };
+  const subject = { clusterId, name, hosts: [], ...who, ...peer };
   const o = { serial: newSerial(), now: Date.now() };
   return { ca: authority.cert, cert: await issue(authority as KeyPair, request, subject, o), key };
 }
