@@ -17,6 +17,7 @@ import { compareSystems, SYSTEMS } from './against/main.ts';
 import { withCluster } from './cluster.ts';
 import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
 import { CURVES } from './growth.ts';
+import { simulate } from './many-peers/measure.ts';
 import { measureMemory } from './memory.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
@@ -44,6 +45,7 @@ const { values: options } = parseArgs({
     cpu: { type: 'boolean', default: false },
     tasks: { type: 'boolean', default: false },
     shards: { type: 'boolean', default: false },
+    simulate: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
     memory: { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
@@ -72,6 +74,9 @@ if (options.help) {
     'pnpm bench --shards [--quick]: idle processor time and the work of leaders, with 3 and 9 peers',
   );
   console.log(
+    'pnpm bench --simulate: the registry, the map and the status with 25, 50 and 100 simulated peers',
+  );
+  console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
   console.log(
@@ -82,6 +87,7 @@ if (options.help) {
     if (options.tasks) await mainTasks();
     else if (options.memory) console.log(await measureMemory(options.quick));
     else if (options.shards) await mainShards();
+    else if (options.simulate) await mainSimulate();
     else if (options.growth) await mainGrowth();
     else await (options.cpu ? mainCpu() : options.against === undefined ? main() : mainAgainst());
   } catch (error) {
@@ -118,6 +124,13 @@ async function mainShards(): Promise<void> {
     console.error(JSON.stringify(rows.at(-1)));
   }
   console.log(JSON.stringify({ machine: machine(), rows }, null, 2));
+}
+
+async function mainSimulate(): Promise<void> {
+  const rows = [];
+  for (const peers of [25, 50, 100]) rows.push((await simulate(peers, 100 * peers)).figures);
+  const rounded = (_: string, value: unknown) => (typeof value === 'number' ? round(value) : value);
+  console.log(JSON.stringify({ machine: machine(), rows }, rounded, 2));
 }
 
 async function mainTasks(): Promise<void> {

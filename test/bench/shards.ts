@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
-import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { cpuMs } from './cpu.ts';
 
 /** Volumes for each peer. */
@@ -30,6 +30,7 @@ export async function measureShards(peers: number, idleMs: number): Promise<Shar
   const cluster = await startLocalCluster({ peers, mounts: false, discovery: true });
   try {
     await cluster.untilSettled();
+    await untilSpread(cluster);
     await sleep(idleMs);
     const idlePercent = await idleOf(cluster, idleMs);
     const commitPercent = await commitsOf(cluster);
@@ -48,6 +49,17 @@ export async function measureShards(peers: number, idleMs: number): Promise<Shar
   } finally {
     await cluster.close();
   }
+}
+
+/** Leaders move every ten seconds, and not to a peer that has stalled within the last minute. */
+function untilSpread(cluster: LocalCluster): Promise<void> {
+  return until('leaders that are spread', async () => {
+    const { shards } = await cluster.peer(0).status();
+    const led = (peer: number): number => shards.filter(({ leader }) => leader === peer).length;
+    return shards.every(({ leader, members }) =>
+      members.every((one) => led(one) + 2 > led(leader)),
+    );
+  });
 }
 
 async function idleOf({ peers }: LocalCluster, idleMs: number): Promise<number[]> {

@@ -80,7 +80,7 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     expect((await witness.status()).nodes[2]?.space?.usedBytes).toBe(0);
   });
 
-  it('loses nothing and goes on when each of the three dies in turn', {
+  it('loses nothing and goes on when each of the three dies in turn, or one hangs', {
     tags: 'long',
   }, async () => {
     for (const victim of [witness, first, second]) {
@@ -90,6 +90,10 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
       await bringBack(victim);
       await cluster.untilSettled();
     }
+    // A host that hangs refuses no connection: its copies are waited for in vain.
+    process.kill(second.nodePid as number, 'SIGSTOP');
+    await writesOn().finally(() => process.kill(second.nodePid as number, 'SIGCONT'));
+    await cluster.untilSettled();
     await writer.kill();
     await expectComplete(witness);
     await until('the witness leads nothing', async () =>

@@ -11,8 +11,12 @@ import {
   type FileSystem,
   type NodeReference,
   ROOT_INODE,
+  type ShardId,
 } from '@holdfast/protocol';
+import type { RunningPeer } from '../../packages/node/src/daemon.ts';
 import { initCluster, joinCluster } from '../../packages/node/src/index.ts';
+import { eventually } from '../../packages/node/src/testing/peers.ts';
+import { facts } from '../../packages/registry/src/testing/registry-bench.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import { writeHostState } from './host-state.ts';
 import { writePeerNotes } from './peer-notes.ts';
@@ -128,6 +132,14 @@ async function leaveUnsent(root: string): Promise<void> {
   ok(await isLeft, 'the journal has no unsent changes');
 }
 
+/** Adds a volume shard, and a witness that never starts. */
+async function grow({ core: { registry, self, map } }: RunningPeer): Promise<void> {
+  await registry.execute({ op: 'add-shard', shard: 3 as ShardId, members: [self] });
+  await eventually('the shard is open', () => map.current?.shards[3]?.isOpening !== true);
+  const witness = { ...facts('witness'), isWitness: true } as const;
+  await registry.execute({ op: 'register-peer', peer: witness, serial: 'ab' });
+}
+
 /** The cluster is made in the past, so that the samples can be read on a machine whose clock is behind. */
 async function beginCluster(dataDirectory: string, port: number): Promise<void> {
   const { now } = Date;
@@ -149,6 +161,7 @@ async function writeArchive(scratch: string): Promise<string> {
     await useCluster(root);
     await admitClients(root, port);
     await leaveUnsent(root);
+    await grow(peer);
   } finally {
     await peer.close();
   }

@@ -18,6 +18,7 @@ export {
   sumOfTiers,
   type TierBytes,
 } from './cluster/disks.ts';
+export * from './cluster/map-updates.ts';
 export * from './cluster/peer-holdings.ts';
 export * from './cluster/recovery.ts';
 export { decode, decodeRequest, encode, encodeBriefly } from './encoding/codec.ts';

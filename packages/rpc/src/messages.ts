@@ -5,6 +5,7 @@ import type {
   ClusterMap,
   CopyGoal,
   Epoch,
+  MapUpdate,
   PeerNumber,
   RepositoryRecord,
   TokenRecord,
@@ -97,16 +98,18 @@ export interface HeartbeatAnswer {
 }
 
 /** Asks any peer for the map it has. */
-export const MAP = z.strictObject({ sinceEpoch: z.int().min(0) });
+export const MAP = z.strictObject({
+  sinceEpoch: z.int().min(0),
+  takesChanges: z.boolean().optional(),
+});
 
 /** See {@link MAP}. */
 export type MapRequest = z.infer<typeof MAP>;
 
 /** `map` is absent when the peer has none that is newer. */
-export interface MapAnswer {
+export interface MapAnswer extends MapUpdate {
   /** Who answers. */
   readonly peer?: PeerNumber;
-  readonly map?: ClusterMap;
 }
 
 /** Tells a peer that does not listen yet whether another process answers under its number. */

@@ -6,10 +6,13 @@ import {
   isDead,
   isRefusal,
   LIMITS,
+  type MapUpdate,
+  mapQuestion,
   membersOf,
   type PeerNumber,
   type ShardId,
   SYSTEM_SHARD,
+  updatedMap,
 } from '@holdfast/protocol';
 import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/waiting';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
@@ -186,14 +189,14 @@ export class Cluster {
 
   /** Resolves when the peer has sent its map, or replied that it has no newer one. */
   async #refreshFrom(client: WireClient): Promise<true> {
-    const { header } = await client.call<{ map?: ClusterMap }>(
-      'registry.map',
-      { sinceEpoch: this.#map?.epoch ?? 0 },
-      { deadlineMs: TRY_MS_MAX },
-    );
-    if (header.map !== undefined && header.map.epoch > (this.#map?.epoch ?? 0)) {
-      this.#map = header.map;
-      this.#saving = this.#saveMap?.(header.map);
+    const known = this.#map;
+    const { header } = await client.call<MapUpdate>('registry.map', mapQuestion(known), {
+      deadlineMs: TRY_MS_MAX,
+    });
+    const newer = updatedMap(known, header);
+    if (newer !== undefined && newer.epoch > (this.#map?.epoch ?? 0)) {
+      this.#map = newer;
+      this.#saving = this.#saveMap?.(newer);
     }
     return true;
   }

@@ -7,7 +7,7 @@ import { JoinCommand } from './token-actions.tsx';
 
 /** What can be done with a host in its present state. The peer refuses what would endanger data. */
 export function HostActions({ host }: { host: Shapes['NodeStatus'] }) {
-  const { name, number, state, isDrained, space } = host;
+  const { name, number, state, isDrained, isWitness, space } = host;
   const params = { path: { number } };
   return (
     <>
@@ -15,7 +15,11 @@ export function HostActions({ host }: { host: Shapes['NodeStatus'] }) {
         <Action label="Activate" title={`Activate ${name}`} look="row">
           <ActionForm
             verb="Activate"
-            effect={`${name} gets its share of the data again, which is copied there in the background.`}
+            effect={
+              isWitness
+                ? `${name} is a witness again.`
+                : `${name} gets its share of the data again, which is copied there in the background.`
+            }
             command={holdfast('node', 'activate', name)}
             run={async () => {
               await ask(api.POST('/v1/nodes/{number}/activate', { params }));
@@ -27,7 +31,11 @@ export function HostActions({ host }: { host: Shapes['NodeStatus'] }) {
         <Action label="Drain" title={`Drain ${name}`} look="row">
           <ActionForm
             verb="Drain"
-            effect={`The data of ${name}${space ? ` (${bytesText(space.usedBytes)})` : ''} moves to the other hosts in the background, and its containers keep running. This is refused if too few copies or too little space would be left. For a reboot you need no drain.`}
+            effect={
+              isWitness
+                ? `The votes of the witness ${name} go to other hosts. This is refused if too few voters would be left.`
+                : `The data of ${name}${space ? ` (${bytesText(space.usedBytes)})` : ''} moves to the other hosts in the background, and its containers keep running. This is refused if too few copies or too little space would be left. For a reboot you need no drain.`
+            }
             command={holdfast('node', 'drain', name, '--no-wait')}
             run={async () => {
               await ask(api.POST('/v1/nodes/{number}/drain', { params, body: {} }));

@@ -17,7 +17,7 @@ function mapOf(epoch: number, members: readonly PeerNumber[]): ClusterMap {
     { shard: SYSTEM_SHARD, members: [9] },
     { shard: SHARD, members },
   ];
-  return { epoch, peers: [], shards, revoked: [] } as unknown as ClusterMap;
+  return { epoch, peers: [], shards, partitions: [], revoked: [] } as unknown as ClusterMap;
 }
 
 it('does not take the voters of a shard back to those of an old map', async () => {

@@ -17,7 +17,11 @@ it('follows the map when a peer that was found elsewhere returns to its first ad
   onTestFinished(() => map.close().then(() => rm(directory, { recursive: true })));
   const book = new AddressBook(map);
   const offer = (epoch: number, addresses: typeof HOME): void =>
-    map.offer({ epoch, peers: [{ number: PEER, ...addresses }] } as unknown as ClusterMap);
+    map.offer({
+      epoch,
+      peers: [{ number: PEER, ...addresses }],
+      partitions: [],
+    } as unknown as ClusterMap);
   offer(1, HOME);
   book.note(PEER, AWAY);
   offer(2, HOME);

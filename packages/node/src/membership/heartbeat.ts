@@ -1,5 +1,12 @@
 /** This peer's heartbeats to the leader of the system shard, and the news it gets for them. */
-import { HoldfastError, membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  mapQuestion,
+  membersOf,
+  type PeerNumber,
+  SYSTEM_SHARD,
+  updatedMap,
+} from '@holdfast/protocol';
 import {
   type HeartbeatAnswer,
   type HeartbeatRequest,
@@ -154,11 +161,12 @@ export class HeartbeatSender {
 
   async #fetchMap(from: PeerNumber): Promise<void> {
     const { peers, map } = this.#options;
-    const sinceEpoch = map.current?.epoch ?? 0;
+    const known = map.current;
     const answer = await peers
       .to(from)
-      .call<MapAnswer>(RPC.map, { sinceEpoch }, { deadlineMs: ANSWER_MS_MAX });
-    if (answer.map !== undefined && !this.#stop.signal.aborted) map.offer(answer.map);
+      .call<MapAnswer>(RPC.map, mapQuestion(known), { deadlineMs: ANSWER_MS_MAX });
+    const newer = updatedMap(known, answer);
+    if (newer !== undefined && !this.#stop.signal.aborted) map.offer(newer);
   }
 
   #failed(error: unknown, leader: PeerNumber | undefined): void {

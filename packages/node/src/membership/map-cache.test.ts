@@ -5,7 +5,13 @@ import type { ClusterMap } from '@holdfast/protocol';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { MapCache, readMap, saveMap } from './map-cache.ts';
 
-const MAP = { epoch: 12, peers: [], shards: [], revoked: [] } as unknown as ClusterMap;
+const MAP = {
+  epoch: 12,
+  peers: [],
+  shards: [],
+  partitions: [],
+  revoked: [],
+} as unknown as ClusterMap;
 
 it('does not hold on to a map whose epoch has rotted on the disk', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-map-'));

@@ -6,6 +6,9 @@ import {
   type ClusterMap,
   isSerialRevoked,
   levelOf,
+  type MapQuestion,
+  type MapUpdate,
+  MapUpdates,
   type PeerNumber,
   type PeerRecord,
 } from '@holdfast/protocol';
@@ -27,6 +30,7 @@ export class MapCache {
   #revoked: ReadonlySet<string> = new Set();
   #writing: Promise<void> | undefined;
   #retry: NodeJS.Timeout | undefined;
+  readonly #updates = new MapUpdates();
   readonly #listeners = new Set<MapListener>();
   readonly #onWriteError: (error: unknown) => void;
 
@@ -62,6 +66,11 @@ export class MapCache {
     return isSerialRevoked(this.#revoked, serial);
   }
 
+  /** What to send to a host that asks for a newer map. */
+  answer(question: MapQuestion): MapUpdate {
+    return this.#updates.answer(question);
+  }
+
   /** Takes the map if it is newer. */
   offer(map: ClusterMap): void {
     if (this.#map !== undefined && map.epoch <= this.#map.epoch) return;
@@ -72,6 +81,7 @@ export class MapCache {
 
   #take(map: ClusterMap | undefined): void {
     this.#map = map;
+    if (map !== undefined) this.#updates.note(map);
     this.#revoked = new Set(map?.revoked);
   }
 

@@ -33,7 +33,12 @@ it('takes an address from discovery only when the peer answers there', async () 
   const peers = new Peers({ clusterId: CLUSTER_ID, tls, addressOf });
   const mapped = peerAddressesAt('10.0.0.2', 7000);
   const shards = [{ shard: SYSTEM_SHARD, members: [SELF, SOUGHT] }];
-  map.offer({ epoch: 1, peers: [{ number: SOUGHT, ...mapped }], shards } as unknown as ClusterMap);
+  map.offer({
+    epoch: 1,
+    peers: [{ number: SOUGHT, ...mapped }],
+    shards,
+    partitions: [],
+  } as unknown as ClusterMap);
   const afterFinding = async (addresses: PeerAddresses) => {
     const finder = { self: SELF, peers, map, book, log: createLog('silent') };
     await searchPeers([], { find: async () => addresses }, finder);

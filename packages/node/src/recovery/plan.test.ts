@@ -83,6 +83,15 @@ it('refuses without the list of volumes, or without space for the copy', () => {
   expect(() => checkFeasible(findingsOf([peer(1, {}, { lackingBytes: 1 })]))).toThrow('1 MiB');
 });
 
+it('refuses when only a witness is left, and keeps one that survives beside a host', () => {
+  const peers = mapOf(FIVE).peers.map((one) => ({ ...one, isWitness: one.number === 1 }));
+  const survivor = (number: number) => peer(number, {}, { map: mapOf(FIVE, { peers }) });
+  expect(() => checkFeasible(findingsOf([survivor(1)]))).toThrow('only a witness answers');
+  const found = findingsOf([survivor(1), survivor(2)]);
+  checkFeasible(found);
+  expect(planOf(found, AT).peers[0]?.record.isWitness).toBe(true);
+});
+
 it('goes on with a recovery that one survivor has noted, even if a lost host is back', () => {
   const cluster = { incarnation: 1, survivors: [1, 2], firstPeer: 1001 };
   const noted = peer(2, {}, { note: { cluster } });

@@ -2,12 +2,13 @@ import type { PeerNumber, PeerRecord } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
 import { expect, it, onTestFinished } from 'vitest';
 import { eventually, TestCluster } from '../testing/peers.ts';
-import { witnessesOf } from './call-backs.ts';
+import { peersToAsk } from './call-backs.ts';
 
 it('asks four others at most: those that are up, then those that are down', () => {
   const states = ['up', 'out', 'down', 'up', 'out', 'up'];
   const peers = states.map((state, index) => ({ number: index + 1, state }) as PeerRecord);
-  expect(witnessesOf(1 as PeerNumber, peers)).toEqual([4, 6, 3, 2]);
+  expect(peersToAsk(1 as PeerNumber, peers)).toEqual([4, 6, 3, 2]);
+  expect(peersToAsk(4 as PeerNumber, peers)).toEqual([6, 1, 3, 5]);
 });
 
 it('a peer that is asked to call back tells whether both ports of the caller are open', async () => {

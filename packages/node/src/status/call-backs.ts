@@ -66,13 +66,16 @@ export function serveCallBacks(server: RpcServer, parts: ReachParts): void {
   });
 }
 
-/** Whom to ask. Also peers that are down: if this one leads, their heartbeats do not reach it. */
-export function witnessesOf(self: PeerNumber, peers: readonly PeerRecord[]): PeerNumber[] {
+/**
+ * Whom to ask. Also peers that are down: if this one leads, their heartbeats do not reach it. The next ones by number
+ * come first, so that in a large cluster no peer is asked by all.
+ */
+export function peersToAsk(self: PeerNumber, peers: readonly PeerRecord[]): PeerNumber[] {
   const rankOf = ({ state }: PeerRecord): number =>
     Number(state !== 'up') + Number(state === 'out');
   return peers
     .filter(({ number }) => number !== self)
-    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .toSorted((a, b) => rankOf(a) - rankOf(b) || Number(a.number < self) - Number(b.number < self))
     .slice(0, ASKED_MAX)
     .map(({ number }) => number);
 }
@@ -91,7 +94,7 @@ export async function watchOwnReach(parts: ReachWatchParts, reach: OwnReach): Pr
   for (;;) {
     await pause(reach.isCalm ? CALM_MS : ALERT_MS, stopping);
     if (stopping.aborted) return;
-    const asked = witnessesOf(self, map.current?.peers ?? []);
+    const asked = peersToAsk(self, map.current?.peers ?? []);
     const results = await Promise.all(asked.map((peer) => askToCallBack(parts, peer)));
     if (!reach.note(results)) continue;
     const missedBy = asked.filter((_, index) => results[index] === false);

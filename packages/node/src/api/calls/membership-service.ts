@@ -242,9 +242,7 @@ class MembershipService {
   }
 
   async map(request: MapRequest): Promise<MapAnswer> {
-    const map = this.#options.map.current;
-    const peer = this.#options.self;
-    return map !== undefined && map.epoch > request.sinceEpoch ? { peer, map } : { peer };
+    return { peer: this.#options.self, ...this.#options.map.answer(request) };
   }
 
   #presentMap(): NonNullable<MapCache['current']> {

@@ -139,7 +139,7 @@ const END = z.object({
   request: z.uuid().optional(),
 });
 const PAGE = z.object({ after: z.number().optional() });
-const SINCE = z.object({ sinceEpoch: z.number() });
+const SINCE = z.object({ sinceEpoch: z.number(), takesChanges: z.boolean().optional() });
 
 /** Adds the methods `registry.*`; also tells every connection of newer maps by the notice `map.epoch`. */
 export function serveRegistry(
@@ -154,7 +154,7 @@ export function serveRegistry(
   server.handle('registry.execute', ['node'], shapeOf(EXECUTE), async ({ header }) => ({
     header: await registry.executeHere(header.command),
   }));
-  on('registry.map', SINCE, async ({ sinceEpoch }) => newerMap(map, sinceEpoch));
+  on('registry.map', SINCE, async (question) => map.answer(question));
   for (const view of ['volumes', 'trash'] as const)
     on(`registry.${view}`, PAGE, async ({ after }) =>
       volumePage((await registry.viewHere({ view })).volumes, after),
@@ -341,11 +341,6 @@ async function created(
   if (wrong !== undefined)
     throw new HoldfastError(name.length > 255 ? 'ENAMETOOLONG' : 'EINVAL', wrong);
   return { volume: await volumes.create(name, policy, beginning) };
-}
-
-function newerMap(map: MapCache, sinceEpoch: number): { map?: ClusterMap } {
-  const current = map.current;
-  return current !== undefined && current.epoch > sinceEpoch ? { map: current } : {};
 }
 
 function announce(connections: Iterable<WireConnection>, map: ClusterMap): void {
