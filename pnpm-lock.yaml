@@ -225,6 +225,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/csi-driver':
+        specifier: workspace:*
+        version: link:../csi-driver
       '@holdfast/dashboard-server':
         specifier: workspace:*
         version: link:../dashboard-server
@@ -335,6 +338,42 @@ importers:
       protobufjs:
         specifier: 7.6.6
         version: 7.6.6
+
+  packages/csi-driver:
+    dependencies:
+      '@grpc/grpc-js':
+        specifier: 'catalog:'
+        version: 1.14.7
+      '@grpc/proto-loader':
+        specifier: 0.8.1
+        version: 0.8.1
+      '@holdfast/attachment':
+        specifier: workspace:*
+        version: link:../attachment
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../history
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/tree':
+        specifier: workspace:*
+        version: link:../tree
+      '@holdfast/volume-driver':
+        specifier: workspace:*
+        version: link:../volume-driver
+      '@holdfast/volume-jobs':
+        specifier: workspace:*
+        version: link:../volume-jobs
+      '@holdfast/volume-options':
+        specifier: workspace:*
+        version: link:../volume-options
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
 
   packages/dashboard:
     devDependencies:
@@ -1018,6 +1057,9 @@ importers:
       playwright-core:
         specifier: 1.66.1
         version: 1.66.1
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
       yaml:
         specifier: 'catalog:'
         version: 2.9.1

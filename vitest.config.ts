@@ -36,7 +36,7 @@ export default defineConfig({
       {
         test: {
           name: 'cluster',
-          include: ['test/{cluster,posix,applications}/**/*.test.ts'],
+          include: ['test/{cluster,posix,applications,csi}/**/*.test.ts'],
           testTimeout: 420_000,
           ...patience,
           // Most of their time is spent waiting: for elections, leases, rounds of repair.
@@ -47,7 +47,7 @@ export default defineConfig({
       {
         test: {
           name: 'docker',
-          include: ['test/docker/**/*.test.ts'],
+          include: ['test/{docker,kubernetes}/**/*.test.ts'],
           testTimeout: 300_000,
           ...patience,
           fileParallelism: false,

@@ -3,7 +3,7 @@ import { buildText, type RunningBuild } from '@holdfast/protocol';
 import { table } from './output.ts';
 
 /** The order of the columns. Parts that a later build adds come after them. */
-const PARTS = ['peer', 'mount', 'volume-driver', 'backup-worker'];
+const PARTS = ['peer', 'mount', 'volume-driver', 'csi-driver', 'backup-worker'];
 
 /** A table after an empty line, with a row for each host and a column for each part that runs somewhere. */
 export function buildLines(builds: readonly RunningBuild[]): string[] {

@@ -52,6 +52,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   umount: async () => (await import('./commands/mount.ts')).addMount,
   'volume-driver': async () => (await import('./commands/volume-driver.ts')).addVolumeDriver,
   'docker-socket': async () => (await import('./commands/docker-socket.ts')).addDockerSocket,
+  csi: async () => (await import('./commands/csi.ts')).addCsi,
+  kubernetes: async () => (await import('./commands/kubernetes.ts')).addKubernetes,
   handover: async () => (await import('./commands/handover.ts')).addHandover,
   status: async () => (await import('./commands/status.ts')).addStatus,
   disk: async () => (await import('./commands/disk.ts')).addDisk,

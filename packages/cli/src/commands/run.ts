@@ -11,7 +11,7 @@ import { endOrphanedMount, killMountDaemon } from '@holdfast/host/mounts/keeper'
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
 import { markMounted } from '@holdfast/host/mounts/mounted-mark';
-import { driverProbe, mountProbe } from '@holdfast/host/part-probes';
+import { driverProbe, mountProbe, type PartProbe } from '@holdfast/host/part-probes';
 import { watchRejoin } from '@holdfast/host/rejoin-watch';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
@@ -24,6 +24,7 @@ import { awaitKey } from '../key-options.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
 import { handOnMemory, memoryOption, runsForLong } from '../memory.ts';
 import { parseUsers } from '../mount-users.ts';
+import { csiSocketOf, kubeletOption } from './csi.ts';
 import { HOST_NOTE_FLAG } from './node.ts';
 
 /** Containers are cut off after 10 s. Then the mount may need 10 s for mapped pages, and waits 30 s for a quorum. */
@@ -40,6 +41,10 @@ interface RunOptions extends UiOptions {
   readonly wait?: boolean;
   readonly mount: boolean;
   readonly driver: boolean;
+  readonly csi?: boolean;
+  readonly kubelet: string;
+  /** The other parts run in another pod. */
+  readonly isMountAlone?: boolean;
   readonly backups: boolean;
   readonly ui: boolean;
   readonly mountPath: string;
@@ -65,6 +70,8 @@ export function addRun(program: Command): void {
     )
     .option('--no-mount', 'do not mount the volumes')
     .option('--no-driver', 'do not start the Docker volume driver')
+    .option('--csi', 'start the CSI driver too, for Kubernetes')
+    .addOption(kubeletOption())
     .option('--no-backups', 'make no scheduled backups on this host; other hosts make them')
     .option('--no-ui', 'do not serve the dashboard on this host')
     .option('--mount-path <path>', 'where the volumes are mounted', '/mnt/cluster')
@@ -102,6 +109,13 @@ export function addRun(program: Command): void {
     });
 }
 
+/** Runs the mount of a host whose other parts run elsewhere, until a signal says to stop. */
+export function runMountAlone(command: Command, mountPath: string): Promise<void> {
+  const others = { driver: false, backups: false, ui: false, kubelet: '' };
+  const options = { ...others, isMountAlone: true, mount: true, mountPath, users: 'root' };
+  return runHost(contextOf(command).dataDirectory, command, options);
+}
+
 /** Until a signal says to stop. */
 async function runHost(
   dataDirectory: string,
@@ -111,7 +125,7 @@ async function runHost(
   const supervisor = new Supervisor(report);
   const engine = lastingEngineSocket();
   const openFront = async () => {
-    refuseSecond(dataDirectory);
+    if (!options.isMountAlone) refuseSecond(dataDirectory);
     if (!options.driver) return undefined;
     return openDriverFront(dataDirectory, engine, {
       isBusy: () => supervisor.isBusy('volume-driver'),
@@ -133,7 +147,10 @@ async function runHost(
     const member = await loadIdentity(dataDirectory);
     front ??= await openFront();
     await runsForLong();
-    startParts(supervisor, dataDirectory, { ...options, engine });
+    // A host that has joined as a client has no peer, and so neither backups nor a dashboard.
+    const hasPeer = member.role === 'node' && !options.isMountAlone;
+    const ofPeer = { hasPeer, backups: hasPeer && options.backups, ui: hasPeer && options.ui };
+    startParts(supervisor, dataDirectory, { ...options, ...ofPeer, engine });
     const read = () => loadMember(dataDirectory);
     // They are killed: an orderly end would wait for a cluster that refuses their certificate, until the mount's lease is over.
     const reload = (): void => {
@@ -162,7 +179,7 @@ function report(event: string, fields: Record<string, unknown>): void {
 function startParts(
   supervisor: Supervisor,
   dataDirectory: string,
-  options: RunOptions & { readonly engine: string },
+  options: RunOptions & { readonly engine: string; readonly hasPeer: boolean },
 ): void {
   const part = (name: string, args: readonly string[], more?: Partial<Part>): void =>
     supervisor.start({
@@ -172,7 +189,7 @@ function startParts(
       ...more,
     });
   const quick = options.quickStop ? QUICK_STOP : undefined;
-  part('peer', ['node', HOST_NOTE_FLAG], { receivesReports: true });
+  if (options.hasPeer) part('peer', ['node', HOST_NOTE_FLAG], { receivesReports: true });
   const mount = options.mount ? mountPoint(options.mountPath) : undefined;
   // A mount by others is served to containers as it is.
   const volumes = mount === undefined ? options.mountPath : volumesPath(mount);
@@ -183,7 +200,7 @@ function startParts(
       ...MOUNT_STOP,
       ...quick?.mount,
       probe: mountProbe(
-        options.driver ? [mount.path, canonicalPath(volumes)] : [mount.path],
+        servesContainers(options) ? [mount.path, canonicalPath(volumes)] : [mount.path],
         mount.stateDirectory,
       ),
       hurry: 'SIGUSR2',
@@ -205,6 +222,11 @@ function startParts(
       ],
       { ...others, probe: driverProbe(innerDriverSocket()) },
     );
+  if (options.csi)
+    part('csi-driver', ['csi', '--mount-path', volumes, '--kubelet', options.kubelet], {
+      ...others,
+      probe: csiProbe(csiSocketOf(options.kubelet)),
+    });
   if (options.backups) part('backup-worker', ['backup', 'worker'], others);
   // It has no probe, and little time to stop: storage is healthy without it, and never waits for it.
   if (options.ui)
@@ -224,9 +246,19 @@ function refuseSecond(dataDirectory: string): void {
   );
 }
 
+function servesContainers({ driver, csi, isMountAlone }: RunOptions): boolean {
+  return driver || csi === true || isMountAlone === true;
+}
+
+/** gRPC takes long to load, and most hosts have no such driver. */
+function csiProbe(socketPath: string): PartProbe {
+  return async (signal) =>
+    (await import('@holdfast/csi-driver/probe')).probeCsiDriver(socketPath, signal);
+}
+
 function mountArguments(options: RunOptions, volumes: string): string[] {
-  const { mountPath, mountMetrics, users, driver } = options;
+  const { mountPath, mountMetrics, users } = options;
   const metrics = mountMetrics === undefined ? [] : ['--metrics', mountMetrics];
-  const forDriver = driver ? ['--volumes', volumes] : [];
+  const forDriver = servesContainers(options) ? ['--volumes', volumes] : [];
   return [mountPath, '--foreground', '--guard', '--users', users, ...forDriver, ...metrics];
 }

@@ -54,6 +54,8 @@ export interface InitOptions extends PeerOptions {
   readonly clusterName?: string;
   /** Raft groups among which volumes are spread. Default: 2. */
   readonly volumeShards?: number;
+  /** The token for peers never expires, like that for clients. Default: it does after a day. */
+  readonly tokensLast?: boolean;
 }
 
 /** What {@link initCluster} made. The tokens' secrets are shown here and never again. */
@@ -106,7 +108,7 @@ export async function initCluster(options: InitOptions): Promise<InitResult> {
     const cert = await issue(authority, request, subject, { serial: newSerial(), now });
     const digest = certificateDigest(authority.cert);
     const [nodeToken, clientToken] = [
-      createToken(digest, 'node', defaultExpiry('node', now)),
+      createToken(digest, 'node', options.tokensLast ? '' : defaultExpiry('node', now)),
       createToken(digest, 'client', defaultExpiry('client', now)),
     ];
     const ports = portsFrom(settings.port);

@@ -12,7 +12,7 @@ export interface Build {
 
 /** The build of one process of a host. */
 export interface PartBuild extends Build {
-  /** 'peer', 'mount', 'volume-driver', 'backup-worker', or 'command' for a client that ends with its work. */
+  /** 'peer', 'mount', 'volume-driver', 'csi-driver', 'backup-worker', or 'command' for a client that ends with its work. */
   readonly part: string;
 }
 

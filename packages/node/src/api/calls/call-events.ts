@@ -78,6 +78,7 @@ const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
 const CALLERS: Readonly<Record<string, string>> = {
   mount: 'A program in the mount',
   'volume-driver': 'Docker',
+  'csi-driver': 'The CSI driver',
   'backup-worker': 'The backup worker',
 };
 

@@ -1,0 +1,40 @@
+/** The Controller service. It keeps nothing: each call reads from the cluster how far an earlier one has come. */
+import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import type { CallAnswers } from '../protocol/serve.ts';
+import type { CopyingParts } from './copy-volume.ts';
+import { SnapshotCalls } from './snapshot-calls.ts';
+import { VolumeCalls } from './volume-calls.ts';
+
+/** PUBLISH_UNPUBLISH_VOLUME is missing on purpose: a volume's shard decides which host has it, and sooner than Kubernetes. */
+const CAPABILITIES = [
+  'CREATE_DELETE_VOLUME',
+  'LIST_VOLUMES',
+  'GET_VOLUME',
+  'VOLUME_CONDITION',
+  'CLONE_VOLUME',
+  'EXPAND_VOLUME',
+  'CREATE_DELETE_SNAPSHOT',
+  'LIST_SNAPSHOTS',
+  'SINGLE_NODE_MULTI_WRITER',
+];
+
+/** Calls that change one volume run one after the other. */
+export function controllerAnswers(parts: CopyingParts): CallAnswers {
+  const queue = new KeyedQueue();
+  const volumes = new VolumeCalls(parts, queue);
+  const snapshots = new SnapshotCalls(parts.cluster, queue);
+  return {
+    ControllerGetCapabilities: () => ({
+      capabilities: CAPABILITIES.map((type) => ({ rpc: { type } })),
+    }),
+    CreateVolume: (request) => volumes.createVolume(request),
+    DeleteVolume: (request) => volumes.deleteVolume(request),
+    ControllerExpandVolume: (request) => volumes.expandVolume(request),
+    ValidateVolumeCapabilities: (request) => volumes.validateVolumeCapabilities(request),
+    ControllerGetVolume: (request) => volumes.getVolume(request),
+    ListVolumes: (request) => volumes.listVolumes(request),
+    CreateSnapshot: (request) => snapshots.createSnapshot(request),
+    DeleteSnapshot: (request) => snapshots.deleteSnapshot(request),
+    ListSnapshots: (request) => snapshots.listSnapshots(request),
+  };
+}

@@ -1,0 +1,114 @@
+/** Answers the Controller's calls about volumes. */
+
+import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { type VolumeRecord, valueText } from '@holdfast/protocol';
+import { whyUnsupported } from '../capabilities.ts';
+import { requireVolume } from '../find-volume.ts';
+import { isKept, parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
+import type {
+  CapacityRange,
+  CreateVolumeRequest,
+  CsiParameters,
+  CsiVolume,
+  ListRequest,
+  VolumeCapability,
+} from '../protocol/messages.ts';
+import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
+import type { StatusFacts } from './cluster-volumes.ts';
+import type { CopyingParts } from './copy-volume.ts';
+import { createVolume } from './create-volume.ts';
+import { deleteVolume } from './delete-volume.ts';
+import { conditionOf } from './health.ts';
+import { pageOf } from './pages.ts';
+import { bytesIn, differenceOf, fitsRange, policyOfParameters } from './wanted-volume.ts';
+
+type OfVolume = { readonly volumeId: string };
+
+/** The methods have the names of the calls, and the codes of the specification. */
+export class VolumeCalls {
+  readonly #parts: CopyingParts;
+  readonly #queue: KeyedQueue;
+
+  /** In `queue`, all calls for a volume run under its name. */
+  constructor(parts: CopyingParts, queue: KeyedQueue) {
+    this.#parts = parts;
+    this.#queue = queue;
+  }
+
+  async createVolume(request: CreateVolumeRequest): Promise<{ volume: CsiVolume }> {
+    requireFields({ name: request.name, volume_capabilities: request.volumeCapabilities });
+    const name = volumeNameFor(request.name, request.parameters);
+    const volume = await this.#queue.run(name, () => createVolume(this.#parts, name, request));
+    return { volume: { ...described(volume), contentSource: request.volumeContentSource } };
+  }
+
+  async deleteVolume({ volumeId }: OfVolume): Promise<object> {
+    requireFields({ volume_id: volumeId });
+    const id = parseVolumeId(volumeId);
+    if (id !== undefined)
+      await this.#queue.run(id.name, () => deleteVolume(this.#parts.cluster, id));
+    return {};
+  }
+
+  /** A volume never shrinks. Its mounts show the new size by themselves. */
+  async expandVolume({
+    volumeId,
+    capacityRange: range,
+  }: OfVolume & { readonly capacityRange: CapacityRange }): Promise<object> {
+    requireFields({ volume_id: volumeId, capacity_range: range });
+    const wanted = bytesIn(range);
+    return this.#queue.run(parseVolumeId(volumeId)?.name ?? '', async () => {
+      const volume = await this.#volume(volumeId);
+      const { quotaBytes } = volume.policy;
+      if (fitsRange(quotaBytes, range)) return { capacityBytes: quotaBytes || wanted };
+      if (quotaBytes === 0 || wanted < quotaBytes)
+        throw new CsiRefusal(
+          'OUT_OF_RANGE',
+          `the size of volume '${volume.name}' is ${valueText('quotaBytes', quotaBytes)}, and it cannot shrink`,
+        );
+      await this.#parts.cluster.update(volume, { quotaBytes: wanted });
+      return { capacityBytes: wanted };
+    });
+  }
+
+  async validateVolumeCapabilities({
+    volumeId,
+    ...asked
+  }: OfVolume & {
+    readonly volumeCapabilities: readonly VolumeCapability[];
+    readonly volumeContext: CsiParameters;
+    readonly parameters: CsiParameters;
+  }): Promise<object> {
+    requireFields({ volume_id: volumeId, volume_capabilities: asked.volumeCapabilities });
+    const { policy } = await this.#volume(volumeId);
+    const message =
+      asked.volumeCapabilities.map((one) => whyUnsupported(one, policy)).find(Boolean) ??
+      differenceOf(policyOfParameters(asked.parameters), policy);
+    return message === undefined ? { confirmed: asked } : { message };
+  }
+
+  async getVolume({ volumeId }: OfVolume): Promise<object> {
+    requireFields({ volume_id: volumeId });
+    return withStatus(await this.#volume(volumeId), await this.#parts.cluster.status());
+  }
+
+  async listVolumes(request: ListRequest): Promise<object> {
+    const { cluster } = this.#parts;
+    const volumes = (await cluster.client.volumes.list()).filter((volume) => !isKept(volume));
+    const { page, nextToken } = pageOf(volumes, volumeIdOf, request);
+    const status = await cluster.status();
+    return { entries: page.map((volume) => withStatus(volume, status)), nextToken };
+  }
+
+  #volume(id: string): Promise<VolumeRecord> {
+    return requireVolume(this.#parts.cluster.client.volumes, id);
+  }
+}
+
+function described(volume: VolumeRecord): CsiVolume {
+  return { volumeId: volumeIdOf(volume), capacityBytes: volume.policy.quotaBytes };
+}
+
+function withStatus(volume: VolumeRecord, status: StatusFacts): object {
+  return { volume: described(volume), status: { volumeCondition: conditionOf(volume, status) } };
+}

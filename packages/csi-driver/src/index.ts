@@ -1,0 +1,1 @@
+export { startCsiDriver } from './start.ts';

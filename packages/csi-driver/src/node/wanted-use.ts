@@ -1,0 +1,52 @@
+/** Turns a NodePublishVolume into a use of the host's attachments. */
+import { isAbsolute, resolve } from 'node:path';
+import type { Attachments, LocalUse } from '@holdfast/attachment';
+import { meaningOf } from '../capabilities.ts';
+import type { PublishRequest, VolumeCapability } from '../protocol/messages.ts';
+import { CsiRefusal } from '../protocol/status-codes.ts';
+
+/** The mount options that a bind mount can have for itself, beside 'ro'. */
+const FLAGS = ['noexec', 'nosuid', 'nodev'] as const;
+
+/** A kubelet's target: the pod's directory, and the name of the PersistentVolume. */
+const OF_KUBELET = /^(.+)\/volumes\/kubernetes\.io~csi\/([^/]+)\/mount$/;
+
+/** A use whose id is its target. */
+export type WantedTarget = Parameters<Attachments['attach']>[1] & { readonly target: string };
+
+/** Throws INVALID_ARGUMENT. */
+export function wantedUse(request: PublishRequest, capability: VolumeCapability): WantedTarget {
+  const target = targetOf(request.targetPath);
+  const { isReadOnly = false, isExclusive = false } = meaningOf(capability) ?? {};
+  const options = capability.mount?.mountFlags ?? [];
+  // The specification warns that these may be secret, so the wrong one is not shown.
+  if (options.some((option) => ![...FLAGS, 'ro', 'rw'].includes(option)))
+    throw new CsiRefusal('INVALID_ARGUMENT', `the only mount options are ro, ${FLAGS.join(', ')}`);
+  const namespace = request.volumeContext['csi.storage.k8s.io/pod.namespace'];
+  const pod = request.volumeContext['csi.storage.k8s.io/pod.name'];
+  const [, podDirectory, volume] = OF_KUBELET.exec(target) ?? [];
+  return {
+    id: target,
+    target,
+    isReadOnly: isReadOnly || request.readonly || options.includes('ro'),
+    isExclusive,
+    flags: FLAGS.filter((flag) => options.includes(flag)),
+    ...(pod !== undefined && { label: `${namespace}/${pod}` }),
+    ...(volume !== undefined && { subPaths: `${podDirectory}/volume-subpaths/${volume}` }),
+  };
+}
+
+/** Whether a repeated call asks for the same. */
+export function isAlike(known: LocalUse, wanted: WantedTarget): boolean {
+  return (
+    known.isReadOnly === wanted.isReadOnly &&
+    known.isExclusive === wanted.isExclusive &&
+    known.flags?.join() === wanted.flags?.join()
+  );
+}
+
+/** The path as a table of mounts spells it. Throws INVALID_ARGUMENT. */
+export function targetOf(path: string): string {
+  if (isAbsolute(path)) return resolve(path);
+  throw new CsiRefusal('INVALID_ARGUMENT', `the target path '${path}' is not absolute`);
+}

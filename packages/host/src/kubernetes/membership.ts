@@ -1,0 +1,111 @@
+/**
+ * Makes a node of Kubernetes a member of the cluster. The first storage node that writes its name into a Secret begins the
+ * cluster, and puts the join tokens there. Nobody else ever begins one, so no race or lost disk makes two.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { loadIdentity } from '@holdfast/client/identity';
+import { initCluster, joinCluster, type PeerOptions, refuseLostMember } from '@holdfast/node';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
+import { isMember } from '@holdfast/volume-jobs/this-host';
+import type { Log } from '@holdfast/waiting';
+import type { KubernetesApi, KubernetesNode } from './api.ts';
+
+/** The nodes with this label store data. */
+const STORAGE_NODES = 'holdfast/storage=true';
+const ZONE_LABEL = 'topology.kubernetes.io/zone';
+/** The chart makes them, empty. They are two because whoever has the token of a peer gets the cluster's key. */
+const SECRETS = { node: 'holdfast-peer-token', client: 'holdfast-client-token' } as const;
+/** Milliseconds between two looks whether the cluster has begun. */
+const LOOK_MS = 2_000;
+
+/** What {@link becomeMember} works with. */
+export interface NodeMembership {
+  readonly api: Pick<KubernetesApi, 'nodes' | 'secret' | 'setInSecret'>;
+  /** Its name is the node's. All peers have the same port. */
+  readonly host: PeerOptions & { readonly name: string };
+  readonly role: keyof typeof SECRETS;
+  readonly log: Log;
+}
+
+/**
+ * Resolves when the host is a member, however long it takes for a cluster to begin. A client that is to be a peer becomes
+ * one. A peer stays one. Throws CONFLICT for a peer that has lost its data, and the refusals of Kubernetes and of a join.
+ */
+export async function becomeMember(membership: NodeMembership): Promise<void> {
+  const { host, role, log } = membership;
+  if (isMember(host.dataDirectory)) {
+    // Kubernetes is not asked, so that storage starts while its control plane is down.
+    const present = await loadIdentity(host.dataDirectory);
+    if (present.role === 'node' || role === 'client') return;
+    await rm(join(host.dataDirectory, 'identity'), { recursive: true });
+  }
+  await refuseLostMember(host.dataDirectory);
+  await repeat(() => tryOnce(membership), log);
+}
+
+/** Repeats a step through outages, and while it resolves to something that has to be waited for. */
+async function repeat(step: () => Promise<string | undefined>, log: Log): Promise<void> {
+  let told: string | undefined;
+  for (;;) {
+    const reason = await step().catch((error: unknown) => {
+      if (error instanceof HoldfastError && error.kind === 'outage') return error.message;
+      throw error;
+    });
+    if (reason === undefined) return;
+    if (reason !== told) log.warn({ event: 'membership.awaited', reason });
+    told = reason;
+    await sleep(LOOK_MS);
+  }
+}
+
+/** Resolves to what has to be waited for, or to undefined when the host is a member. */
+async function tryOnce(membership: NodeMembership): Promise<string | undefined> {
+  const { api, role, log } = membership;
+  const [secret, nodes] = await Promise.all([api.secret(SECRETS[role]), api.nodes(STORAGE_NODES)]);
+  const { token, founder } = secret.values;
+  const host = withZone(membership.host, nodes);
+  if (token !== undefined) {
+    const peer = nodes.flatMap(({ name, address }) =>
+      address === undefined || name === host.name ? [] : withPort(address, host.port),
+    );
+    if (peer.length === 0) return `no other node has the label ${STORAGE_NODES}`;
+    const { clusterId, name } = await joinCluster({ ...host, token, peer, role });
+    log.info({ event: 'host.joined', clusterId, name });
+    return undefined;
+  }
+  if (role === 'client') return `no cluster has begun; give nodes the label ${STORAGE_NODES}`;
+  if (founder !== undefined && founder !== host.name)
+    return `node ${founder} begins the cluster; if it has, put what 'holdfast token create --expires never' prints there into the Secret ${SECRETS.node}, as 'token'`;
+  try {
+    await api.setInSecret(SECRETS.node, { founder: host.name }, secret.version);
+  } catch (error) {
+    if (codeOf(error) === 'CONFLICT') return 'another node begins the cluster';
+    throw error;
+  }
+  await begin({ ...membership, host });
+  return undefined;
+}
+
+async function begin({ api, host, log }: NodeMembership): Promise<void> {
+  // Nodes come at any time, so the tokens last.
+  const { clusterId, tokens } = await initCluster({ ...host, tokensLast: true });
+  // They are shown only this once.
+  const publish = async (): Promise<undefined> => {
+    await api.setInSecret(SECRETS.client, { token: tokens.client });
+    await api.setInSecret(SECRETS.node, { token: tokens.node });
+  };
+  await repeat(publish, log);
+  log.info({ event: 'cluster.begun', clusterId, name: host.name });
+}
+
+function withZone(host: NodeMembership['host'], nodes: readonly KubernetesNode[]) {
+  const zone = host.zone ?? nodes.find(({ name }) => name === host.name)?.labels[ZONE_LABEL];
+  return zone === undefined ? host : { ...host, zone };
+}
+
+function withPort(address: string, port: number | undefined): string {
+  const host = address.includes(':') ? `[${address}]` : address;
+  return port === undefined ? host : `${host}:${port}`;
+}
