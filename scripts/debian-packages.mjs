@@ -12,6 +12,7 @@ const PROGRAMS = {
   attr: 'setfattr',
   'busybox-static': 'busybox',
   chromium: 'chromium',
+  'containernetworking-plugins': '/usr/*/cni/bridge',
   'docker-compose': 'docker-compose',
   'docker.io': 'dockerd',
   e2fsprogs: 'mkfs.ext4',

@@ -1,13 +1,11 @@
 #!/bin/bash
 # Process 1 of a lab host, started in fresh mount, uts, ipc, net and pid namespaces.
-# usage: host-init.sh NAME HOSTDIR [CGROUPDIR...]; says READY by writing HOSTDIR/init.outer-pid.
+# usage: host-init.sh NAME HOSTDIR; says READY by writing HOSTDIR/init.outer-pid.
 set -euo pipefail
 name=$1 dir=$2
-shift 2
 
 # /proc is still the machine's: there, this process has the id by which the lab can end the host.
 read -r outer_pid _ </proc/self/stat
-for group; do echo 0 >"$group/cgroup.procs"; done
 
 mount --make-rprivate /
 hostname "$name"
@@ -59,6 +57,7 @@ echo 'nameserver 127.0.0.1' >"$dir/resolv.conf"
 cp --remove-destination "$dir/resolv.conf" /etc/resolv.conf
 
 mount -t proc proc /proc
+if [ -e "$dir/with-kubelet" ]; then source "${0%/*}/kubelet-init.sh"; fi
 mount --make-rshared / # as on a host with systemd: FUSE mounts reach the engine and its containers
 echo 1 >/proc/sys/net/ipv4/ip_forward
 

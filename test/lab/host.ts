@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { HostCgroup } from './cgroups.ts';
+import { HostCgroup, type ParentGroups } from './cgroups.ts';
 import { Engine } from './engine.ts';
 import { type EnginePrograms, SYSTEM_PATH } from './engine-programs.ts';
 import { LabError } from './errors.ts';
@@ -48,6 +48,8 @@ export class Host {
   readonly #dir: string;
   readonly #switch: Switch;
   readonly #cgroup: HostCgroup;
+  /** The option of unshare and nsenter by which a node of Kubernetes sees its control groups as the root of all. */
+  readonly #ownGroupRoot: readonly string[];
   readonly #hasEngine: boolean;
   readonly #programs: EnginePrograms;
 
@@ -57,13 +59,15 @@ export class Host {
     group: string,
     hasEngine: boolean,
     programs: EnginePrograms,
+    kubeletGroups?: ParentGroups,
   ) {
     this.number = number;
     this.name = `h${number}`;
     this.address = Switch.address(number);
     this.#dir = join(root, this.name);
     this.#switch = new Switch(join(root, 'switch'));
-    this.#cgroup = new HostCgroup(`/${group}/${this.name}`);
+    this.#cgroup = new HostCgroup(`/${group}/${this.name}`, kubeletGroups);
+    this.#ownGroupRoot = kubeletGroups === undefined ? [] : ['-C'];
     this.#hasEngine = hasEngine;
     this.#programs = programs;
     this.engine = new Engine(this, this.#dir, this.#cgroup.parent, programs);
@@ -101,9 +105,9 @@ export class Host {
     rmSync(outerPid, { force: true });
     this.#cgroup.create();
     const log = openSync(join(this.#dir, 'init.log'), 'a');
-    const init = ['bash', join(HERE, 'host-init.sh'), this.name, this.#dir, ...this.#cgroup.joined];
+    const init = ['bash', join(HERE, 'host-init.sh'), this.name, this.#dir];
     const child = launch(
-      ['unshare', '-m', '-u', '-i', '-n', '-p', '-f', '--', ...init],
+      [...this.#inGroups, 'unshare', ...this.#namespaces, '-f', '--', ...init],
       ['ignore', log, log],
       {
         env: this.#environment(),
@@ -156,6 +160,13 @@ export class Host {
     return this.#cgroup.freeze(false);
   }
 
+  /** The path by which the machine reaches a file or socket of the host. Throws LabError when the host is down. */
+  pathOf(path: string): string {
+    const init = this.#init;
+    if (init === undefined || !isAlive(init)) throw new LabError(`${this.name} is down`);
+    return `/proc/${init.pid}/root${path}`;
+  }
+
   /** Runs a command in the host and waits for it; LAB_HOST and LAB_IP are set. See {@link run}. */
   exec(argv: readonly string[], options: RunOptions = {}): Promise<RunResult> {
     const { cwd, env, ...rest } = options;
@@ -199,14 +210,22 @@ export class Host {
   ): string[] {
     const init = this.#init;
     if (init === undefined || !isAlive(init)) throw new LabError(`${this.name} is down`);
-    const joinGroups =
-      'while [ "$1" != -- ]; do echo 0 >"$1/cgroup.procs"; shift; done; shift; exec "$@"';
     const own = { LAB_HOST: this.name, LAB_IP: this.address };
     const variables = this.#environment({ ...own, ...options.env });
     const settings = Object.entries(variables).map(([key, value]) => `${key}=${value ?? ''}`);
-    const belong = ['sh', '-c', joinGroups, 'enter', ...this.#cgroup.joined, '--'];
-    const enter = ['nsenter', '-t', `${init.pid}`, '-m', '-u', '-i', '-n', '-p', '--'];
-    return [...belong, ...enter, 'env', '-i', '-C', options.cwd ?? '/', ...settings, ...argv];
+    const enter = [...this.#inGroups, 'nsenter', '-t', `${init.pid}`, ...this.#namespaces, '--'];
+    return [...enter, 'env', '-i', '-C', options.cwd ?? '/', ...settings, ...argv];
+  }
+
+  /** What a command line begins with to run in the host's control groups. */
+  get #inGroups(): string[] {
+    const script =
+      'while [ "$1" != -- ]; do echo 0 >"$1/cgroup.procs"; shift; done; shift; exec "$@"';
+    return ['sh', '-c', script, 'enter', ...this.#cgroup.joined, '--'];
+  }
+
+  get #namespaces(): string[] {
+    return ['-m', '-u', '-i', '-n', '-p', ...this.#ownGroupRoot];
   }
 
   /** The lab's engine comes first in the path, also when the caller brings a path of its own. */

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { removeLabGroup } from './cgroups.ts';
+import { groupsForKubelets, type ParentGroups, removeLabGroup } from './cgroups.ts';
 import { EnginePrograms } from './engine-programs.ts';
 import { LabError } from './errors.ts';
 import { Host } from './host.ts';
@@ -32,6 +32,8 @@ export interface LabOptions {
   readonly managers?: number;
   /** True: systemd is process 1 of each host, and starts its engine. Default false. */
   readonly hasSystemd?: boolean;
+  /** True: each host is made safe for a kubelet. See kubernetes.ts, which starts them. Default false. */
+  readonly hasKubelets?: boolean;
   /** True: the lab outlives this process until someone calls `down`. Default false. */
   readonly keep?: boolean;
 }
@@ -41,6 +43,8 @@ interface LabState {
   readonly kind: LabKind;
   /** The folder of the engine's programs; undefined: the machine's engine. */
   readonly engine: string | undefined;
+  /** Present when the hosts are for kubelets. */
+  readonly kubeletGroups?: ParentGroups;
   /** The process without which the lab is abandoned; undefined: it is kept. */
   readonly owner?: RecordedProcess;
 }
@@ -64,7 +68,8 @@ export class Lab {
     this.#programs = new EnginePrograms(state.engine);
     this.switch = new Switch(join(root, 'switch'));
     this.hosts = Array.from({ length: state.hosts }, (_, index) => {
-      return new Host(root, index + 1, basename(root), state.kind !== 'none', this.#programs);
+      const [group, hasEngine] = [basename(root), state.kind !== 'none'];
+      return new Host(root, index + 1, group, hasEngine, this.#programs, state.kubeletGroups);
     });
   }
 
@@ -79,12 +84,14 @@ export class Lab {
     if (process.getuid?.() !== 0)
       throw new LabError('the lab needs root: namespaces, mounts, loop devices');
     const engine = EnginePrograms.fromEnvironment().folder;
+    const forKubelets = options.hasKubelets ? { kubeletGroups: groupsForKubelets() } : {};
     await Lab.sweep();
     const root = mkdtempSync(join(tmpdir(), PREFIX));
     const state: LabState = {
       hosts,
       kind,
       engine,
+      ...forKubelets,
       ...(keep ? {} : { owner: recordOf(process.pid) }),
     };
     writeFileSync(join(root, 'lab.json'), JSON.stringify(state));
@@ -199,7 +206,7 @@ export class Lab {
     ]) {
       await step().catch((error: unknown) => failures.push(error));
     }
-    removeLabGroup(`/${basename(this.root)}`);
+    removeLabGroup(`/${basename(this.root)}`, this.#state.kubeletGroups);
     if (failures.length > 0) throw failures[0];
     const mounts = readFileSync('/proc/self/mountinfo', 'utf8');
     if (mounts.includes(` ${this.root}/`))
@@ -216,6 +223,8 @@ export class Lab {
         mkdirSync(join(this.root, host.name));
         writeFileSync(join(this.root, host.name, 'hosts'), hostsFile);
         if (hasSystemd) writeFileSync(join(this.root, host.name, 'with-systemd'), '');
+        if (this.#state.kubeletGroups)
+          writeFileSync(join(this.root, host.name, 'with-kubelet'), '');
         await host.create();
         await host.start();
       }),

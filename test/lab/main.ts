@@ -2,18 +2,20 @@
 import { parseArgs } from 'node:util';
 import { LabError } from './errors.ts';
 import type { Host } from './host.ts';
+import { Kubernetes } from './kubernetes.ts';
 import { Lab, type LabKind } from './lab.ts';
 import { run } from './processes.ts';
 import { packRootfs } from './rootfs.ts';
 
 const HELP = `A Docker Swarm of several hosts on one machine (see README.md).
 
-  lab up [N] [--kind swarm|engine|none] [--managers M]    make and start h1..hN (default 3)
+  lab up [N] [--kind swarm|engine|kubernetes|none] [--managers M]    make and start h1..hN (default 3)
   lab down [--all]            end the lab (all labs) and remove everything it made
   lab status                  hosts, addresses, memory, cuts
   lab ready                   wait until every running host is Ready in the Swarm
   lab exec hK CMD...          run a command inside a host
   lab docker hK ARGS...       Docker client against that host's engine
+  lab kube CMD...             run kubectl or helm as the administrator of Kubernetes
   lab logs hK                 the engine's log
   lab net CMD...              run a command at the switch, outside all hosts (10.77.0.254)
   lab rootfs TAR [--node]     pack a root file system: busybox, Node
@@ -58,11 +60,14 @@ async function up(args: string[]): Promise<number> {
     allowPositionals: true,
     options: { kind: { type: 'string', default: 'swarm' }, managers: { type: 'string' } },
   });
-  if (!['swarm', 'engine', 'none'].includes(values.kind))
+  if (!['swarm', 'engine', 'kubernetes', 'none'].includes(values.kind))
     throw new LabError(`no kind ${values.kind}`);
   const managers = values.managers === undefined ? {} : { managers: Number(values.managers) };
   const hosts = Number(positionals[0] ?? 3);
-  const lab = await Lab.up({ hosts, kind: values.kind as LabKind, keep: true, ...managers });
+  const lab =
+    values.kind === 'kubernetes'
+      ? (await Kubernetes.up(hosts, { keep: true })).lab
+      : await Lab.up({ hosts, kind: values.kind as LabKind, keep: true, ...managers });
   process.stdout.write(`export LAB_ROOT=${lab.root}\n`);
   return 0;
 }
@@ -106,6 +111,7 @@ const COMMANDS: Record<string, Command> = {
     await currentLab().ready();
     return 0;
   },
+  kube: async (args) => passThrough((await Kubernetes.of(currentLab())).command(args)),
   exec: onHost((host, rest) => host.attach(rest)),
   docker: onHost(async (host, rest) => {
     const result = await host.docker(rest, { check: false, timeoutMs: 3_600_000 });

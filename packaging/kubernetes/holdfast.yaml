@@ -1,0 +1,539 @@
+# Made from the chart by `pnpm manifests`. Change that, and not this file.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: holdfast
+  labels: { pod-security.kubernetes.io/enforce: privileged }
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: holdfast-storage, namespace: holdfast }
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: holdfast-client, namespace: holdfast }
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: holdfast-provisioner, namespace: holdfast }
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: holdfast-resizer, namespace: holdfast }
+---
+# Source: holdfast/templates/nodes.yaml
+# The node that begins the cluster fills it. Like the data, it stays when the chart is removed.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: holdfast-peer-token
+  namespace: holdfast
+  annotations: { helm.sh/resource-policy: keep }
+---
+# Source: holdfast/templates/nodes.yaml
+# The node that begins the cluster fills it. Like the data, it stays when the chart is removed.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: holdfast-client-token
+  namespace: holdfast
+  annotations: { helm.sh/resource-policy: keep }
+---
+# Source: holdfast/templates/driver.yaml
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: holdfast
+  annotations: { storageclass.kubernetes.io/is-default-class: "false" }
+provisioner: holdfast
+allowVolumeExpansion: true
+reclaimPolicy: Delete
+---
+# Source: holdfast/templates/driver.yaml
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: holdfast-block
+  annotations: { storageclass.kubernetes.io/is-default-class: "false" }
+provisioner: holdfast
+allowVolumeExpansion: true
+reclaimPolicy: Delete
+parameters:
+  type: "block"
+
+---
+# Source: holdfast/templates/nodes.yaml
+# A node that joins looks for the addresses of the storage nodes, and for its own zone.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: holdfast-join }
+rules:
+  - { apiGroups: [""], resources: [nodes], verbs: [list] }
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: holdfast-provisioner }
+rules:
+  - { apiGroups: [""], resources: [events], verbs: [create, update, patch] }
+  - { apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, delete] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update] }
+  - { apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get, list, watch] }
+  - { apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, update, patch] }
+  - { apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents], verbs: [get, list] }
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: holdfast-resizer }
+rules:
+  - { apiGroups: [""], resources: [events], verbs: [create, update, patch] }
+  - { apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, patch] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch] }
+  - { apiGroups: [storage.k8s.io], resources: [volumeattributesclasses], verbs: [get, list, watch] }
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: holdfast-join }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast-join }
+subjects:
+  - { kind: ServiceAccount, name: holdfast-storage, namespace: holdfast }
+  - { kind: ServiceAccount, name: holdfast-client, namespace: holdfast }
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: holdfast-provisioner }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast-provisioner }
+subjects: [{ kind: ServiceAccount, name: holdfast-provisioner, namespace: holdfast }]
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: holdfast-resizer }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast-resizer }
+subjects: [{ kind: ServiceAccount, name: holdfast-resizer, namespace: holdfast }]
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: holdfast-storage, namespace: holdfast }
+rules:
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [holdfast-peer-token, holdfast-client-token]
+    verbs: [get, patch]
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: holdfast-client, namespace: holdfast }
+rules:
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [holdfast-client-token]
+    verbs: [get]
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: holdfast-leader-election, namespace: holdfast }
+rules:
+  - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update] }
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: holdfast-storage, namespace: holdfast }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-storage }
+subjects: [{ kind: ServiceAccount, name: holdfast-storage, namespace: holdfast }]
+---
+# Source: holdfast/templates/nodes.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: holdfast-client, namespace: holdfast }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-client }
+subjects: [{ kind: ServiceAccount, name: holdfast-client, namespace: holdfast }]
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: holdfast-provisioner, namespace: holdfast }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-leader-election }
+subjects: [{ kind: ServiceAccount, name: holdfast-provisioner, namespace: holdfast }]
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: holdfast-resizer, namespace: holdfast }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-leader-election }
+subjects: [{ kind: ServiceAccount, name: holdfast-resizer, namespace: holdfast }]
+---
+# Source: holdfast/templates/keeper.yaml
+# The mount of each node. It has a pod of its own, so that open files outlive all the others.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: holdfast-keeper, namespace: holdfast }
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: holdfast
+      app.kubernetes.io/component: keeper
+  # The new pod starts beside the old one, and takes the mount over.
+  updateStrategy:
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: holdfast
+        app.kubernetes.io/component: keeper
+    spec:
+      priorityClassName: system-node-critical
+      # Peers reach each other by the nodes' addresses, also while the network of pods is down.
+      hostNetwork: true
+      # The mount looks at the programs that use it, and the driver ends those of a volume that this node has lost.
+      hostPID: true
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+        - operator: Exists
+      imagePullSecrets:
+        []
+      terminationGracePeriodSeconds: 90
+      automountServiceAccountToken: false
+      containers:
+        - name: keeper
+          image: "holdfast:latest"
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: HOLDFAST_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: HOLDFAST_ADDRESS
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            - name: HOLDFAST_PORT
+              value: "7400"
+          args: [kubernetes, keeper, --mount-path, "/mnt/cluster"]
+          securityContext: { privileged: true }
+          resources:
+            requests:
+              cpu: 100m
+              memory: 256Mi
+          readinessProbe:
+            exec: { command: [test, -e, /run/keeper-ready] }
+            periodSeconds: 5
+            timeoutSeconds: 10
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/holdfast }
+            - { name: etc, mountPath: /etc/holdfast }
+            - { name: run, mountPath: /run/holdfast, mountPropagation: Bidirectional }
+            - { name: mnt, mountPath: "/mnt", mountPropagation: Bidirectional }
+      volumes:
+        - { name: data, hostPath: { path: "/var/lib/holdfast", type: DirectoryOrCreate } }
+        - { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
+        - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
+        - { name: mnt, hostPath: { path: "/mnt", type: DirectoryOrCreate } }
+
+---
+# Source: holdfast/templates/nodes.yaml
+# The peer, the CSI driver, scheduled backups and the dashboard.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: holdfast-storage, namespace: holdfast }
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: holdfast
+      app.kubernetes.io/component: storage
+  minReadySeconds: 30
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: holdfast
+        app.kubernetes.io/component: storage
+    spec:
+      priorityClassName: system-node-critical
+      # Peers reach each other by the nodes' addresses, also while the network of pods is down.
+      hostNetwork: true
+      # The mount looks at the programs that use it, and the driver ends those of a volume that this node has lost.
+      hostPID: true
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+        - operator: Exists
+      imagePullSecrets:
+        []
+      terminationGracePeriodSeconds: 90
+      serviceAccountName: holdfast-storage
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{ key: holdfast/storage, operator: In, values: ["true"] }]
+      initContainers:
+        - name: join
+          image: "holdfast:latest"
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: HOLDFAST_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: HOLDFAST_ADDRESS
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            - name: HOLDFAST_PORT
+              value: "7400"
+          args: [kubernetes, join, --role, node]
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/holdfast }
+            - { name: etc, mountPath: /etc/holdfast }
+      containers:
+        - name: holdfast
+          image: "holdfast:latest"
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: HOLDFAST_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: HOLDFAST_ADDRESS
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            - name: HOLDFAST_PORT
+              value: "7400"
+          args:
+            - run
+            - --no-mount
+            - --no-driver
+            - --csi
+            - "--kubelet=/var/lib/kubelet"
+            - "--mount-path=/run/holdfast/volumes/mnt_cluster"
+          securityContext: { privileged: true }
+          resources:
+            requests:
+              cpu: 250m
+              memory: 512Mi
+          readinessProbe:
+            httpGet: { host: 127.0.0.1, port: 7404, path: /readyz }
+            periodSeconds: 5
+            timeoutSeconds: 10
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/holdfast }
+            - { name: etc, mountPath: /etc/holdfast }
+            - { name: run, mountPath: /run/holdfast, mountPropagation: Bidirectional }
+            - { name: mnt, mountPath: "/mnt", mountPropagation: Bidirectional }
+            - { name: kubelet, mountPath: "/var/lib/kubelet", mountPropagation: Bidirectional }
+            # Block volumes get loop devices that appear after the container has started.
+            - { name: dev, mountPath: /dev }
+      volumes:
+        - { name: data, hostPath: { path: "/var/lib/holdfast", type: DirectoryOrCreate } }
+        - { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
+        - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
+        - { name: mnt, hostPath: { path: "/mnt", type: DirectoryOrCreate } }
+        - { name: kubelet, hostPath: { path: "/var/lib/kubelet", type: Directory } }
+        - { name: dev, hostPath: { path: /dev, type: Directory } }
+---
+# Source: holdfast/templates/nodes.yaml
+# The CSI driver of a node that only mounts.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: holdfast-client, namespace: holdfast }
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: holdfast
+      app.kubernetes.io/component: client
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: holdfast
+        app.kubernetes.io/component: client
+    spec:
+      priorityClassName: system-node-critical
+      # Peers reach each other by the nodes' addresses, also while the network of pods is down.
+      hostNetwork: true
+      # The mount looks at the programs that use it, and the driver ends those of a volume that this node has lost.
+      hostPID: true
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+        - operator: Exists
+      imagePullSecrets:
+        []
+      terminationGracePeriodSeconds: 90
+      serviceAccountName: holdfast-client
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{ key: holdfast/storage, operator: NotIn, values: ["true"] }]
+      initContainers:
+        - name: join
+          image: "holdfast:latest"
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: HOLDFAST_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: HOLDFAST_ADDRESS
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            - name: HOLDFAST_PORT
+              value: "7400"
+          args: [kubernetes, join, --role, client]
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/holdfast }
+            - { name: etc, mountPath: /etc/holdfast }
+      containers:
+        - name: holdfast
+          image: "holdfast:latest"
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: HOLDFAST_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: HOLDFAST_ADDRESS
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            - name: HOLDFAST_PORT
+              value: "7400"
+          args:
+            - run
+            - --no-mount
+            - --no-driver
+            - --csi
+            - "--kubelet=/var/lib/kubelet"
+            - "--mount-path=/run/holdfast/volumes/mnt_cluster"
+          securityContext: { privileged: true }
+          resources:
+            requests:
+              cpu: 10m
+              memory: 128Mi
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/holdfast }
+            - { name: etc, mountPath: /etc/holdfast }
+            - { name: run, mountPath: /run/holdfast, mountPropagation: Bidirectional }
+            - { name: mnt, mountPath: "/mnt", mountPropagation: Bidirectional }
+            - { name: kubelet, mountPath: "/var/lib/kubelet", mountPropagation: Bidirectional }
+            # Block volumes get loop devices that appear after the container has started.
+            - { name: dev, mountPath: /dev }
+      volumes:
+        - { name: data, hostPath: { path: "/var/lib/holdfast", type: DirectoryOrCreate } }
+        - { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
+        - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
+        - { name: mnt, hostPath: { path: "/mnt", type: DirectoryOrCreate } }
+        - { name: kubelet, hostPath: { path: "/var/lib/kubelet", type: Directory } }
+        - { name: dev, hostPath: { path: /dev, type: Directory } }
+
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: holdfast-provisioner, namespace: holdfast }
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: holdfast
+      app.kubernetes.io/component: provisioner
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: holdfast
+        app.kubernetes.io/component: provisioner
+    spec:
+      serviceAccountName: holdfast-provisioner
+      priorityClassName: system-cluster-critical
+      nodeSelector: { holdfast/storage: "true" }
+      tolerations:
+        # With NoExecute, they would stay on a dead node.
+        - { operator: Exists, effect: NoSchedule }
+      imagePullSecrets:
+        []
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: holdfast
+              app.kubernetes.io/component: provisioner
+      containers:
+        - name: provisioner
+          image: "registry.k8s.io/sig-storage/csi-provisioner:v6.3.0"
+          # Holdfast waits 30 s for a quorum, and then says which hosts are missing.
+          args: ["--csi-address=/csi/csi.sock","--leader-election","--timeout=60s","--extra-create-metadata"]
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            # The socket is root's.
+            runAsUser: 0
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts: [{ name: socket, mountPath: /csi }]
+      volumes:
+        - name: socket
+          hostPath: { path: "/var/lib/kubelet/plugins/holdfast", type: DirectoryOrCreate }
+---
+# Source: holdfast/templates/sidecars.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: holdfast-resizer, namespace: holdfast }
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: holdfast
+      app.kubernetes.io/component: resizer
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: holdfast
+        app.kubernetes.io/component: resizer
+    spec:
+      serviceAccountName: holdfast-resizer
+      priorityClassName: system-cluster-critical
+      nodeSelector: { holdfast/storage: "true" }
+      tolerations:
+        # With NoExecute, they would stay on a dead node.
+        - { operator: Exists, effect: NoSchedule }
+      imagePullSecrets:
+        []
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: holdfast
+              app.kubernetes.io/component: resizer
+      containers:
+        - name: resizer
+          image: "registry.k8s.io/sig-storage/csi-resizer:v2.2.1"
+          # Holdfast waits 30 s for a quorum, and then says which hosts are missing.
+          args: ["--csi-address=/csi/csi.sock","--leader-election","--timeout=60s","--handle-volume-inuse-error=false"]
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+          securityContext:
+            # The socket is root's.
+            runAsUser: 0
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts: [{ name: socket, mountPath: /csi }]
+      volumes:
+        - name: socket
+          hostPath: { path: "/var/lib/kubelet/plugins/holdfast", type: DirectoryOrCreate }
+
+---
+# Source: holdfast/templates/driver.yaml
+apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata: { name: holdfast }
+spec:
+  # Holdfast decides by itself which node has a volume.
+  attachRequired: false
+  # For the dashboard, which names the pods.
+  podInfoOnMount: true
+  fsGroupPolicy: File
