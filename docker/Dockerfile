@@ -1,7 +1,8 @@
 # One image for everything a host runs: peer, mount, volume driver, and the holdfast command.
 #   npm run setup && docker build -f docker/Dockerfile -t holdfast .
 # Any base with a shell, glibc and libstdc++ will do, also one made without a registry. A base that
-# has Node.js 24 or newer keeps its own; otherwise that of the workspace is copied.
+# has Node.js 24 or newer keeps its own; otherwise that of the workspace is copied. Without e2fsprogs,
+# block volumes use the host's.
 ARG BASE_IMAGE=debian:12-slim
 
 FROM ${BASE_IMAGE} AS workspace

@@ -27,6 +27,8 @@ services:
     # into /mnt/cluster while it is not mounted.
     cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE]
     devices: ["/dev/fuse:/dev/fuse"]
+    # Block volumes need /dev/loop-control and loop devices, which appear after the container has started.
+    device_cgroup_rules: ["c 10:237 rwm", "b 7:* rwm"]
     security_opt: ["apparmor:unconfined"]
     # All containers wait for this one. On a busy host it counts like about ten of them (25 with cgroup v1).
     cpu_shares: 25600

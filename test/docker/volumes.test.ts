@@ -8,6 +8,7 @@ import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
+import { expectBlockVolumeMoves } from './block-volume.ts';
 import { expectDemoWorks } from './compose-demo.ts';
 import { expectOnlyHostPathsWritten } from './container-paths.ts';
 import { expectOtherOptionsRefused } from './other-options.ts';
@@ -121,6 +122,9 @@ describe('Docker volumes on three hosts', () => {
     const df = await inContainer(host(3), "df -P /data | tail -1 | awk '{print $2}'");
     expect(Number(df.stdout)).toBe(1024 * 1024);
   });
+
+  it('takes a block volume from host to host', () =>
+    expectBlockVolumeMoves([host(1), host(2)], BASE));
 
   it('serves the dashboard to who has a link', () => checkDashboard(host(2), host(1)));
 

@@ -1,13 +1,17 @@
 /**
- * `pnpm fencing [FAULT...]`: a database on a volume with access=single, whose host suffers a fault. Another host takes over,
- * and the first comes back with its container. All that either has acknowledged must be there, and the old container must
- * never write after the new one. They are plain containers with a restart policy: no Swarm helps by ending the old one.
+ * `pnpm fencing [--block] [--rounds N] [FAULT...]`: a database on a volume with access=single, whose host suffers a fault.
+ * Another host takes over, and the first comes back with its container. All that either has acknowledged must be there, and the
+ * old container must never write after the new one. They are plain containers with a restart policy: no Swarm helps by ending
+ * the old one.
+ * With --block it is a block volume. The old host must then keep no mount or loop device, and the file system must check clean.
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { databaseImage, PREPARE_DATABASE } from '../guides/prepare.ts';
 import { install, onFreshHosts } from '../guides/ways.ts';
 import type { Host } from '../lab/host.ts';
+import { leftoversOn } from '../lab/images.ts';
 import type { Lab } from '../lab/lab.ts';
 import { type RunResult, run, waitFor } from '../lab/processes.ts';
 import { judgeHistory } from './history.ts';
@@ -175,7 +179,38 @@ async function suffer(lab: Lab, fault: Fault, old: Host): Promise<Host> {
   return isLeft ? old : next;
 }
 
-const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(FAULTS);
+/** Resolves to a function that says whether the loop device has ended that is now under the database's volume. */
+async function loopDeviceOn(host: Host): Promise<() => boolean> {
+  const [, device] = /^\/dev\/(loop\d+)/.exec((await leftoversOn(host))[0] ?? '') ?? [];
+  const count = (): string => readFileSync(`/sys/block/${device}/diskseq`, 'utf8');
+  const use = count();
+  return () => count() !== use;
+}
+
+/** Stops the database, has e2fsck look at all of its file system, and starts it again. */
+async function checkFileSystem(lab: Lab, holder: Host): Promise<void> {
+  await holder.docker(['rm', '-f', 'db'], { timeoutMs: STEP_MS });
+  for (const host of lab.hosts)
+    await waitFor(
+      `no mount on ${host.name}`,
+      async () => (await leftoversOn(host)).length === 0,
+      STEP_MS,
+    );
+  const { stdout } = await holder.exec(['holdfast', '--json', 'volume', 'inspect', 'db']);
+  const image = `/mnt/cluster/.block-${(JSON.parse(stdout) as { number: number }).number}/image`;
+  await holder.exec(['e2fsck', '-fn', image], { timeoutMs: STEP_MS });
+  console.log('  the old host has no mount or loop device left, and the file system is clean');
+  await startDatabase(lab, holder);
+  await untilWritten(lab, holder);
+}
+
+const { values, positionals } = parseArgs({
+  options: { block: { type: 'boolean' }, rounds: { type: 'string', default: '1' } },
+  allowPositionals: true,
+});
+const rounds = Number(values.rounds);
+if (!Number.isInteger(rounds) || rounds < 1) throw new Error('--rounds is a whole number above 0');
+const names = positionals.length > 0 ? positionals : Object.keys(FAULTS);
 const faults = names.map((name) => {
   const fault = FAULTS[name];
   if (fault === undefined) throw new Error(`no fault '${name}': ${Object.keys(FAULTS).join(', ')}`);
@@ -190,15 +225,24 @@ await onFreshHosts('systemd', 3, async (lab) => {
   mkdirSync(join(lab.root, 'history'));
   for (const kind of KINDS) writeFileSync(join(lab.root, 'history', kind), '');
   let holder = lab.host(1);
-  await holder.docker(['volume', 'create', '-d', 'holdfast', '-o', 'access=single', 'db']);
+  const options = values.block ? ['-o', 'type=block', '-o', 'size=2G'] : ['-o', 'access=single'];
+  await holder.docker(['volume', 'create', '-d', 'holdfast', ...options, 'db']);
   await startDatabase(lab, holder);
   await untilWritten(lab, holder);
   await requireRefused(lab, lab.host(2), holder);
-  for (const { name, fault } of faults) {
-    console.log(name);
+  const all = Array.from({ length: rounds }, (_, round) =>
+    faults.map((one) => ({ ...one, round })),
+  );
+  for (const { name, fault, round } of all.flat()) {
+    console.log(rounds > 1 ? `${name}, round ${round + 1}` : name);
+    const hasEnded = values.block ? await loopDeviceOn(holder) : undefined;
     holder = await suffer(lab, fault, holder);
     await untilWritten(lab, holder);
     await judge(lab, holder);
+    if (hasEnded !== undefined) {
+      await waitFor('the end of the old loop device', hasEnded, STEP_MS);
+      await checkFileSystem(lab, holder);
+    }
     await holder.exec(['holdfast', 'status', '--wait'], { timeoutMs: STEP_MS });
   }
 });

@@ -84,6 +84,7 @@ async function useCluster(root: string): Promise<void> {
   await fileSystem.unlink(top, 'link', CALLER);
   await makeFile(fileSystem, top, 'later', 'after the snapshot');
   await client.volumes.clone('clone', 'files@first', {});
+  await client.volumes.create('block', { type: 'block', quotaBytes: 2 ** 24 });
   await client.volumes.create('removed', {});
   await client.volumes.remove('removed', { force: true });
   await client.volumes.attach('files', 'sample');

@@ -111,6 +111,14 @@ export class HostCgroup {
     return existsSync(file) ? Number(readFileSync(file, 'utf8')) : 0;
   }
 
+  /** Limits the host and its containers to so many bytes, page cache included, until it ends. */
+  limitMemory(bytes: number): void {
+    const file = this.#isVersion2
+      ? join(CGROUP_ROOT, this.#group, 'memory.max')
+      : join(CGROUP_ROOT, 'memory', this.#group, 'memory.limit_in_bytes');
+    writeFileSync(file, String(bytes));
+  }
+
   /** Removes the groups of a host that has ended, its containers' groups included. */
   async remove(): Promise<void> {
     for (const path of hierarchies(this.#parents).map((root) => join(root, this.#group))) {

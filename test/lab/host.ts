@@ -97,6 +97,11 @@ export class Host {
     return this.#cgroup.memoryBytes;
   }
 
+  /** Gives the host and its containers only so many bytes of memory, until it is down. */
+  limitMemory(bytes: number): void {
+    this.#cgroup.limitMemory(bytes);
+  }
+
   /** Boots: mounts its disk, plugs in the network, runs the boot script, starts the engine. */
   async start(): Promise<void> {
     if (this.isUp) throw new LabError(`${this.name} is up already`);

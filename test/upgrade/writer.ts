@@ -54,10 +54,11 @@ export class Writer {
   }
 
   /** Stops and removes it, and expects that another host reads each line that it wrote, once and in order. */
-  async expectNothingLost(other: Host): Promise<void> {
+  async expectNothingLost(other: Host, { isBlock = false } = {}): Promise<void> {
     await this.#host.docker(['kill', '-s', 'TERM', this.#name]);
     strictEqual((await this.#host.docker(['wait', this.#name])).stdout, '0\n');
     const lines = (await this.#rounds()).map((_, index) => `${index + 1}\n`);
+    if (isBlock) await other.exec(['holdfast', 'volume', 'attach', this.#name]);
     const { stdout } = await other.exec(['cat', `/mnt/cluster/${this.#name}/log`]);
     strictEqual(stdout, lines.join(''));
     await this.#host.docker(['rm', this.#name]);

@@ -1,3 +1,4 @@
+import { checkBlockVolumes } from '@holdfast/host/doctor/block-check';
 import { checkCertificate } from '@holdfast/host/doctor/certificate-check';
 import { checkContainers } from '@holdfast/host/doctor/containers-check';
 import { checkDriver } from '@holdfast/host/doctor/driver-check';
@@ -43,6 +44,7 @@ export function addDoctor(program: Command): void {
       const ofData = await checkData(context.dataDirectory);
       const findings = [
         ...checkMachine(),
+        await checkBlockVolumes(),
         ...ofData,
         ...(await checkCertificate(context.dataDirectory, Date.now())),
         ...(await ownAddress(context)),

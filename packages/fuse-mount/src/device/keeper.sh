@@ -381,6 +381,10 @@ if [ "$1" = --unmount ]; then
   exit 0
 fi
 
+# The last process of a mount namespace unmounts its images as it ends, which waits for this file system. If that is this one or a
+# daemon, the device must be closed first. With this descriptor, the kernel lets go of the namespace only after the files.
+command exec 5</proc/self/ns/mnt
+
 mkdir -p "$state" || exit 78
 if [ -z "$adopting" ] && is_mounted; then
   replace_dead_mount

@@ -1,7 +1,7 @@
 /**
  * Keeps containers out of a volume that their host lost while it was cut off. Their open files are stale, but they could open
  * them again and write their outdated state over the work of another host. So the mount raises a fence, which is a file beside
- * the mount. The volume driver ends the containers, and then removes the file.
+ * the mount. Those who attach volumes end their containers, and the last of them removes the file.
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,4 +1,4 @@
-import { closeSync, mkdtempSync, readSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, constants, mkdtempSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -169,6 +169,42 @@ describe.each([
     });
     await expect.poll(() => resumed).toHaveBeenCalledOnce();
   });
+
+  it.each([
+    { failure: 'NO_QUORUM', session: 'lives', errno: 0, writes: 2 },
+    { failure: 'ENOSPC', session: 'lives', errno: 0, writes: 2 },
+    { failure: 'NO_QUORUM', session: 'ends', errno: ERRNO['ESTALE'], writes: 1 },
+  ] as const)(
+    'wait out $failure on an image, and only while the session lives: it $session',
+    async ({ failure, session, errno, writes }) => {
+      let invalidate: Parameters<FileSystem['onInvalidate']>[0] | undefined;
+      const write = vi.fn<FileSystem['write']>().mockResolvedValue(0);
+      write.mockRejectedValueOnce(new HoldfastError(failure));
+      const own = {
+        write,
+        onInvalidate: (listener: typeof invalidate) => {
+          invalidate = listener;
+        },
+      };
+      const others = everyMethod(() => ({ isAlone: false }));
+      await serve(Object.setPrototypeOf(own, others) as FileSystem, { hasImage: () => true });
+      const open = Buffer.alloc(64);
+      open.writeUInt32LE(constants.O_RDWR, 0);
+      kernel.send(request(OPCODE.open, 4n, open));
+      await expect.poll(() => kernel.receive()).toMatchObject([{ errno: 0 }]);
+      // struct fuse_write_in: the handle, the size, the flags. One byte follows.
+      const body = Buffer.alloc(41);
+      body.writeBigUInt64LE(4n, 0);
+      body.writeUInt32LE(1, 16);
+      body.writeUInt32LE(WRITE_FLAG.lockOwner, 20);
+      kernel.send(request(OPCODE.write, 6n, body));
+      await vi.waitUntil(() => problems.includes('request.postponed'), { interval: 1 });
+      const volume = 1 as NodeReference['volume'];
+      if (session === 'ends') await invalidate?.({ what: 'handles', volume, why: 'session-ended' });
+      await expect.poll(() => kernel.receive()[1], { timeout: 30_000 }).toMatchObject({ errno });
+      expect(write).toHaveBeenCalledTimes(writes);
+    },
+  );
 
   it.each(['open', 'create'] as const)(
     'leave nothing open when an earlier daemon has done the %s, and the next one refuses it',

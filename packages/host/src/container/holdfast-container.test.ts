@@ -32,6 +32,8 @@ it('uses of the host what docker/compose.yaml does', () => {
   expect(compose).toContain(`userns_mode: ${CONTAINER_HOST_CONFIG.UsernsMode}\n`);
   expect(compose).toContain(`cpu_shares: ${CONTAINER_HOST_CONFIG.CpuShares}\n`);
   expect(compose).toContain(`cap_add: [${CapAdd.join(', ')}]\n`);
+  const rules = CONTAINER_HOST_CONFIG.DeviceCgroupRules.join('", "');
+  expect(compose).toContain(`device_cgroup_rules: ["${rules}"]\n`);
   expect(compose).toContain(`security_opt: ["${SecurityOpt.join('", "')}"]\n`);
   expect(compose).toContain(
     `devices: ["${Devices[0].PathOnHost}:${Devices[0].PathInContainer}"]\n`,

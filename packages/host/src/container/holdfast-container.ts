@@ -34,6 +34,7 @@ export const CONTAINER_HOST_CONFIG = {
   CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE'],
   SecurityOpt: ['apparmor:unconfined'],
   Devices: [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rwm' }],
+  DeviceCgroupRules: ['c 10:237 rwm', 'b 7:* rwm'],
   Binds: [
     '/mnt:/mnt:rshared',
     '/run/holdfast/volumes:/run/holdfast/volumes:rshared',

@@ -4,6 +4,7 @@ import { HoldfastError } from '@holdfast/protocol';
 import type { EngineApi } from '@holdfast/volume-driver/engine-api';
 import { z } from 'zod';
 import {
+  CONTAINER_HOST_CONFIG,
   CONTAINER_NAME,
   DATA_PATH,
   givenSettings,
@@ -64,11 +65,18 @@ export async function upgradeContainer(
   const kept = settings.Env.filter((one) => !Object.hasOwn(given, one.split('=')[0] ?? ''));
   const Env = [...kept, ...Object.entries(given).map(([name, value]) => `${name}=${value}`)];
   const containers = {
-    new: { ...settings, Image: image, Env },
+    new: { ...settings, Image: image, Env, HostConfig: withLoopDevices(earlier.HostConfig) },
     earlier: { ...settings, Image: await imageOf(api, earlier) },
   };
   await upgrade(new HostContainer(api, containers, data), progress);
   await renewSocketContainer(api, image, data);
+}
+
+/** A container that was made before there were block volumes lacks the rules for their devices. */
+function withLoopDevices(config: KnownContainer['HostConfig']): object {
+  const own = z.array(z.string()).catch([]).parse(config['DeviceCgroupRules']);
+  const rules = new Set([...own, ...CONTAINER_HOST_CONFIG.DeviceCgroupRules]);
+  return { ...config, DeviceCgroupRules: [...rules] };
 }
 
 /** The host's data directory. Throws BAD_CONFIG when another one is asked for, or the mounts' state would go with the container. */
