@@ -165,6 +165,15 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
+  packages/chunk-bucket:
+    dependencies:
+      '@holdfast/object-store':
+        specifier: workspace:*
+        version: link:../object-store
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+
   packages/chunk-store:
     dependencies:
       '@holdfast/durable':
@@ -609,6 +618,9 @@ importers:
       '@fastify/swagger':
         specifier: 'catalog:'
         version: 9.9.3(supports-color@10.2.2)
+      '@holdfast/chunk-bucket':
+        specifier: workspace:*
+        version: link:../chunk-bucket
       '@holdfast/chunk-store':
         specifier: workspace:*
         version: link:../chunk-store
@@ -1015,6 +1027,9 @@ importers:
       '@holdfast/backup':
         specifier: workspace:*
         version: link:../packages/backup
+      '@holdfast/chunk-bucket':
+        specifier: workspace:*
+        version: link:../packages/chunk-bucket
       '@holdfast/chunks':
         specifier: workspace:*
         version: link:../packages/chunks

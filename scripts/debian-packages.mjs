@@ -14,6 +14,7 @@ const PROGRAMS = {
   chromium: 'chromium',
   'containernetworking-plugins': '/usr/*/cni/bridge',
   'docker-compose': 'docker-compose',
+  'docker-registry': 'docker-registry',
   'docker.io': 'dockerd',
   e2fsprogs: 'mkfs.ext4',
   ebtables: 'ebtables',

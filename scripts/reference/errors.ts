@@ -45,6 +45,8 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   FORBIDDEN: 'call it on a peer as root, or with a certificate of the role that the message names',
   CONFLICT: 'the message says what is in the way',
   NOT_FOUND: 'list what there is (`volume ls`, `node ls`, `token ls`)',
+  ARCHIVED: 'nothing: the client has a replica fetch it',
+  BUCKET_FAILED: '`holdfast status` tells why; `holdfast bucket set` changes place or credentials',
   CHUNK_FREED: 'nothing: the client writes the bytes into a new chunk',
   ROLLED_BACK:
     'open the files again; what the volume was before is in its snapshot `before-rollback-…`',

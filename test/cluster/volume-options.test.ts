@@ -29,6 +29,7 @@ const VALUES: Readonly<Record<PolicyKey, string>> = {
   consistency: 'close-to-open',
   class: 'hdd',
   trashMs: '30d',
+  archiveAfterMs: 'none',
   uid: '999',
   gid: '998',
   mode: '2750',

@@ -1,9 +1,12 @@
-/** Samples of what a peer stores only after some time or in rare cases: its history, and the note of a recovery. */
+/** Samples of what a peer stores only after some time or in rare cases: its history, the note of a recovery, and stubs. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PeerNumber, ShardId } from '@holdfast/protocol';
+import type { ChunkId, PeerNumber, ShardId } from '@holdfast/protocol';
+import { stubIn } from '../../packages/chunk-store/src/stubs.ts';
+import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench.ts';
 import { HistoryStore } from '../../packages/history/src/history-store.ts';
 import { BUCKETS } from '../../packages/history/src/limits.ts';
+import { readBucketNote, writeBucketNote } from '../../packages/node/src/bucket/bucket-note.ts';
 import {
   readRecoveryNote,
   writeRecoveryNote,
@@ -48,6 +51,30 @@ export async function writePeerNotes(root: string): Promise<void> {
     },
     isApplied: true,
   });
+  await writeArchived(notes);
+}
+
+const ARCHIVED = '01'.repeat(16) as ChunkId;
+
+/** A stub, and where its bucket is. */
+async function writeArchived(notes: string): Promise<void> {
+  await writeBucketNote(notes, {
+    place: 's3:https://host/cold',
+    region: 'r',
+    credentials: { AWS_PROFILE: 'p' },
+  });
+  const store = await openTestDisks(join(notes, 'stubs'));
+  await store.writeStub(ARCHIVED, { length: 70_000, copies: 2, blocks: [1, 2] });
+  await store.close();
+}
+
+async function readArchived(notes: string): Promise<string[]> {
+  const bucket = await readBucketNote(notes);
+  if (bucket === undefined) return [];
+  const store = await openTestDisks(join(notes, 'stubs'));
+  const stub = await store.read(ARCHIVED, 0, 1).catch(stubIn);
+  await store.close();
+  return [`stub ${JSON.stringify(stub)} of bucket ${JSON.stringify(bucket)}`];
 }
 
 /** What is read from them, a line for each fact. The samples of level 1 have none. */
@@ -65,5 +92,6 @@ export async function readPeerNotes(root: string): Promise<string[]> {
     `written to the volume: ${await written({ volume: 'files' })} bytes a second`,
     ...history.events.find({ limit: 9 }).events.map((one) => `${one.count} times: ${one.text}`),
     `incarnation ${recovery?.cluster.incarnation} from term ${recovery?.plan?.term}, applied ${recovery?.isApplied}`,
+    ...(await readArchived(notes)),
   ];
 }

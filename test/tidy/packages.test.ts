@@ -36,6 +36,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire',
   ],
   node: [
+    'chunk-bucket',
     'chunk-store',
     'chunks',
     'consensus',
@@ -56,6 +57,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'volume-options': ['protocol', 'schedule'],
   'object-store': ['protocol', 'waiting'],
   encryption: ['durable', 'protocol'],
+  'chunk-bucket': ['object-store', 'protocol'],
   tree: ['protocol'],
   archive: ['protocol', 'tree'],
   backup: ['object-store', 'protocol', 'schedule', 'tree', 'waiting'],
@@ -142,6 +144,7 @@ const ROOMS = [
   'leaders',
   'volumes',
   'jobs',
+  'bucket',
   'space',
   'status',
   'recovery',

@@ -7,10 +7,10 @@ import type { RecordReader } from './record-reader.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import type { SegmentWriter } from './segment-writer.ts';
 
-/** One copy of a chunk. `copies`: how many the chunk is to have; 0: one on every replica. */
+/** One copy of a chunk. `copies`: how many the chunk is to have; 0: one on every replica. Of a stub, only the record is checked. */
 export type CopyCondition =
   | { readonly condition: 'missing' }
-  | { readonly condition: 'good' | 'damaged'; readonly copies: number };
+  | { readonly condition: 'good' | 'damaged'; readonly copies: number; readonly isStub?: true };
 
 /** What {@link CopyCheck} works with. */
 export interface CopyCheckParts {
@@ -51,12 +51,13 @@ export class CopyCheck {
     for (;;) {
       const place = index.get(chunk);
       if (place === undefined) return { condition: 'missing' };
+      const facts = { copies: place.copies, ...(place.isStub && { isStub: place.isStub }) };
       const isGood =
         (await this.isInFile(place, sizes)) &&
         (readData ? await reader.isSound(chunk, place) : !damaged.has(chunk));
-      if (isGood) return { condition: 'good', copies: place.copies };
+      if (isGood) return { condition: 'good', ...facts };
       // Compaction or repair may have moved the record meanwhile: then check it there.
-      if (noteDamage(chunk, place)) return { condition: 'damaged', copies: place.copies };
+      if (noteDamage(chunk, place)) return { condition: 'damaged', ...facts };
     }
   }
 

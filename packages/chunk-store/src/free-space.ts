@@ -33,6 +33,8 @@ export interface StoreDisk {
   readonly deadBytes: number;
   /** What the live records would take more if none were compressed. */
   readonly savedBytes: number;
+  /** Likewise if none were archived. */
+  readonly archivedBytes: number;
 }
 
 /** What gives a record more space than others have. */
@@ -137,6 +139,7 @@ export class FreeSpace {
       liveBytes,
       deadBytes: space.totalBytes - liveBytes,
       savedBytes: space.savedBytes,
+      archivedBytes: space.archivedBytes,
     };
   }
 

@@ -3,6 +3,7 @@ import { type ChunkId, HoldfastError } from '@holdfast/protocol';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { RecordReader } from './record-reader.ts';
 import { migrationMarker, type SegmentWriter } from './segment-writer.ts';
+import { archivedError, stubRecord } from './stubs.ts';
 
 /** What {@link FreedChunks} works with. */
 export interface FreedChunksParts {
@@ -32,6 +33,10 @@ export class FreedChunks {
     const { index, reader, onRead } = this.#parts;
     const place = index.marker(chunk)?.place;
     const isWithin = place !== undefined && offset >= 0 && offset + length <= place.length;
+    if (isWithin && place.isStub) {
+      onRead(chunk);
+      throw archivedError(chunk, place);
+    }
     const bytes = isWithin ? await reader.bytes(place, offset, length) : undefined;
     if (place === undefined || bytes === undefined)
       throw new HoldfastError('CHUNK_MISSING', `chunk ${chunk} is not here`);
@@ -47,6 +52,10 @@ export class FreedChunks {
     if (bytes !== undefined) await checkSpace(bytes.length);
     // Brought back by another call meanwhile.
     if (index.marker(chunk)?.kind !== 'tombstone') return;
+    if (place?.isStub) {
+      await writer.append(stubRecord(chunk, place));
+      return onUndeleted();
+    }
     if (place === undefined || bytes === undefined) {
       await writer.append(migrationMarker(chunk));
       return;

@@ -18,4 +18,6 @@ export {
 export type { ReservationLimits } from './space-reservations.ts';
 export { type StoppedDisk, StoppedStore, type StoppedStoreOptions } from './stopped-store.ts';
 export { ChunkStore, type ListedChunk } from './store.ts';
+export { stubIn } from './stubs.ts';
+export type { ArchiveChore } from './tiers/archiving.ts';
 export type { VolumeWish } from './tiers/heat.ts';

@@ -6,6 +6,7 @@ import type { WantedCopies } from './wanted-copies.ts';
 
 type SharedMembers =
   | 'write'
+  | 'writeStub'
   | 'read'
   | 'delete'
   | 'undelete'

@@ -58,7 +58,7 @@ export class RecordReader {
       return false;
     }
     if (decodeHead(head)?.chunk !== chunk) return false;
-    return (await this.bytes(place, 0, place.length)) !== undefined;
+    return place.isStub === true || (await this.bytes(place, 0, place.length)) !== undefined;
   }
 }
 

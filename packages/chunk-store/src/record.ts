@@ -10,7 +10,7 @@
  * | 24     | 4     | length of the chunk in bytes                                |
  * | 28     | 1     | copies that the chunk is to have, 0: one on every replica   |
  * | 29     | 1     | 1: the first record of a flush, 0: another                  |
- * | 30     | 1     | form of the bytes: 0 plain, 1 compressed                    |
+ * | 30     | 1     | form of the bytes: 0 plain, 1 compressed, 2 a stub          |
  * | 31     | 1     | zero                                                        |
  * | 32     | 4 n   | CRC-32 (IEEE) of each plain block                           |
  * | 288    | 2 n   | if compressed: bytes of each block's frame, 0: it is plain  |
@@ -21,6 +21,8 @@
  *
  * Kind 4 has no id, checksums or bytes: it says that the bytes up to 512 + length hold nothing (any
  * more), not even where they look like records.
+ *
+ * A stub has the length and checksums of its chunk, and no bytes: these lie in the cluster's bucket.
  *
  * A tombstone says that the chunk was freed and must never come back; a migration marker, that other peers
  * keep it now. Both undo the records of the chunk that lie before them.
@@ -36,6 +38,7 @@ const VERSION = 1;
 const FORM_VERSION = 2;
 const FORM_OFFSET = 30;
 const COMPRESSED = 1;
+const STUB = 2;
 const FRAMES_OFFSET = 288;
 const STORED_CRC_OFFSET = 416;
 const CRC_OFFSET = 508;
@@ -54,6 +57,8 @@ export interface RecordForm {
   readonly blocks: readonly number[];
   /** Present if they are compressed: the bytes of each block's frame (0: that block is plain), and the CRC-32 of all that is stored. */
   readonly packed?: { readonly lengths: readonly number[]; readonly crc: number };
+  /** The record has no bytes: the chunk is archived. */
+  readonly isStub?: true;
 }
 
 /** What a record's head says. */
@@ -93,6 +98,10 @@ export function encodeHead(head: RecordHead, isFirst: boolean): Buffer {
       bytes.writeUInt16LE(length, FRAMES_OFFSET + 2 * index);
     bytes.writeUInt32LE(head.packed.crc, STORED_CRC_OFFSET);
   }
+  if (head.isStub) {
+    bytes.writeUInt8(FORM_VERSION, 4);
+    bytes.writeUInt8(STUB, FORM_OFFSET);
+  }
   bytes.writeUInt32LE(head.freedAt ?? 0, TIME_OFFSET);
   bytes.writeUInt32LE(crc32(bytes.subarray(0, CRC_OFFSET)), CRC_OFFSET);
   return bytes;
@@ -108,7 +117,12 @@ export function decodeHead(bytes: Buffer): StoredHead | undefined {
   const fits =
     count === Math.ceil(length / LIMITS.checksumBlockBytes) && length <= LIMITS.chunkBytesMax;
   const isPacked = kind === 'chunk' && bytes.readUInt8(FORM_OFFSET) === COMPRESSED;
-  if (bytes.readUInt8(4) !== (isPacked ? FORM_VERSION : VERSION) || kind === undefined || !fits)
+  const isStub = kind === 'chunk' && bytes.readUInt8(FORM_OFFSET) === STUB;
+  if (
+    bytes.readUInt8(4) !== (isPacked || isStub ? FORM_VERSION : VERSION) ||
+    kind === undefined ||
+    !fits
+  )
     return undefined;
   const blocks = Array.from({ length: count }, (_, index) =>
     bytes.readUInt32LE(BLOCKS_OFFSET + 4 * index),
@@ -124,6 +138,7 @@ export function decodeHead(bytes: Buffer): StoredHead | undefined {
     blocks,
     isFirst,
     ...(kind === 'tombstone' && { freedAt }),
+    ...(isStub && { isStub }),
     ...(isPacked && {
       packed: {
         lengths: blocks.map((_, index) => bytes.readUInt16LE(FRAMES_OFFSET + 2 * index)),
@@ -138,7 +153,8 @@ export function refuseNewerHead(bytes: Buffer): void {
   if (bytes.readUInt32LE(0) !== MAGIC) return;
   if (bytes.readUInt32LE(CRC_OFFSET) !== crc32(bytes.subarray(0, CRC_OFFSET))) return;
   const isKnownForm =
-    bytes.readUInt8(4) === FORM_VERSION && bytes.readUInt8(FORM_OFFSET) === COMPRESSED;
+    bytes.readUInt8(4) === FORM_VERSION &&
+    [COMPRESSED, STUB].includes(bytes.readUInt8(FORM_OFFSET));
   if ((bytes.readUInt8(4) > VERSION && !isKnownForm) || bytes.readUInt8(5) > GAP)
     throw newerFormat('a record of the chunk store');
 }
@@ -163,10 +179,11 @@ export function decodeGap(bytes: Buffer): number | undefined {
 
 /** Bytes that follow a record's head, without padding; or those of its first `count` blocks. */
 export function storedLength(
-  { length, blocks, packed }: RecordForm,
+  { length, blocks, packed, isStub }: RecordForm,
   count = blocks.length,
 ): number {
   const { checksumBlockBytes } = LIMITS;
+  if (isStub) return 0;
   if (packed === undefined) return Math.min(length, count * checksumBlockBytes);
   const plainBytes = (index: number) =>
     Math.min(checksumBlockBytes, length - index * checksumBlockBytes);
@@ -177,7 +194,9 @@ export function storedLength(
 
 /** Bytes that a record takes in its segment. */
 export function recordSize(record: RecordForm): number {
-  return recordBytes(record.packed === undefined ? record.length : storedLength(record));
+  return recordBytes(
+    record.packed === undefined && !record.isStub ? record.length : storedLength(record),
+  );
 }
 
 /** Bytes that a record would take more if it were not compressed. */
@@ -185,9 +204,14 @@ export function savedBytes(record: RecordForm): number {
   return record.packed === undefined ? 0 : recordBytes(record.length) - recordSize(record);
 }
 
+/** Bytes that a record would take more if it were not a stub. */
+export function archivedBytes(record: RecordForm): number {
+  return record.isStub ? recordBytes(record.length) - RECORD_ALIGNMENT : 0;
+}
+
 /** Only the fields of a head or a place that say how to read its bytes. */
-export function formOf({ length, blocks, packed }: RecordForm): RecordForm {
-  return { length, blocks, ...(packed && { packed }) };
+export function formOf({ length, blocks, packed, isStub }: RecordForm): RecordForm {
+  return { length, blocks, ...(packed && { packed }), ...(isStub && { isStub }) };
 }
 
 /** Bytes that a record takes in its segment, if so many follow its head. */

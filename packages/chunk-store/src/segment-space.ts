@@ -1,6 +1,6 @@
 /** Counts live and dead bytes for each segment, and says which segment to compact next. */
 import type { ChunkPlace, DeletionMarker } from './chunk-index.ts';
-import { recordBytes, recordSize, savedBytes } from './record.ts';
+import { archivedBytes, recordBytes, recordSize, savedBytes } from './record.ts';
 
 /** Bytes in use and not in use any more, by segment. */
 export class SegmentSpace {
@@ -11,22 +11,30 @@ export class SegmentSpace {
   readonly #markers = new Map<number, Map<number, number>>();
 
   #savedBytes = 0;
+  #archivedBytes = 0;
 
   /** A chunk's record is live. */
   addCopy(place: ChunkPlace): void {
     this.lived(place.segment, recordSize(place));
     this.#savedBytes += savedBytes(place);
+    this.#archivedBytes += archivedBytes(place);
   }
 
   /** The opposite of {@link addCopy}. */
   removeCopy(place: ChunkPlace): void {
     this.died(place.segment, recordSize(place));
     this.#savedBytes -= savedBytes(place);
+    this.#archivedBytes -= archivedBytes(place);
   }
 
   /** Bytes that the live records would take more if none were compressed. */
   get savedBytes(): number {
     return this.#savedBytes;
+  }
+
+  /** Bytes that they would take more if none were stubs. */
+  get archivedBytes(): number {
+    return this.#archivedBytes;
   }
 
   lived(segment: number, bytes: number): void {

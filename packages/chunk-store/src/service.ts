@@ -18,6 +18,7 @@ import type { DigestRow } from './digests.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import type { PeerStore } from './peer-store.ts';
 import { ReadGate } from './read-gate.ts';
+import { CHUNK_STUB, stubIn } from './stubs.ts';
 
 /** Chunks of one listing, and that one call names. */
 const LIST_COUNT_MAX = 10_000;
@@ -42,6 +43,8 @@ const WRITE = shapeOf(
     epoch: EPOCH,
     copies: z.int().min(0).max(255).optional(),
     claim: CLAIM.optional(),
+    /** From a peer, in place of the bytes. Since feature level 2. */
+    stub: CHUNK_STUB.optional(),
     /** Of a volume that is pinned, which it can be since feature level 2. */
     class: z.enum(DISK_CLASSES).optional(),
   }),
@@ -97,14 +100,21 @@ export interface Verified {
 
 const NO_RULES: ChunkRules = { epoch: () => 0, admit: () => {}, givenUp: () => {} };
 
+/** A whole chunk from the bucket. Throws BUCKET_FAILED, CORRUPT. */
+type FetchChunk = (chunk: ChunkId) => Promise<Uint8Array>;
+
+const NO_BUCKET: FetchChunk = () => Promise.reject(new HoldfastError('BUCKET_FAILED'));
+
 /** Serves a store to peers and clients: the methods `chunk.*`. */
 export function serveChunks(
   server: WireServer,
   store: PeerStore,
   rules: ChunkRules = NO_RULES,
+  fetch: FetchChunk = NO_BUCKET,
 ): void {
   serveWrites(server, store, rules);
   serveReads(server, store);
+  serveFetches(server, store, fetch);
   servePlaces(server, store);
   server.handle('chunk.list', ['node'], LIST, async ({ header: { partition, after, count } }) => {
     if (after !== '' && partitionOf(after) !== partition)
@@ -154,6 +164,30 @@ function serveReads(server: WireServer, store: PeerStore): void {
   });
 }
 
+/** As `chunk.read`, but for a stub it asks the bucket. */
+function serveFetches(server: WireServer, store: PeerStore, fetch: FetchChunk): void {
+  // A gate of its own: reads from disks do not wait for those that wait for the bucket.
+  const gate = new ReadGate(CHUNK_STORE_LIMITS);
+  const read = async (chunk: ChunkId, offset: number, length: number): Promise<Uint8Array> => {
+    try {
+      return (await store.read(chunk, offset, length)).bytes;
+    } catch (error) {
+      if (stubIn(error) === undefined) throw error;
+      // A copy, or a small answer would keep its whole chunk in memory until it is sent.
+      return Buffer.from((await fetch(chunk)).subarray(offset, offset + length));
+    }
+  };
+  server.handle('chunk.fetch', ['node', 'client'], READ, async ({ header, connection, signal }) => {
+    const onSent = await gate.enter(connection, header.length, signal);
+    try {
+      return { header: {}, body: await read(header.chunk, header.offset, header.length), onSent };
+    } catch (error) {
+      onSent();
+      throw error;
+    }
+  });
+}
+
 /** For clients on this host, which read there themselves. `copy` is undefined for a chunk that is not here. */
 function servePlaces(server: WireServer, store: PeerStore): void {
   server.handle('chunk.place', ['node', 'client'], PLACE, async ({ header: { chunk } }) => {
@@ -172,7 +206,12 @@ function serveWrites(server: WireServer, store: PeerStore, rules: ChunkRules): v
       const { chunk, epoch, copies, claim } = header;
       rules.admit({ chunk, epoch, role: peer.role });
       const notes = header.class && { class: header.class };
-      const write = store.write(chunk, body, copies ?? 0, checksums, claim, notes);
+      if (header.stub !== undefined && peer.role !== 'node')
+        throw new HoldfastError('FORBIDDEN', 'only peers hand stubs over');
+      const write =
+        header.stub === undefined
+          ? store.write(chunk, body, copies ?? 0, checksums, claim, notes)
+          : store.writeStub(chunk, header.stub);
       underWay.add(write);
       await write.finally(() => underWay.delete(write));
       const hasAmpleSpace = await store.grantReservation(claim?.holder);

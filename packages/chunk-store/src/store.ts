@@ -5,6 +5,7 @@ import { diskReserve } from '@holdfast/durable';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import {
   type ChunkId,
+  type ChunkStub,
   type CopyOnDisk,
   HoldfastError,
   isChunkId,
@@ -40,6 +41,7 @@ import {
 } from './segment-writer.ts';
 import type { ReservationClaim } from './space-reservations.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
+import { archivedError, stubRecord } from './stubs.ts';
 import type { CopyNotes } from './tiers/heat.ts';
 import { WantedCopies } from './wanted-copies.ts';
 
@@ -273,10 +275,18 @@ export class ChunkStore {
     if (!(Number.isInteger(copies) && copies >= 0 && copies <= 255))
       throw new HoldfastError('BAD_REQUEST', 'a chunk has 0 to 255 copies');
     const head = { kind: 'chunk' as const, chunk, length: bytes.length, copies, blocks };
+    await this.#writeInOrder({ head, bytes, notes }, claim);
+  }
+
+  /** As {@link write}, for the stub of an archived chunk that another peer has. A sound copy that is here stays. */
+  writeStub(chunk: ChunkId, stub: ChunkStub): Promise<void> {
+    return this.#writeInOrder(stubRecord(chunk, stub));
+  }
+
+  async #writeInOrder(record: NewRecord, claim?: ReservationClaim): Promise<void> {
+    const { chunk } = record.head;
     const earlier = this.#writing.get(chunk) ?? Promise.resolve();
-    const write = earlier
-      .catch(() => undefined)
-      .then(() => this.#write({ head, bytes, notes }, claim));
+    const write = earlier.catch(() => undefined).then(() => this.#write(record, claim));
     this.#writing.set(chunk, write);
     try {
       await write;
@@ -291,7 +301,7 @@ export class ChunkStore {
     const known = this.#parts.index.get(chunk);
     if (known !== undefined) {
       const isSame =
-        known.length === bytes.length && known.blocks.every((crc, index) => crc === blocks[index]);
+        known.length === head.length && known.blocks.every((crc, index) => crc === blocks[index]);
       if (!isSame)
         throw new HoldfastError('CORRUPT', `chunk ${chunk} is here already with other bytes`);
       // What is stored may have rotted: then the new copy replaces it.
@@ -322,7 +332,7 @@ export class ChunkStore {
 
   /**
    * Bytes [offset, offset + length) of a chunk, each touched 64 KiB block verified. Throws
-   * CHUNK_MISSING, CORRUPT, BAD_REQUEST when the range lies outside. A freed chunk is read as long as its
+   * CHUNK_MISSING, CORRUPT, ARCHIVED, BAD_REQUEST when the range lies outside. A freed chunk is read as long as its
    * bytes are here: chunks never change, so it cannot be wrong.
    */
   async read(
@@ -341,6 +351,7 @@ export class ChunkStore {
           `bytes ${offset} + ${length} lie outside the ${place.length} of chunk ${chunk}`,
         );
       }
+      if (place.isStub) throw archivedError(chunk, place);
       const bytes = await this.#reader.bytes(place, offset, length);
       if (bytes !== undefined) {
         this.#metrics.readBytes.inc(length);
@@ -378,8 +389,10 @@ export class ChunkStore {
    * that the chunk is not deleted meanwhile. Throws as {@link write}.
    */
   async takeIn(copy: NewRecord): Promise<void> {
-    await this.#checkSpace(copy.bytes.length);
-    this.#freeSpace.take(recordBytes(copy.bytes.length), {});
+    // A stub gives space back, so a full disk must take it.
+    const use = { isRepair: copy.head.isStub === true };
+    await this.#checkSpace(copy.bytes.length, use);
+    this.#freeSpace.take(recordBytes(copy.bytes.length), use);
     const isReplacement = this.length(copy.head.chunk) !== undefined;
     await this.#writer.append(copy);
     if (isReplacement) this.#compaction.soon();
@@ -414,10 +427,10 @@ export class ChunkStore {
     return this.digests.total === 0 && this.#writing.size === 0 && this.#writer.pendingBytes === 0;
   }
 
-  /** Where the bytes of a chunk lie now, until compaction moves them; undefined when it is not here, or compressed. */
+  /** Where the bytes of a chunk lie now, until compaction moves them; undefined when it is not here, or not plain. */
   place(chunk: ChunkId): CopyOnDisk | undefined {
     const place = this.#parts.index.get(chunk);
-    if (place === undefined || place.packed !== undefined) return undefined;
+    if (place === undefined || place.packed !== undefined || place.isStub) return undefined;
     const { segment, offset, length, blocks } = place;
     const file = this.#parts.files.path(segment);
     return { file, offset: offset + RECORD_ALIGNMENT, length, blocks };

@@ -32,7 +32,7 @@ interface Range {
 }
 
 /**
- * Plain bytes of a chunk; undefined when the file ends too early, or a block that they touch does not match its checksum.
+ * Plain bytes of a chunk; undefined for a stub, when the file ends too early, or a block that they touch does not match its checksum.
  * Throws what the file system does.
  */
 export async function readPlain(
@@ -40,6 +40,7 @@ export async function readPlain(
   record: PlacedRecord,
   { offset, length }: Range,
 ): Promise<Uint8Array | undefined> {
+  if (record.isStub) return undefined;
   const start = record.offset + RECORD_ALIGNMENT;
   if (record.packed === undefined)
     return readChecked(file, { ...record, offset: start }, { offset, length });
@@ -63,7 +64,8 @@ export async function readStored(
 }
 
 /** Whether these are the bytes that were stored. */
-export function isWhole(stored: Uint8Array, { blocks, packed }: RecordForm): boolean {
+export function isWhole(stored: Uint8Array, { blocks, packed, isStub }: RecordForm): boolean {
+  if (isStub) return stored.length === 0;
   return packed === undefined ? matches(stored, blocks) : crc32(stored) === packed.crc;
 }
 

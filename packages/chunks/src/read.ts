@@ -2,12 +2,14 @@
 import type { MemoryFor } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/waiting';
-import type { ChunkCluster } from './cluster.ts';
+import type { ChunkCluster, ChunkConnection } from './cluster.ts';
 import { CopyOnThisHost, type Range } from './copy-on-this-host.ts';
 import { PeerLoad, readOrder } from './replicas.ts';
 
 /** Milliseconds for one replica to answer a read. */
 const READ_MS_MAX = 5_000;
+/** Milliseconds for one replica to fetch a chunk from the bucket. */
+const FETCH_MS_MAX = 20_000;
 /** Milliseconds after which a slow replica is raced by the next: a multiple of what is usual, within bounds. */
 const HEDGE_FACTOR = 6;
 const HEDGE_MS_MIN = 30;
@@ -35,7 +37,7 @@ export class ChunkReader {
   /**
    * Bytes [offset, offset + length) of a chunk, verified against their checksums. Throws CORRUPT or
    * CHUNK_MISSING when every replica says so, NO_REPLICA when the bounded wait is over, EINTR, and FORBIDDEN
-   * when a restricted client lacks the ticket.
+   * when a restricted client lacks the ticket, BUCKET_FAILED for an archived chunk that no replica can fetch.
    */
   async read(
     chunk: ChunkId,
@@ -49,7 +51,8 @@ export class ChunkReader {
     for (;;) {
       const { map, identity } = this.#cluster;
       const peers = readOrder(map, chunk, identity.number, this.#load, this.#lastCopies);
-      const outcome = await this.#race({ chunk, offset, length }, peers, signal);
+      const range = { chunk, offset, length };
+      const outcome = await this.#readOnce(range, peers, wait, signal);
       if (outcome instanceof Uint8Array) return outcome;
       const forbidden = outcome.find(({ code }) => code === 'FORBIDDEN');
       if (forbidden !== undefined && this.#cluster.restriction !== undefined) throw forbidden;
@@ -57,6 +60,9 @@ export class ChunkReader {
       const final = outcome.every(
         (error) => error.code === 'CORRUPT' || error.code === 'CHUNK_MISSING',
       );
+      // A bucket may be away for long, and the reads that wait for it would keep those of other files waiting.
+      const unfetched = outcome.find(({ code }) => code === 'BUCKET_FAILED');
+      if (unfetched !== undefined) throw unfetched;
       const failure = unreadable(chunk, peers, outcome);
       if (final && refused) throw failure;
       refused = final;
@@ -64,6 +70,44 @@ export class ChunkReader {
       await this.#cluster.refresh();
       await wait.pause(failure);
     }
+  }
+
+  /** From a replica's disk, or else from the bucket, through one replica at a time: a race would download the chunk several times. */
+  async #readOnce(
+    range: Range,
+    peers: readonly PeerNumber[],
+    wait: BoundedWait,
+    signal: AbortSignal | undefined,
+  ): Promise<Uint8Array | readonly HoldfastError[]> {
+    const raced = await this.#race(range, peers, signal);
+    if (raced instanceof Uint8Array || !raced.some(isArchived)) return raced;
+    const failures: HoldfastError[] = [];
+    for (const peer of peers) {
+      const options = { ...(signal && { signal }), deadlineMs: wait.remainingMs(FETCH_MS_MAX) };
+      try {
+        const { body } = await this.#connectionTo(peer).call(
+          'chunk.fetch',
+          this.#withTicket(range),
+          options,
+        );
+        return checkedLength(body, peer, range);
+      } catch (error) {
+        failures.push(asFailure(error));
+        if (signal?.aborted) break;
+      }
+    }
+    return failures;
+  }
+
+  #withTicket(range: Range): Range & { readonly ticket?: string } {
+    const ticket = this.#cluster.restriction?.ticketFor(range.chunk);
+    return ticket === undefined ? range : { ...range, ticket };
+  }
+
+  #connectionTo(peer: PeerNumber): ChunkConnection {
+    const connection = this.#cluster.connections.to(peer, 'bulk');
+    if (connection !== undefined) return connection;
+    throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
   }
 
   /**
@@ -112,7 +156,9 @@ export class ChunkReader {
       this.#readFrom(peer, range, signal).then(answered, (error: unknown) => {
         awaited.delete(peer);
         failures.push(asFailure(error));
-        if (failures.length === peers.length || signal.aborted) finish(failures);
+        // A replica that is silent is not waited for when the bucket has the chunk.
+        const isOver = failures.length === peers.length || failures.some(isArchived);
+        if (isOver || signal.aborted) finish(failures);
         else if (failures.length === asked) askNext();
       });
       if (asked < peers.length) timer = setTimeout(askNext, this.#hedgeMs());
@@ -127,28 +173,20 @@ export class ChunkReader {
     { chunk, offset, length }: Range,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const connection = this.#cluster.connections.to(peer, 'bulk');
-    if (connection === undefined)
-      throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
+    const connection = this.#connectionTo(peer);
     if (peer === this.#cluster.identity.number) {
       const bytes = await this.#copies.read(connection, { chunk, offset, length });
       if (bytes !== undefined) return bytes;
     }
     const start = performance.now();
-    const ticket = this.#cluster.restriction?.ticketFor(chunk);
-    const header = { chunk, offset, length, ...(ticket !== undefined && { ticket }) };
+    const header = this.#withTicket({ chunk, offset, length });
     const { body, header: told } = await this.#load.during(peer, () =>
       connection.call<{ copies: number }>('chunk.read', header, {
         signal,
         deadlineMs: READ_MS_MAX,
       }),
     );
-    if (body.length !== length) {
-      throw new HoldfastError(
-        'CORRUPT',
-        `peer ${peer} answered ${body.length} of ${length} bytes of chunk ${chunk}`,
-      );
-    }
+    checkedLength(body, peer, header);
     this.#usualMs += SMOOTHING * (performance.now() - start - this.#usualMs);
     this.#lastCopies = told.copies;
     return body;
@@ -159,6 +197,18 @@ export class ChunkReader {
     const mostMs = Math.max(HEDGE_MS_MAX, 2 * this.#usualMs);
     return Math.min(mostMs, Math.max(HEDGE_MS_MIN, this.#usualMs * HEDGE_FACTOR));
   }
+}
+
+function isArchived({ code }: HoldfastError): boolean {
+  return code === 'ARCHIVED';
+}
+
+function checkedLength(body: Uint8Array, peer: PeerNumber, { chunk, length }: Range): Uint8Array {
+  if (body.length === length) return body;
+  throw new HoldfastError(
+    'CORRUPT',
+    `peer ${peer} answered ${body.length} of ${length} bytes of chunk ${chunk}`,
+  );
 }
 
 function asFailure(error: unknown): HoldfastError {

@@ -63,6 +63,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   load: async () => (await import('./commands/load.ts')).addLoad,
   history: async () => (await import('./commands/load.ts')).addLoad,
   webhook: async () => (await import('./commands/webhook.ts')).addWebhook,
+  bucket: async () => (await import('./commands/bucket.ts')).addBucket,
   volume: async () => (await import('./commands/volume.ts')).addVolume,
   trash: async () => (await import('./commands/trash.ts')).addTrash,
   snapshot: async () => (await import('./commands/snapshot.ts')).addSnapshot,

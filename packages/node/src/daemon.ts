@@ -27,6 +27,8 @@ import { listenProbes } from './api/http/probes.ts';
 import type { AdminOperations, HistoryOperations } from './api/http/routes.ts';
 import { listenSocket, listenTls } from './api/http/server.ts';
 import { wireGate } from './api/rights/wire-rules.ts';
+import { BucketSettings } from './bucket/bucket-settings.ts';
+import type { KnownBucket } from './bucket/known-bucket.ts';
 import type { PeerConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { bindOf, buildCore, type Core } from './core.ts';
@@ -278,6 +280,7 @@ async function serve(
     disks: () => store.report(),
     diskFailure: () => store.failure,
     encryption: () => chunks.encryption.of(store.report()),
+    bucketFailure: () => chunks.bucket.failure,
     refusal: () => heartbeat?.refusal,
     silences: () => liveness.silences(),
     schedules: () => schedules.status(),
@@ -299,7 +302,7 @@ async function serve(
   await openShards(core);
   await listenWire(core);
   repair.start();
-  startAll(teardown, { wishes: chunks.wishes });
+  startAll(teardown, { wishes: chunks.wishes, bucket: chunks.bucketWork });
   const discovery = beginDiscovery(core);
   heartbeat = beginHeartbeat(core, { liveness, discovery, store });
   void watchOwnReach(core, core.leadership.reach);
@@ -477,6 +480,7 @@ function adminOperations(
     readonly store: DiskSet;
     readonly findAbsent: AdminOperations['findAbsent'];
     readonly fsckParts: FsckParts;
+    readonly bucket: KnownBucket;
     readonly encryption: AdminOperations['encryption'];
   },
 ): Omit<AdminOperations, 'recovery' | keyof HistoryOperations> {
@@ -493,6 +497,11 @@ function adminOperations(
     config: core.config,
     spaces: o.spaces,
     findAbsent: o.findAbsent,
+    bucket: new BucketSettings({
+      ...core,
+      known: o.bucket,
+      peers: async () => (await clusterStatus(core, o.source)).nodes,
+    }),
     encryption: o.encryption,
     fsck: (request, { onProgress, signal }) =>
       fsck(o.fsckParts, request, { onProgress, signal: AbortSignal.any([signal, core.stopping]) }),

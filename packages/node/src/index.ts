@@ -1,3 +1,4 @@
+export type { ShownBucket } from './bucket/bucket-settings.ts';
 export { type ConfigSources, loadConfig, nearest, type PeerConfig } from './config.ts';
 export type { RunningPeer } from './daemon.ts';
 export type { JobStatus } from './jobs/job-status.ts';

@@ -28,6 +28,7 @@ import {
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
 import type { WireServer } from '@holdfast/wire';
 import type { Registry as MetricsRegistry } from 'prom-client';
+import { KnownBucket, type KnownBucketParts } from './bucket/known-bucket.ts';
 import type { QueryShard, RunInShard } from './leaders/shard-calls.ts';
 import type { AddressBook } from './membership/address-book.ts';
 import { DATA_NAMES } from './membership/data-directory.ts';
@@ -35,6 +36,7 @@ import type { Identity } from './membership/identity.ts';
 import type { Incarnation } from './membership/incarnation.ts';
 import type { MapCache } from './membership/map-cache.ts';
 import type { Registry } from './membership/registry.ts';
+import { openBucketWork } from './open-bucket.ts';
 import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
 import { ChunkCollector } from './shards/gc/chunk-collector.ts';
@@ -45,7 +47,9 @@ import { VolumeWishes } from './space/volume-wishes.ts';
 /** What of a peer its chunks need. */
 export interface ChunkParts {
   readonly self: PeerNumber;
-  readonly identity: Pick<Identity, 'clusterId' | 'tls'> & { readonly number: PeerNumber };
+  readonly identity: Pick<Identity, 'tls'> &
+    KnownBucketParts['identity'] & { readonly number: PeerNumber };
+  readonly stopping: AbortSignal;
   readonly config: {
     readonly dataDirectory: string;
     /** 0: as large as the disk. */
@@ -80,6 +84,8 @@ interface OpenChunks {
   readonly findAbsent: FindAbsentData;
   readonly fsckParts: FsckParts;
   readonly encryption: HostEncryption;
+  readonly bucket: KnownBucket;
+  readonly bucketWork: ReturnType<typeof openBucketWork>;
 }
 
 /**
@@ -122,10 +128,14 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   holder.store = store;
   store.mover.start();
   teardown.add('chunks', () => store.close());
+  const hasStubs = () =>
+    store.hasDiskOut || store.report().some(({ archivedBytes }) => archivedBytes > 0);
+  const bucket = await KnownBucket.open({ ...parts, hasStubs });
   serveChunks(
     wire,
     store,
     chunkRules(self, () => map.current),
+    (chunk) => bucket.fetch(chunk),
   );
   const peers = new ChunkPeers(chunkPeersOf(parts));
   teardown.add('chunk peers', () => peers.close());
@@ -148,13 +158,26 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   teardown.add('repair', () => repair.close());
   const stopListening = map.onChange((newest) => repair.mapChanged(newest));
   teardown.add('repair maps', stopListening);
-  const fsckParts = { ...parts, map: () => map.current, call: peers.call };
+  const fsckParts = {
+    ...parts,
+    map: () => map.current,
+    call: peers.call,
+    isObjectLost: async (chunk: ChunkId, readData: boolean) =>
+      (await bucket.needed()).isLost(chunk, readData),
+  };
+  const orphans = searchOrphans(parts, store);
   return {
     store,
     repair,
-    orphans: searchOrphans(parts, store),
+    orphans,
+    bucket,
+    bucketWork: openBucketWork({ ...parts, known: bucket, store, orphans, call: peers.call }),
     copies: followCopies(parts, store, repair),
-    wishes: new VolumeWishes({ ...parts, tiering: store.tiering }),
+    wishes: new VolumeWishes({
+      ...parts,
+      tiering: store.tiering,
+      hasBucket: () => bucket.current !== undefined,
+    }),
     findAbsent: absentDataFinder(fsckParts),
     fsckParts,
     encryption,

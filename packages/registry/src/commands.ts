@@ -1,6 +1,7 @@
 /** The commands of the registry: every change of the cluster goes through one of them. */
 import type {
   BackupSource,
+  BucketAccess,
   ClientRecord,
   Database,
   Epoch,
@@ -346,6 +347,10 @@ export type RegistryChange =
     }
   /** Revokes a client's certificate, and frees its name. NOT_FOUND. */
   | { readonly op: 'remove-client'; readonly name: string }
+  /** Sets the bucket, in place of any other. Its caller sees to it that archived chunks stay within reach. */
+  | { readonly op: 'set-bucket'; readonly bucket: BucketAccess }
+  /** NOT_FOUND; EBUSY while a volume archives, also one in the trash. */
+  | { readonly op: 'remove-bucket' }
   /** '' removes it. */
   | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */

@@ -1,5 +1,6 @@
 /** The registry's records in memory, and which of them a command changed. */
 import {
+  type BucketAccess,
   type ClientRecord,
   type ClusterMap,
   type ClusterRecovery,
@@ -44,6 +45,8 @@ export interface ClusterRecord {
   readonly recovery?: ClusterRecovery;
   /** The URL to which changes of health are posted. It is a secret. */
   readonly webhook?: string;
+  /** Where cold chunks are archived. Its credentials are secrets. */
+  readonly bucket?: BucketAccess;
 }
 
 /** Peers that are to hold nothing show a weight of 0; their own is kept for when they come back. */

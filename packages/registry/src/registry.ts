@@ -15,6 +15,7 @@ import type {
 import { release } from './attachments.ts';
 import { askJob, beginJob, endJob, revokeClaim } from './backup-jobs.ts';
 import { noteBackup, noteVerification } from './backups.ts';
+import { removeBucket, setBucket } from './bucket.ts';
 import { refuseTakenName, registerClient, removeClient, revokeClients } from './clients.ts';
 import {
   type ChangeOf,
@@ -394,6 +395,10 @@ function changeBackups(
       return releasePopulate(records, change);
     case 'note-verification':
       return noteVerification(records, change);
+    case 'set-bucket':
+      return setBucket(records, change);
+    case 'remove-bucket':
+      return removeBucket(records);
     case 'set-webhook':
       return setWebhook(records, change);
     case 'put-repository':

@@ -90,7 +90,8 @@ export function removeRepository(
   return changed();
 }
 
-function namesOf(volumes: readonly StoredVolume[]): string {
+/** Names the first few volumes, for a refusal. */
+export function namesOf(volumes: readonly StoredVolume[]): string {
   const shown = volumes
     .slice(0, USERS_SHOWN)
     .map(({ record: { name, state } }) => (state === 'trashed' ? `${name} in the trash` : name));
@@ -136,7 +137,7 @@ export function setUpkeep(
 }
 
 function checkRepository(repository: ChangeOf<'put-repository'>['repository']): string | undefined {
-  const { name, place, id, hosts, region = '', endpoint = '', ca = '' } = repository;
+  const { name, place, id, hosts } = repository;
   const { sendBytesPerSecond = 1, fetchBytesPerSecond = 1 } = repository;
   const rates = [sendBytesPerSecond, fetchBytesPerSecond];
   if (place.length === 0 || place.length > TEXT_MAX)
@@ -144,10 +145,8 @@ function checkRepository(repository: ChangeOf<'put-repository'>['repository']): 
   if (!place.startsWith('/') && !/^[a-z0-9]+:/.test(place))
     return 'the place of a repository is an absolute directory, or has a scheme such as s3:';
   if (!/^[0-9a-f]{64}$/.test(id)) return 'the id of a repository has 64 hexadecimal digits';
-  if (endpoint.length > TEXT_MAX) return `an endpoint has at most ${TEXT_MAX} characters`;
-  if (region.length > TEXT_MAX) return `a region has at most ${TEXT_MAX} characters`;
-  if (ca.length > CA_MAX)
-    return `the certificates of an authority have at most ${CA_MAX} characters`;
+  const wrong = checkStoreOptions(repository);
+  if (wrong !== undefined) return wrong;
   if (hosts.length > REGISTRY_LIMITS.peersMax)
     return `at most ${REGISTRY_LIMITS.peersMax} hosts work with one repository`;
   if (!rates.every((rate) => Number.isSafeInteger(rate) && rate > 0))
@@ -155,13 +154,33 @@ function checkRepository(repository: ChangeOf<'put-repository'>['repository']): 
   return checkRepositoryName(name) ?? hosts.map(checkHostName).find((text) => text !== undefined);
 }
 
+/** What is wrong with the options of a store, if anything. */
+export function checkStoreOptions({
+  region = '',
+  endpoint = '',
+  ca = '',
+}: Pick<RepositoryRecord, 'region' | 'endpoint' | 'ca'>): string | undefined {
+  if (endpoint.length > TEXT_MAX) return `an endpoint has at most ${TEXT_MAX} characters`;
+  if (region.length > TEXT_MAX) return `a region has at most ${TEXT_MAX} characters`;
+  if (ca.length > CA_MAX)
+    return `the certificates of an authority have at most ${CA_MAX} characters`;
+  return undefined;
+}
+
 /** Says nothing of what they are. */
 function checkSecrets({ password, credentials }: RepositorySecrets): string | undefined {
   if (password.length === 0 || password.length > TEXT_MAX)
     return `the password of a repository has 1 to ${TEXT_MAX} characters`;
+  return checkCredentials(credentials);
+}
+
+/** What is wrong with the credentials of a store, if anything. It does not show them. */
+export function checkCredentials(
+  credentials: RepositorySecrets['credentials'],
+): string | undefined {
   const all = Object.entries(credentials);
   if (all.length > CREDENTIALS_MAX)
-    return `a repository is kept with at most ${CREDENTIALS_MAX} credentials`;
+    return `a store is kept with at most ${CREDENTIALS_MAX} credentials`;
   if (!all.every(([name]) => CREDENTIAL_NAME.test(name)))
     return 'credentials are variables that the tools of stores know: AWS_… or AZURE_…';
   if (all.every(([, value]) => value.length > 0 && value.length <= CREDENTIAL_MAX))

@@ -6,6 +6,7 @@
  */
 import {
   type BackupSource,
+  type BucketAccess,
   type Check,
   type ChecksOf,
   type ClusterIncarnation,
@@ -79,6 +80,7 @@ const policy = fieldsOf<VolumePolicy>({
   consistency: FIELD_CHECKS.since(2, option('consistency')),
   class: FIELD_CHECKS.since(2, option('class')),
   trashMs: option('trashMs'),
+  archiveAfterMs: FIELD_CHECKS.since(2, option('archiveAfterMs')),
   uid: option('uid'),
   gid: option('gid'),
   mode: option('mode'),
@@ -286,6 +288,18 @@ const CHANGES: {
   'revoke-claim': run,
   'ask-job': { job },
   'remove-repository': { name: text },
+  'set-bucket': {
+    op: FIELD_CHECKS.since(2, any),
+    bucket: fieldsOf<BucketAccess>({
+      place: text,
+      region: maybeText,
+      ca: maybeText,
+      pathStyle: maybeFlag,
+      endpoint: maybeText,
+      credentials: texts,
+    }),
+  },
+  'remove-bucket': { op: FIELD_CHECKS.since(2, any) },
   'set-webhook': { url: text },
   'create-token': { token },
   'revoke-token': { id: text },

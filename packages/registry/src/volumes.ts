@@ -1,4 +1,5 @@
 /** Operations of the registry on volumes. */
+
 import {
   backupSourceText,
   checkVolumeName,
@@ -18,6 +19,7 @@ import {
   valueText,
 } from '@holdfast/protocol';
 import { runsAnew as backupRunsAnew, runsOf } from './backup-jobs.ts';
+import { lacksBucket } from './bucket.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { noteCopies } from './copy-goals.ts';
 import {
@@ -51,6 +53,7 @@ export function createVolume(
     refuseLateCreate(records, change) ??
     refuseSource(records, change) ??
     unknownRepository(records, policy) ??
+    lacksBucket(records, policy) ??
     (change.from === undefined ? undefined : checkParent(parent, change)) ??
     refuseForType(policy, parent?.record.policy);
   if (refusal !== undefined) return refusal;
@@ -411,6 +414,7 @@ export function setPolicy(
     changesRoot(volume, policy) ??
     refuseForType(policy, volume.record.policy) ??
     unknownRepository(records, policy) ??
+    lacksBucket(records, policy) ??
     usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
   const { snapshotRuns: runs, backupRuns: backups, ...rest } = present;

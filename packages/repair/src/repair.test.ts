@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { type ChunkId, type PartitionId, type PeerNumber, partitionOf } from '@holdfast/protocol';
 import { WireClient } from '@holdfast/wire';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type ChunkPeer, TestChunkPeers } from './testing/chunk-cluster.ts';
+import type { ChunkTransfer } from './transfer.ts';
 
 const WAIT = { timeout: 240_000, interval: 20 };
 
@@ -125,6 +127,42 @@ describe('repair', () => {
     const list = vi.spyOn(two.store, 'list');
     await handOver(3);
     expect(list.mock.calls.map(([partition]) => partition)).not.toContain(0);
+  });
+
+  it('copies and hands over the stubs of archived chunks, and prefers bytes where a peer has them', async () => {
+    const [one, two] = [
+      await cluster.add({ repairs: false }),
+      await cluster.add({ repairs: false }),
+    ];
+    const stubOf = (bytes: Buffer) => ({ length: bytes.length, copies: 0, blocks: [crc32(bytes)] });
+    const kept = await write([two], 1, () => 3);
+    for (const [chunk, bytes] of kept) await one.store.writeStub(chunk, stubOf(bytes));
+    const [archived, stub] = [cluster.chunkIn(3), stubOf(randomBytes(1_000))];
+    await one.store.writeStub(archived, stub);
+    const three = await cluster.add({ repairs: false });
+    for (const [chunk, { length }] of [...kept, [archived, stub]] as const)
+      expect(
+        await three.repair.transfer.fetch({ chunk, length }, [one.number, two.number], 'missing'),
+      ).toBe('stored');
+    await expectWhole(three, kept);
+    expect(
+      await (three.repair.transfer as ChunkTransfer).push(
+        { chunk: archived, ...stub },
+        two.number,
+        cluster.map.epoch,
+      ),
+    ).toBe('stored');
+    for (const peer of [two, three])
+      await expect(peer.store.read(archived, 0, 1)).rejects.toMatchObject({
+        code: 'ARCHIVED',
+        detail: stub,
+      });
+    const forged = { chunk: cluster.chunkIn(3), epoch: cluster.map.epoch, stub };
+    const app = await client(2, 'client');
+    await expect(app.call('chunk.write', forged, { deadlineMs: 60_000 })).rejects.toMatchObject({
+      code: 'FORBIDDEN',
+    });
+    app.close();
   });
 
   it('heals a chunk that rotted, from a good copy', async () => {

@@ -1,6 +1,6 @@
 /** Copies single chunks between peers, throttled to leave bandwidth for clients. */
-import type { ListedChunk, PeerStore, Verified } from '@holdfast/chunk-store';
-import { type ChunkId, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
+import { type ListedChunk, type PeerStore, stubIn, type Verified } from '@holdfast/chunk-store';
+import { type ChunkId, type ChunkStub, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import { pause, RateLimiter, Semaphore } from '@holdfast/waiting';
 import type { PeerDigests } from './anti-entropy/peer-digests.ts';
 import { REPAIR_LIMITS, type RepairLimits } from './limits.ts';
@@ -14,6 +14,9 @@ interface Copy {
   readonly bytes: Uint8Array;
   readonly copies: number;
 }
+
+/** What a peer has of a chunk: its bytes, or its stub. */
+type Kept = Copy | ChunkStub;
 
 type NoCopy = 'absent' | 'damaged' | 'failed';
 
@@ -47,7 +50,8 @@ export class ChunkTransfer {
   }
 
   /**
-   * Copies a chunk from the first holder that returns good bytes, or from the good blocks of all.
+   * Copies a chunk from the first holder that returns good bytes, or from the good blocks of all. An archived
+   * chunk is not downloaded: its stub is copied, if no holder has the bytes.
    * Throws the local store's ENOSPC and DISK_FAILED, since no other chunk would fare better.
    */
   fetch(
@@ -72,19 +76,25 @@ export class ChunkTransfer {
     whole: Range,
     holders: readonly PeerNumber[],
     reason: RepairReason,
-  ): Promise<Copy | TransferOutcome> {
+  ): Promise<Kept | TransferOutcome> {
     const { store } = this.#parts;
     const damaged: PeerNumber[] = [];
     let absent = 0;
+    let stub: ChunkStub | undefined;
     for (const holder of holders) {
       if (store.isFreed(whole.chunk)) return 'gone';
       // It may have come from its writer meanwhile.
       if (reason === 'missing' && store.length(whole.chunk) !== undefined) return 'stored';
       const copy = await this.#read(holder, whole);
-      if (typeof copy !== 'string') return copy;
+      if (hasBytes(copy)) return copy;
+      if (typeof copy !== 'string') stub = copy;
       if (copy === 'absent') absent += 1;
       if (copy === 'damaged') damaged.push(holder);
     }
+    // The index still knows a stub whose record is damaged.
+    if (reason === 'damaged')
+      stub ??= await store.read(whole.chunk, 0, 0).then(() => undefined, stubIn);
+    if (stub !== undefined) return stub;
     if (reason === 'damaged' || damaged.length > 1) return this.#pieceTogether(whole, damaged);
     return absent === holders.length && absent > 0 && reason === 'missing' ? 'gone' : 'failed';
   }
@@ -98,12 +108,12 @@ export class ChunkTransfer {
     const blocks: Copy[] = [];
     for (let offset = 0; offset < whole.length; offset += LIMITS.checksumBlockBytes) {
       const length = Math.min(LIMITS.checksumBlockBytes, whole.length - offset);
-      let block: Copy | NoCopy = await this.#parts.store
+      let block: Kept | NoCopy = await this.#parts.store
         .read(chunk, offset, length)
         .catch(() => 'failed' as const);
       for (const holder of holders)
-        if (typeof block === 'string') block = await this.#read(holder, { chunk, offset, length });
-      if (typeof block === 'string') return 'failed';
+        if (!hasBytes(block)) block = await this.#read(holder, { chunk, offset, length });
+      if (!hasBytes(block)) return 'failed';
       blocks.push(block);
     }
     return {
@@ -121,9 +131,12 @@ export class ChunkTransfer {
     return this.#within(length, async () => {
       const { store, call, metrics, signal } = this.#parts;
       try {
-        const { bytes } = await store.read(chunk, 0, length);
-        const options = { body: bytes, signal, deadlineMs: REPAIR_LIMITS.chunkMsMax };
-        await call(to, 'chunk.write', { chunk, epoch, copies }, options);
+        const kept = await store.read(chunk, 0, length).catch(stubOrThrow);
+        const options = { signal, deadlineMs: REPAIR_LIMITS.chunkMsMax };
+        const header = { chunk, epoch, copies };
+        await (hasBytes(kept)
+          ? call(to, 'chunk.write', header, { ...options, body: kept.bytes })
+          : call(to, 'chunk.write', { ...header, stub: kept }, options));
         metrics.copiedChunks.inc({ reason: 'stray' });
         metrics.copiedBytes.inc({ reason: 'stray' }, length);
         return 'stored';
@@ -170,7 +183,7 @@ export class ChunkTransfer {
     return this.#budget.run(paced, { bytes: length });
   }
 
-  async #read(holder: PeerNumber, range: Range): Promise<Copy | NoCopy> {
+  async #read(holder: PeerNumber, range: Range): Promise<Kept | NoCopy> {
     const { call, signal, peers } = this.#parts;
     if (!peers.isReachable(holder)) return 'failed';
     try {
@@ -181,7 +194,7 @@ export class ChunkTransfer {
       if (codeOf(error) === 'CHUNK_MISSING') return 'absent';
       if (codeOf(error) === 'CORRUPT') return 'damaged';
       this.#noteFailure(holder, error);
-      return 'failed';
+      return stubIn(error) ?? 'failed';
     }
   }
 
@@ -191,11 +204,13 @@ export class ChunkTransfer {
   }
 
   /** Waits while the store is overloaded: clients come first. */
-  async #keep(chunk: ChunkId, { bytes, copies }: Copy): Promise<TransferOutcome> {
+  async #keep(chunk: ChunkId, kept: Kept): Promise<TransferOutcome> {
     const { store, signal } = this.#parts;
     for (;;) {
       try {
-        await store.write(chunk, bytes, copies);
+        await (hasBytes(kept)
+          ? store.write(chunk, kept.bytes, kept.copies)
+          : store.writeStub(chunk, kept));
         return 'stored';
       } catch (error) {
         const code = codeOf(error);
@@ -207,4 +222,14 @@ export class ChunkTransfer {
       }
     }
   }
+}
+
+function hasBytes(found: Kept | NoCopy): found is Copy {
+  return typeof found !== 'string' && 'bytes' in found;
+}
+
+function stubOrThrow(error: unknown): ChunkStub {
+  const stub = stubIn(error);
+  if (stub === undefined) throw error;
+  return stub;
 }

@@ -1,6 +1,7 @@
 /** The control calls between hosts: their names and what they carry (MessagePack over gRPC). */
 
 import type {
+  BucketAccess,
   ClientRecord,
   ClusterMap,
   CopyGoal,
@@ -132,6 +133,7 @@ export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('copy-goals') }),
   z.strictObject({ view: z.literal('revision') }),
   z.strictObject({ view: z.literal('webhook') }),
+  z.strictObject({ view: z.literal('bucket') }),
 ]);
 
 /** See {@link REGISTRY_VIEW}. */
@@ -152,6 +154,8 @@ export interface RegistryViewAnswers {
   revision: { readonly revision: number };
   /** A secret: only peers may ask for views. */
   webhook: { readonly url?: string };
+  /** Likewise. */
+  bucket: { readonly bucket?: BucketAccess };
 }
 
 /** A change to be made by the leader of the system shard; answered by a RegistryAnswer, refusals travel as errors. */

@@ -20,6 +20,7 @@ const WRITTEN: Readonly<Record<PolicyKey, readonly [string, unknown]>> = {
   consistency: ['close-to-open', 'close-to-open'],
   class: ['hdd', 'hdd'],
   trashMs: ['0', 0],
+  archiveAfterMs: ['30d', 2_592_000_000],
   uid: ['0', 0],
   gid: ['999', 999],
   mode: ['02750', 0o2750],

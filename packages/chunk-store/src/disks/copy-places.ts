@@ -1,14 +1,15 @@
 /** Finds the disk that has a chunk, chooses one for a new copy, and moves copies between disks. */
-import type { ChunkId, DiskClass } from '@holdfast/protocol';
+import { type ChunkId, type DiskClass, HoldfastError } from '@holdfast/protocol';
 import { recordBytes } from '../record.ts';
 import type { NewRecord } from '../segment-writer.ts';
-import { pack, unpack } from '../stored-bytes.ts';
+import { isWhole, pack, unpack } from '../stored-bytes.ts';
+import { stubRecord } from '../stubs.ts';
 import { ChunkTurns } from './chunk-turns.ts';
 import type { Disk, OpenDisk } from './disk.ts';
 import type { Disks } from './disks.ts';
 
-/** How the bytes of a copy are stored. */
-export type CopyForm = 'plain' | 'compressed';
+/** How the bytes of a copy are stored. A stub becomes plain again only with its bytes, `fetched`. */
+export type CopyForm = 'plain' | 'compressed' | 'stub' | { readonly fetched: Uint8Array };
 
 /** Where the copies of a peer lie. At each moment of a move, and after a crash at any, some disk has the chunk. */
 export class CopyPlaces {
@@ -123,7 +124,15 @@ export class CopyPlaces {
 
 /** The same record, perhaps with new notes, if it has that form or cannot get it. */
 async function inForm(copy: NewRecord, form: CopyForm | undefined): Promise<NewRecord> {
-  const { packed, ...plainHead } = copy.head;
+  const { packed, isStub, ...plainHead } = copy.head;
+  if (isStub) {
+    if (typeof form !== 'object') return copy;
+    const { fetched: bytes } = form;
+    if (bytes.length === plainHead.length && isWhole(bytes, plainHead))
+      return { ...copy, head: plainHead, bytes };
+    throw new HoldfastError('CORRUPT', `chunk ${plainHead.chunk} has come back with other bytes`);
+  }
+  if (form === 'stub') return { ...copy, ...stubRecord(plainHead.chunk, plainHead) };
   if (form === 'plain' && packed !== undefined) {
     const bytes = unpack(copy.bytes, copy.head);
     return bytes === undefined ? copy : { ...copy, head: plainHead, bytes };

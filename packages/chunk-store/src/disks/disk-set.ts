@@ -1,8 +1,10 @@
 /** Makes the disks of a peer look like one chunk store. */
 import {
   type ChunkId,
+  type ChunkStub,
   type CopyOnDisk,
   codeOf,
+  type DiskClass,
   type DiskReport,
   HoldfastError,
   type PartitionId,
@@ -13,6 +15,7 @@ import type { StoreDisk, StoreSpace } from '../free-space.ts';
 import type { PeerStore } from '../peer-store.ts';
 import type { ReservationClaim } from '../space-reservations.ts';
 import type { ChunkStore, ListedChunk } from '../store.ts';
+import { Archiving } from '../tiers/archiving.ts';
 import type { CopyNotes } from '../tiers/heat.ts';
 import { Mover, type MoverOptions } from '../tiers/mover.ts';
 import type { Tiering } from '../tiers/tiering.ts';
@@ -30,6 +33,7 @@ export type DiskSetOptions = DisksOptions & MoverOptions;
 export class DiskSet implements PeerStore {
   readonly disks: Disks;
   readonly mover: Mover;
+  readonly archiving: Archiving;
   readonly check: PeerStore['check'] = {
     of: (chunks, readData) => this.#conditions(chunks, readData),
   };
@@ -47,6 +51,7 @@ export class DiskSet implements PeerStore {
     this.disks = disks;
     this.#places = new CopyPlaces(disks);
     this.mover = new Mover(disks, this.#places, options);
+    this.archiving = new Archiving(disks, this.#places);
     disks.onChange = (disk) => {
       this.#overflow = undefined;
       this.mover.diskChanged(disk);
@@ -79,14 +84,27 @@ export class DiskSet implements PeerStore {
     claim?: ReservationClaim,
     notes?: CopyNotes,
   ): Promise<void> {
+    const write = (store: ChunkStore) => store.write(chunk, bytes, copies, blocks, claim, notes);
+    return this.#writeSomewhere(chunk, write, notes?.class ?? 'ssd', bytes.length);
+  }
+
+  writeStub(chunk: ChunkId, stub: ChunkStub): Promise<void> {
+    return this.#writeSomewhere(chunk, (store) => store.writeStub(chunk, stub), 'ssd', 0);
+  }
+
+  #writeSomewhere(
+    chunk: ChunkId,
+    write: (store: ChunkStore) => Promise<void>,
+    wanted: DiskClass,
+    length: number,
+  ): Promise<void> {
     return this.#places.turns.run([chunk], async () => {
       const { all, home } = this.disks;
-      const write = (store: ChunkStore) => store.write(chunk, bytes, copies, blocks, claim, notes);
       if (all.length === 1 && !home.settings.isDraining) return write(home.store);
       const holder = this.#places.holderOf(chunk);
       if (holder !== undefined && (await unlessOut(holder, write))) return;
       if (this.isFreed(chunk)) throw new HoldfastError('CHUNK_FREED', `chunk ${chunk} was deleted`);
-      for (const disk of this.#places.targets(notes?.class ?? 'ssd', bytes.length)) {
+      for (const disk of this.#places.targets(wanted, length)) {
         if (await unlessOut(disk, write).catch(unlessFull)) return;
       }
       throw this.#noSpace();

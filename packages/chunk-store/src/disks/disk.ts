@@ -60,6 +60,7 @@ export function reportOf(disk: Disk): DiskReport {
       freeBytes: 0,
       usedBytes: 0,
       savedBytes: 0,
+      archivedBytes: 0,
     };
   const { freeBytes = 0, liveBytes = 0, deadBytes = 0, savedBytes = 0 } = store?.lastDisk ?? {};
   const isDrained = disk instanceof HomeDisk && disk.store.digests.total === 0;
@@ -70,5 +71,6 @@ export function reportOf(disk: Disk): DiskReport {
     freeBytes: freeBytes + deadBytes,
     usedBytes: liveBytes,
     savedBytes,
+    archivedBytes: store?.lastDisk.archivedBytes ?? 0,
   };
 }

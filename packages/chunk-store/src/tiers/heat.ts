@@ -8,6 +8,8 @@ import { type ChunkId, type DiskClass, madeAtOf } from '@holdfast/protocol';
 export interface VolumeWish {
   /** Absent: wherever its warmth puts it. */
   readonly class?: DiskClass | undefined;
+  /** Milliseconds without use after which it is archived. 0: it comes back. Absent: it stays as it is. */
+  readonly archiveAfterMs?: number | undefined;
 }
 
 /** What only the index knows of a copy. Losing it costs some moves. */

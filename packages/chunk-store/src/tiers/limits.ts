@@ -26,4 +26,8 @@ export const TIER_LIMITS = {
   /** Milliseconds that a round spends on the survey, and that it rests after each page of an index. */
   surveySliceMs: 5_000,
   surveyRestMs: 10,
+  /** Smaller chunks are never archived: a request costs more than the bucket saves on them. */
+  archivedBytesMin: 64 * 1024,
+  /** An archived chunk that has become hot comes back only while this share of the disks is free. */
+  returnFreeShare: 0.2,
 } as const;

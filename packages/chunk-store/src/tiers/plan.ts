@@ -25,9 +25,10 @@ export interface Circumstances {
 
 /** Undefined if the copy is as it should be. */
 export function choreOf(
-  { chunk, place: { notes = {}, packed }, on }: PlacedCopy,
+  { chunk, place: { notes = {}, packed, isStub }, on }: PlacedCopy,
   { now, compressAfterSeconds, isTiered }: Circumstances,
 ): Chore | undefined {
+  if (isStub) return undefined;
   const isCold = now - warmth(chunk, notes) >= compressAfterSeconds;
   const isHot = !isCold && now - (notes.readBefore ?? 0) <= TIER_LIMITS.hotSeconds;
   const wanted = notes.class ?? (isHot ? 'ssd' : on);

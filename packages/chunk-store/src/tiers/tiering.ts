@@ -4,7 +4,7 @@ import { pause } from '@holdfast/waiting';
 import type { CopyPlaces } from '../disks/copy-places.ts';
 import { type OpenDisk, reportOf } from '../disks/disk.ts';
 import type { Disks } from '../disks/disks.ts';
-import { recordSize, savedBytes } from '../record.ts';
+import { archivedBytes, recordSize, savedBytes } from '../record.ts';
 import { afterRead, type CopyNotes, type VolumeWish } from './heat.ts';
 import { TIER_LIMITS } from './limits.ts';
 import type { Pace } from './pace.ts';
@@ -63,8 +63,8 @@ export class Tiering {
     return this.#note(chunks, (notes) => afterRead(notes, now, warmAfterMs / 1000));
   }
 
-  /** The volume of these chunks asks for this, and no longer for what it asked before. `wish` has all its fields. */
-  wish(chunks: readonly ChunkId[], wish: Required<VolumeWish>): Promise<void> {
+  /** The volume of these chunks asks for this, and no longer for what it asked before. Fields that `wish` lacks stay. */
+  wish(chunks: readonly ChunkId[], wish: VolumeWish): Promise<void> {
     const fields = Object.keys(wish) as (keyof VolumeWish)[];
     return this.#note(chunks, (notes) =>
       fields.every((field) => notes[field] === wish[field]) ? notes : { ...notes, ...wish },
@@ -73,10 +73,11 @@ export class Tiering {
 
   /** What the copies of these chunks take here. */
   bytesOf(chunks: readonly ChunkId[]): TierBytes {
-    const sum = { ssd: 0, hdd: 0, saved: 0 };
+    const sum = { ssd: 0, hdd: 0, saved: 0, archived: 0 };
     for (const { place, on } of chunks.flatMap((chunk) => this.#copyOf(chunk) ?? [])) {
       sum[on] += recordSize(place);
       sum.saved += savedBytes(place);
+      sum.archived += archivedBytes(place);
     }
     return sum;
   }
@@ -142,7 +143,7 @@ export class Tiering {
     const beganMs = this.#options.nowMs();
     let coldest: DiskCopy[] = [];
     for await (const page of this.#pagesOf(this.#taking('ssd'))) {
-      coldest.push(...page.filter(({ place }) => place.notes?.class !== 'ssd'));
+      coldest.push(...page.filter(({ place }) => place.notes?.class !== 'ssd' && !place.isStub));
       if (coldest.length >= 2 * coldestMax) coldest = coldest.sort(byWarmth).slice(0, coldestMax);
     }
     const nowMs = this.#options.nowMs();

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { initRepository, listLocks, listSnapshots, type Repository } from '@holdfast/backup';
 import { loadIdentity } from '@holdfast/client';
 import {
@@ -21,12 +20,11 @@ import {
   storeOf,
   storeOptionsOf,
 } from '@holdfast/volume-jobs/backup/repository-place';
-import { unseenNote } from '@holdfast/volume-jobs/container-files';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
-import { withPlace } from '../place-options.ts';
+import { credentialsIn, withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
 import { Warnings, warningTo } from '../warnings.ts';
 import { addRepair } from './backup-repair.ts';
@@ -158,29 +156,6 @@ async function openOrInit(at: RepositoryPlace, mayMake: boolean): Promise<Reposi
     if (isAbsent && mayMake) return initAt(at);
     throw error;
   }
-}
-
-/** Variables in a file of NAME=VALUE lines, as systemd and docker read them. BAD_CONFIG. */
-async function credentialsIn(file: string | undefined): Promise<Record<string, string>> {
-  if (file === undefined) return {};
-  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new HoldfastError(
-      'BAD_CONFIG',
-      `--credentials-file: cannot read ${file}${unseenNote()}`,
-      { cause },
-    );
-  });
-  const lines = text.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line));
-  return Object.fromEntries(
-    lines.map((line, at) => {
-      const [, name, value] = /^\s*([A-Z][A-Z0-9_]*)=(.+?)\s*$/.exec(line) ?? [];
-      if (name !== undefined && value !== undefined) return [name, value];
-      throw new HoldfastError(
-        'BAD_CONFIG',
-        `--credentials-file: line ${at + 1}, without counting comments, is not NAME=VALUE`,
-      );
-    }),
-  );
 }
 
 /** A directory is taken for this host's alone; what has an address, for everyone's. */

@@ -108,7 +108,9 @@ function notes({ hosts, volumes, countedAt, tiers }: SpaceBreakdown, nowMs: numb
     ...(uncounted > 0
       ? [`unexplained until counted: ${countText(uncounted, 'volume')}; ask again in a while`]
       : []),
-    ...(tiers.saved > 0 ? ['the figures of volumes are those before compression'] : []),
+    ...(tiers.saved + tiers.archived > 0
+      ? ['the figures of volumes are those before compression and archiving']
+      : []),
     ...(ageMs >= OLD_MS ? [`the volumes were counted ${durationText(ageMs)} ago`] : []),
   ];
   return lines.length === 0 ? [] : ['', ...lines];

@@ -136,6 +136,7 @@ export function exportFromDirectories(
       request,
       report,
     );
+    if (cluster.bucketFailure !== undefined) problems.push(cluster.bucketFailure);
     if (result.wasBeingFilled)
       problems.push('an import, a restore or a receive had not finished filling the volume');
     return { ...result, problems };

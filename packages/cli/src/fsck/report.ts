@@ -74,7 +74,11 @@ export function reportOf(
 function resultOf(volumes: readonly CheckedVolume[]): FsckReport['result'] {
   if (volumes.some(({ isLost }) => isLost)) return 'damaged';
   if (volumes.some((one) => one.damagedFiles.length + one.unrepairedCopies > 0)) return 'damaged';
-  if (volumes.some((one) => one.failure !== undefined || one.uncheckedCopies > 0))
+  if (
+    volumes.some(
+      (one) => (one.failure ?? one.bucketFailure) !== undefined || one.uncheckedCopies > 0,
+    )
+  )
     return 'incomplete';
   return volumes.some((one) => one.repairedCopies > 0) ? 'repaired' : 'ok';
 }
@@ -129,6 +133,7 @@ function volumeLine(volume: ReportedVolume): string {
     repairedCopies > 0 && `${copiesText(repairedCopies)} repaired`,
     unrepairedCopies > 0 && `${copiesText(unrepairedCopies)} could not be repaired`,
     uncheckedCopies > 0 && `${copiesText(uncheckedCopies)} not checked`,
+    volume.bucketFailure !== undefined && `archived data not checked (${volume.bucketFailure})`,
     damagedFiles.length > 0 && `${countText(damagedFiles.length, 'file')} damaged`,
   ].filter((text) => text !== false);
   const size = `${countText(volume.chunks, 'chunk')}, ${bytesText(volume.bytes)}`;

@@ -454,6 +454,8 @@ export interface paths {
                             hdd: number;
                             /** @description bytes that they would take more without compression */
                             saved: number;
+                            /** @description bytes that they would take more without the bucket, which keeps one copy */
+                            archived: number;
                             /** @description hosts that do not answer, or are still counting */
                             readonly uncounted: string[];
                         };
@@ -1493,6 +1495,8 @@ export interface paths {
                             class?: "auto" | "ssd" | "hdd";
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
+                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
                             /** @description group of the volume's root */
@@ -1710,6 +1714,8 @@ export interface paths {
                             class?: "auto" | "ssd" | "hdd";
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
+                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
                             /** @description group of the volume's root */
@@ -2586,6 +2592,166 @@ export interface paths {
                 path: {
                     number: number;
                 };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Nothing"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/bucket": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Where cold data is archived */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description empty without a bucket */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            bucket?: {
+                                place: string;
+                                /** @description empty: each peer uses its own */
+                                readonly credentialNames: string[];
+                            };
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Try a bucket, and set it in place of any other */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @description s3:https://HOST/BUCKET/PREFIX, or azure:CONTAINER:/PREFIX */
+                        place: string;
+                        region?: string;
+                        /** @description PEM of the authority of the store's certificate */
+                        ca?: string;
+                        /** @description the bucket stands in the path, not the host name */
+                        pathStyle?: boolean;
+                        /** @description of the blobs of an account of Azure */
+                        endpoint?: string;
+                        /** @description AWS_… or AZURE_…; never answered again; empty: each peer uses its own */
+                        credentials: {
+                            [key: string]: string;
+                        };
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            bucket: {
+                                place: string;
+                                /** @description empty: each peer uses its own */
+                                readonly credentialNames: string[];
+                            };
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        /** Remove the bucket, if no data lies only there */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
                 cookie?: never;
             };
             requestBody?: never;
@@ -4327,6 +4493,8 @@ export interface components {
             usedBytes: number;
             /** @description by compression */
             savedBytes: number;
+            /** @description that the bucket stands in for */
+            archivedBytes: number;
         };
         PartInput: {
             /** @description such as mount or volume-driver */
@@ -4621,6 +4789,8 @@ export interface components {
                 class?: "auto" | "ssd" | "hdd";
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
+                /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                archiveAfterMs?: number;
                 /** @description owner of the volume's root */
                 uid: number;
                 /** @description group of the volume's root */
@@ -4722,6 +4892,8 @@ export interface components {
                     class?: "auto" | "ssd" | "hdd";
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
+                    /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                    archiveAfterMs?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
                     /** @description group of the volume's root */
@@ -5122,6 +5294,8 @@ export interface components {
             hdd: number;
             /** @description bytes that they would take more without compression */
             saved: number;
+            /** @description bytes that they would take more without the bucket, which keeps one copy */
+            archived: number;
         };
         /** @description the disks of all hosts that answer */
         SpaceInput: {
@@ -5347,6 +5521,8 @@ export interface components {
             usedBytes: number;
             /** @description by compression */
             savedBytes: number;
+            /** @description that the bucket stands in for */
+            archivedBytes: number;
         };
         Part: {
             /** @description such as mount or volume-driver */
@@ -5641,6 +5817,8 @@ export interface components {
                 class?: "auto" | "ssd" | "hdd";
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
+                /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                archiveAfterMs?: number;
                 /** @description owner of the volume's root */
                 uid: number;
                 /** @description group of the volume's root */
@@ -5742,6 +5920,8 @@ export interface components {
                     class?: "auto" | "ssd" | "hdd";
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
+                    /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                    archiveAfterMs?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
                     /** @description group of the volume's root */
@@ -6142,6 +6322,8 @@ export interface components {
             hdd: number;
             /** @description bytes that they would take more without compression */
             saved: number;
+            /** @description bytes that they would take more without the bucket, which keeps one copy */
+            archived: number;
         };
         /** @description the disks of all hosts that answer */
         Space: {

@@ -69,7 +69,7 @@ export function DiskTable({ hosts }: { hosts: readonly Shapes['NodeStatus'][] })
 
 /** Nothing while all lies uncompressed on SSDs. */
 export function TierFigures({ tiers }: { tiers: Shapes['TierBytes'] | undefined }) {
-  if (tiers === undefined || tiers.hdd + tiers.saved === 0) return null;
+  if (tiers === undefined || tiers.hdd + tiers.saved + tiers.archived === 0) return null;
   return (
     <SimpleGrid cols={{ base: 2, md: 4 }}>
       <Figure label="On SSD" value={bytesText(tiers.ssd)}>
@@ -78,6 +78,11 @@ export function TierFigures({ tiers }: { tiers: Shapes['TierBytes'] | undefined 
       <Figure label="On HDD" value={bytesText(tiers.hdd)}>
         with all copies
       </Figure>
+      {tiers.archived > 0 && (
+        <Figure label="Archived" value={bytesText(tiers.archived)}>
+          with all copies; the bucket keeps one
+        </Figure>
+      )}
       <Figure label="Saved" value={bytesText(tiers.saved)}>
         by compressing cold data
       </Figure>

@@ -23,6 +23,7 @@ export const DATA_NAMES = {
   map: 'map.json',
   twin: 'TWIN',
   recovery: 'recovery.json',
+  bucket: 'bucket.json',
   log: 'raft',
   state: 'state',
   chunks: 'chunks',

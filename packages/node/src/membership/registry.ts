@@ -220,6 +220,10 @@ function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[Reg
       const url = state.cluster?.webhook;
       return url === undefined ? {} : { url };
     }
+    case 'bucket': {
+      const bucket = state.cluster?.bucket;
+      return bucket === undefined ? {} : { bucket };
+    }
     case 'revision':
       return { revision: state.revision };
     default:

@@ -23,6 +23,7 @@ import {
   type ViewAnswers,
 } from '@holdfast/protocol';
 import { type RebuiltShard, ShardReader } from './shard-reader.ts';
+import { StoppedBucket } from './stopped-bucket.ts';
 import { isAddedDisk, StoppedDirectory, stoppedDisk } from './stopped-directory.ts';
 import { replaySyncedWrites } from './synced-writes.ts';
 
@@ -60,6 +61,7 @@ export class StoppedCluster {
   /** Added disks that were named by themselves: they are mounted elsewhere now, or their data directory is lost. */
   readonly #disks: readonly string[];
   #chunksOfDisks: Promise<StoppedStore> | undefined;
+  readonly #bucket: StoppedBucket;
   readonly #scratch: string;
   readonly #options: StoppedClusterOptions;
   /** By incarnation, the newest first. Logs of different incarnations cannot be compared, but all directories give chunks. */
@@ -75,6 +77,11 @@ export class StoppedCluster {
   ) {
     this.#directories = directories;
     this.#disks = disks;
+    const byAge = directories.toSorted((a, b) => (b.map?.epoch ?? 0) - (a.map?.epoch ?? 0));
+    this.#bucket = new StoppedBucket(
+      byAge.map(({ path }) => path),
+      options.signal,
+    );
     this.#scratch = scratch;
     this.#options = options;
     const incarnations = [...new Set(directories.map(incarnationOf))].sort((a, b) => b - a);
@@ -206,7 +213,7 @@ export class StoppedCluster {
     return viewWithBase(base, { session: INTERNAL_SESSION, volume, view });
   }
 
-  /** Verified bytes of a chunk, from the first directory that has all of them; else undefined. */
+  /** Verified bytes of a chunk, from the first directory that has all of them, or from the bucket; else undefined. */
   async readChunk(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array | undefined> {
     const { onProgress, signal } = this.#options;
     for (const directory of this.#directories) {
@@ -223,7 +230,14 @@ export class StoppedCluster {
       onProgress: (done, all) =>
         onProgress(`searching the other disks: ${done} of ${all} segments`),
     });
-    return (await this.#chunksOfDisks).read(chunk, offset, length);
+    const onDisk = await (await this.#chunksOfDisks).read(chunk, offset, length);
+    const bytes = onDisk ?? (await this.#bucket.read(chunk))?.subarray(offset, offset + length);
+    return bytes?.length === length ? bytes : undefined;
+  }
+
+  /** Why archived data may be missing from what was read. */
+  get bucketFailure(): string | undefined {
+    return this.#bucket.failure;
   }
 
   /** Removes the copy of the metadata, and lets the peers start again. */

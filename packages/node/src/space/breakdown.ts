@@ -87,7 +87,7 @@ export function breakDown({ hosts, volumes, contents, copiesMax }: BreakdownInpu
   const expected = sumOf(ofVolumes.map(({ space }) => space));
   const tiers = sumOfTiers(hosts.map(({ disk }) => disk?.tiers));
   const onDisks = new Budget(
-    hosts.reduce((sum, { disk }) => sum + (disk?.liveBytes ?? 0), tiers.saved),
+    hosts.reduce((sum, { disk }) => sum + (disk?.liveBytes ?? 0), tiers.saved + tiers.archived),
   );
   const pool = { ...NOTHING };
   for (const part of CHUNK_PARTS) pool[part] = onDisks.take(expected[part]);
@@ -127,8 +127,11 @@ function hostParts(disk: HostDisk, pool: Record<Part, number>): SpaceParts {
   const free = budget.take(disk.freeBytes);
   const reserve = budget.take(disk.reserveBytes);
   const storedBytes = budget.take(disk.liveBytes);
-  // Compression shrinks all parts alike.
-  const chunks = draw({ ...draw(pool, storedBytes + (disk.tiers?.saved ?? 0)) }, storedBytes);
+  // Compression and the bucket shrink all parts alike.
+  const chunks = draw(
+    { ...draw(pool, storedBytes + (disk.tiers?.saved ?? 0) + (disk.tiers?.archived ?? 0)) },
+    storedBytes,
+  );
   const metadata = chunks.metadata + budget.take(disk.metadataBytes);
   const freed = chunks.freed + budget.take(disk.deadBytes);
   return { ...chunks, free, reserve, metadata, freed, other: budget.left };

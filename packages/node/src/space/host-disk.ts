@@ -6,7 +6,7 @@ import { sumOfTiers, type TierBytes } from '@holdfast/protocol';
 import { DATA_NAMES } from '../membership/data-directory.ts';
 
 /** Bytes of the disks that have a peer's chunks. */
-export interface HostDisk extends Omit<StoreDisk, 'savedBytes'> {
+export interface HostDisk extends Omit<StoreDisk, 'savedBytes' | 'archivedBytes'> {
   /** Absent from builds that know no tiers. */
   readonly tiers?: TierBytes;
   /** Of all other files of the data directory on that disk: the Raft log, the shards' state, the index of chunks. */
@@ -19,9 +19,13 @@ export async function hostDisk(store: DiskSet, dataDirectory: string): Promise<H
   const metadataBytes = await bytesBelow(dataDirectory, dev);
   const disks = await store.disk();
   const tiers = sumOfTiers(
-    store
-      .report()
-      .map((disk) => ({ ssd: 0, hdd: 0, [disk.class]: disk.usedBytes, saved: disk.savedBytes })),
+    store.report().map((disk) => ({
+      ssd: 0,
+      hdd: 0,
+      [disk.class]: disk.usedBytes,
+      saved: disk.savedBytes,
+      archived: disk.archivedBytes,
+    })),
   );
   return { ...disks, tiers, metadataBytes };
 }

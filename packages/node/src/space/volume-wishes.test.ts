@@ -19,3 +19,20 @@ it('gives shared chunks the fastest class of the volumes that show them', () => 
   expect(classesInChain(['hdd', undefined])).toEqual([undefined, undefined]);
   expect(classesInChain(['hdd', 'hdd'])).toEqual(['hdd', 'hdd']);
 });
+
+it('archives shared chunks only when all volumes that show them would', () => {
+  const periodsInChain = (asked: readonly (number | undefined)[]) => {
+    const volumes = asked.map((archiveAfterMs, at) => ({
+      number: at + 1,
+      policy: { archiveAfterMs },
+      from: { volume: at },
+    }));
+    return Array.from(
+      wishesOf(volumes as unknown as VolumeRecord[]).values(),
+      (wish) => wish.archiveAfterMs,
+    );
+  };
+  expect(periodsInChain([5, 9, 7])).toEqual([9, 9, 7]);
+  expect(periodsInChain([undefined, 5, 0, 7])).toEqual([undefined, 0, 0, 7]);
+  expect(periodsInChain([5, undefined])).toEqual([0, undefined]);
+});

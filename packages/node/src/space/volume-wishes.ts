@@ -1,4 +1,4 @@
-/** Brings the option `class` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
+/** Brings the options `class` and `archive-after` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
 import type { DiskSet, VolumeWish } from '@holdfast/chunk-store';
 import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
 import { type Log, Rounds } from '@holdfast/waiting';
@@ -11,6 +11,7 @@ export interface VolumeWishesParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly queryShard: QueryShard;
   readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'wish'>;
+  readonly hasBucket: () => boolean;
   readonly log: Pick<Log, 'debug'>;
 }
 
@@ -28,7 +29,7 @@ interface Walk {
   readonly nextMs: number;
 }
 
-/** What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins. */
+/** What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins, and the latest archiving. */
 export function wishesOf(
   volumes: readonly VolumeRecord[],
 ): Map<VolumeRecord, Required<VolumeWish>> {
@@ -41,14 +42,17 @@ export function wishesOf(
     volumes.map((volume) => {
       const classes = familyOf(volume).map(({ policy }) => policy.class);
       const slowest = classes.every((one) => one === 'hdd') ? 'hdd' : undefined;
-      return [volume, { class: classes.includes('ssd') ? 'ssd' : slowest }];
+      const periods = familyOf(volume).map(({ policy }) => policy.archiveAfterMs ?? 0);
+      const latest = periods.includes(0) ? 0 : Math.max(...periods);
+      const archiveAfterMs = volume.policy.archiveAfterMs && latest;
+      return [volume, { class: classes.includes('ssd') ? 'ssd' : slowest, archiveAfterMs }];
     }),
   );
 }
 
 /**
  * Walks through each volume once, and when its wish changes. One that has a wish is walked again and again: writers
- * name the class, but repair does not. Nothing is recorded, and a peer with one class of disks does nothing.
+ * name the class, but repair does not. Nothing is recorded, and a peer with one class of disks and no bucket does nothing.
  */
 export class VolumeWishes {
   readonly #parts: VolumeWishesParts;
@@ -69,9 +73,9 @@ export class VolumeWishes {
   }
 
   async #round(signal: AbortSignal): Promise<number> {
-    const { tiering, log } = this.#parts;
+    const { tiering, hasBucket, log } = this.#parts;
     const failed = (error: unknown): void => log.debug({ event: 'class.unchanged', error });
-    if (tiering.isTiered) await this.#walkAll(signal, failed).catch(failed);
+    if (tiering.isTiered || hasBucket()) await this.#walkAll(signal, failed).catch(failed);
     else this.#walks.clear();
     return LOOK_MS;
   }

@@ -83,6 +83,19 @@ function troubleOf(disk: DiskReport, host: string): StatusReason | undefined {
   }
 }
 
+/** One reason for all peers that cannot use the bucket. */
+export function failingBucket(peers: readonly Peer[]): StatusReason[] {
+  const failing = peers.filter(({ bucketFailure }) => bucketFailure !== undefined);
+  if (failing.length === 0) return [];
+  return [
+    {
+      code: 'bucket.failing',
+      message: `on ${failing.map(({ name }) => name).join(', ')}, ${failing[0]?.bucketFailure}`,
+      fix: "bring the store back, or give new credentials with 'holdfast bucket set'; until then, reads of archived data may fail, and all else goes on",
+    },
+  ];
+}
+
 /** Peers that have lost metadata. */
 export function fetchedMetadata(peers: readonly Peer[]): StatusReason[] {
   return peers

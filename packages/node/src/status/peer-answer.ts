@@ -88,6 +88,8 @@ export interface PeerCondition {
   readonly copies: readonly CopyProgress[];
   /** Why its chunk store takes nothing any more. */
   readonly diskFailure?: string;
+  /** Why it cannot use the cluster's bucket. */
+  readonly bucketFailure?: string;
   /** What encrypts all its data. Absent if some of it is not encrypted. */
   readonly encryption?: Exclude<Encryption, 'none'>;
 }
@@ -200,6 +202,7 @@ export interface ConditionSource {
   readonly disks: () => readonly DiskReport[];
   readonly diskFailure: () => HoldfastError | undefined;
   readonly encryption: () => Encryption;
+  readonly bucketFailure: () => string | undefined;
   /** See HeartbeatSender.refusal. */
   readonly refusal: () => HoldfastError | undefined;
   readonly silences: () => readonly PeerSilence[];
@@ -241,7 +244,7 @@ export async function answerHere(
   const epoch = parts.map.current?.epoch ?? 0;
   const trash = source.trash();
   const failure = source.diskFailure()?.message;
-  const encryption = source.encryption();
+  const [encryption, bucketFailure] = [source.encryption(), source.bucketFailure()];
   const repair = source.repair();
   const repairProgress = source.repairMeter.note(repair.behindPartitions, performance.now());
   const here = shardStatuses(parts);
@@ -270,6 +273,7 @@ export async function answerHere(
             metadata: parts.stateGuard.condition(),
             copies: isBrief ? [] : source.copies(),
             ...(failure && { diskFailure: failure }),
+            ...(bucketFailure && { bucketFailure }),
             ...(encryption !== 'none' && { encryption }),
           },
         }),

@@ -25,7 +25,13 @@ import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import { distinctBuilds, mixedBuilds } from './builds.ts';
 import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
-import { failedDisks, fetchedMetadata, lostMetadata, troubledDisks } from './disk-reasons.ts';
+import {
+  failedDisks,
+  failingBucket,
+  fetchedMetadata,
+  lostMetadata,
+  troubledDisks,
+} from './disk-reasons.ts';
 import { fewCopies } from './few-copies.ts';
 import { failingParts, type HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
@@ -183,6 +189,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     ...movingReasons(moving),
     ...fewCopies(map),
     ...failedDisks(peers),
+    ...failingBucket(peers),
     ...peers.flatMap(troubledDisks),
     ...(lost.length === 0 ? fetchedMetadata(peers) : []),
     ...peers.flatMap((peer) => [...unrepaired(peer), ...crowded(peer), ...catchingUp(peer, input)]),

@@ -31,15 +31,17 @@ export interface DiskReport {
   readonly usedBytes: number;
   /** Bytes that they would take more if none were compressed. */
   readonly savedBytes: number;
+  /** Bytes that they would take more if none were archived. */
+  readonly archivedBytes: number;
 }
 
-/** Bytes that copies take on the disks of each class, and those that compression has saved. */
-export type TierBytes = Readonly<Record<DiskClass | 'saved', number>>;
+/** Bytes that copies take on the disks of each class, those that compression has saved, and those that the bucket stands in for. */
+export type TierBytes = Readonly<Record<DiskClass | 'saved' | 'archived', number>>;
 
 /** Adds up those that are known. */
 export function sumOfTiers(all: readonly (TierBytes | undefined)[]): TierBytes {
   const sum = (tier: keyof TierBytes) => all.reduce((bytes, one) => bytes + (one?.[tier] ?? 0), 0);
-  return { ssd: sum('ssd'), hdd: sum('hdd'), saved: sum('saved') };
+  return { ssd: sum('ssd'), hdd: sum('hdd'), saved: sum('saved'), archived: sum('archived') };
 }
 
 /** Whether a disk's copies do not count now. */

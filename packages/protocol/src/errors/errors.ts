@@ -126,6 +126,14 @@ export const ERROR_TABLE = {
     'never',
     'the chunk is being deleted; write the bytes into a new one',
   ),
+  ARCHIVED: row(
+    'refusal',
+    'EIO',
+    409,
+    9,
+    'never',
+    'the replica has only a stub; the chunk lies in the bucket',
+  ),
   ROLLED_BACK: row(
     'refusal',
     'ESTALE',
@@ -204,6 +212,14 @@ export const ERROR_TABLE = {
   CORRUPT: row('damage', 'EIO', 500, 15, 'elsewhere', 'bytes do not match their checksum'),
   CHUNK_MISSING: row('damage', 'EIO', 404, 5, 'elsewhere', 'the replica does not hold the chunk'),
   DISK_FAILED: row('damage', 'EIO', 500, 13, 'elsewhere', 'a data directory failed'),
+  BUCKET_FAILED: row(
+    'damage',
+    'EIO',
+    502,
+    14,
+    'elsewhere',
+    'the bucket of archived data does not answer, or refuses',
+  ),
   UNKNOWN_OUTCOME: row(
     'damage',
     'EIO',

@@ -15,7 +15,7 @@ describe('a period', () => {
     expect(parsePeriod(periodText(ms))).toBe(ms);
   });
 
-  it.each(['', '0h', '24', '1.5h', '-1h', '24 h', '367d', '9999999h', 'h', 'daily', '5s'])(
+  it.each(['', '0h', '24', '1.5h', '-1h', '24 h', '367d', '9999999h', 'h', 'daily', '5ms'])(
     'is not %j',
     (text) => {
       expect(() => parsePeriod(text)).toThrow(/24h/);

@@ -70,6 +70,8 @@ export interface CheckedVolume extends Readonly<CheckedChunks> {
   readonly damagedFiles: readonly DamagedFile[];
   /** Names of peers that did not answer, and may have copies, also of the damaged files. */
   readonly silentPeers: readonly string[];
+  /** Why its archived data was not checked. */
+  readonly bucketFailure?: string;
   /** Why the check of this volume ended early, such as a shard without a quorum. */
   readonly failure?: string;
   readonly lastBackup?: LastBackup;

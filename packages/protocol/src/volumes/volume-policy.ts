@@ -169,6 +169,19 @@ export const POLICY_FIELDS = {
     none: 'none',
     usually: '7d',
   },
+  /** Milliseconds for which data is neither written nor read before it goes to the bucket. 0: what is there comes back. */
+  archiveAfterMs: {
+    option: 'archive-after',
+    aliases: ['archive_after'],
+    kind: 'period',
+    value: 'period',
+    help: "how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back",
+    range: [1_000, 366 * 86_400_000],
+    absent: 0,
+    isChoiceKept: true,
+    none: 'none',
+    usually: 'none',
+  },
   uid: {
     option: 'uid',
     aliases: [],

@@ -5,6 +5,7 @@ import {
   type ChunkId,
   type ClusterMap,
   codeOf,
+  describeFailure,
   hasPeerFailed,
   LIMITS,
   madeAtOf,
@@ -13,7 +14,7 @@ import {
   partitionOf,
   placementOf,
 } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { mapInParallel, pause } from '@holdfast/waiting';
 import { isFor, isNamed } from '../holdings.ts';
 import { REPAIR_DEFAULTS } from '../limits.ts';
 import type { PeerCall } from '../peers.ts';
@@ -23,6 +24,8 @@ import type { CheckAnswer } from './service.ts';
 const BATCH_MS_MAX = 120_000;
 /** Seconds after a chunk was made in which its last copies may still be on their way. */
 const YOUNG_SECONDS = 60;
+/** Objects of the bucket that are checked at a time. */
+const OBJECTS_IN_FLIGHT = 8;
 /** The most peers that a repair is told to fetch from. */
 const HOLDERS_MAX = 64;
 
@@ -41,6 +44,8 @@ export interface ChunkFindings {
   readonly lost: LostBlocks;
   /** Names of peers whose answer is missing, or lacks a disk. */
   readonly silentPeers: Set<string>;
+  /** Why archived chunks were not checked. */
+  bucketFailure?: string;
 }
 
 /** The findings before the first chunk. */
@@ -59,10 +64,14 @@ export interface ChunkBatch {
   readonly inUse: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
 }
 
+/** Whether the object of an archived chunk is missing or, with `readData`, damaged. Throws if that cannot be told. */
+export type IsObjectLost = (chunk: ChunkId, readData: boolean) => Promise<boolean>;
+
 /** What {@link ChunkChecker} works with. */
 export interface ChunkCheckerParts {
   readonly map: () => ClusterMap;
   readonly call: PeerCall;
+  readonly isObjectLost?: IsObjectLost | undefined;
   readonly readData: boolean;
   readonly signal: AbortSignal;
 }
@@ -80,6 +89,7 @@ interface Surveyed extends SizedChunk {
 export class ChunkChecker {
   readonly #parts: ChunkCheckerParts;
   readonly #silent = new Set<PeerNumber>();
+  #bucketFailure: string | undefined;
   /** Peers that have answered while one of their disks was out. */
   readonly #partial = new Set<PeerNumber>();
 
@@ -98,6 +108,7 @@ export class ChunkChecker {
       counts.uncheckedCopies += unchecked.length;
       this.#noteSilent(findings, ({ number }) => unchecked.includes(number));
     }
+    await this.#checkObjects(batch, first.filter(isOnlyInBucket), findings);
     const suspects = await stillInUse(batch, await this.#confirmed(batch, first.filter(isSuspect)));
     if (suspects.length === 0) return;
     await this.#repair(suspects);
@@ -114,6 +125,32 @@ export class ChunkChecker {
       findings.lost.set(left.chunk, blocks);
       this.#noteSilent(findings, (peer) => !this.#isAsked(peer) && !isEmptied(peer));
       this.#noteSilent(findings, ({ number }) => this.#partial.has(number));
+    }
+  }
+
+  /** A bucket that has failed is not asked again in this run. */
+  async #checkObjects(
+    batch: ChunkBatch,
+    archived: readonly Surveyed[],
+    findings: ChunkFindings,
+  ): Promise<void> {
+    const { isObjectLost, readData, signal } = this.#parts;
+    if (archived.length === 0 || isObjectLost === undefined) return;
+    const areLost = await mapInParallel(archived, OBJECTS_IN_FLIGHT, async ({ chunk }) => {
+      if (this.#bucketFailure !== undefined || signal.aborted) return false;
+      return isObjectLost(chunk, readData).catch((error: unknown) => {
+        this.#bucketFailure = describeFailure(error);
+        return false;
+      });
+    });
+    signal.throwIfAborted();
+    if (this.#bucketFailure !== undefined) findings.bucketFailure = this.#bucketFailure;
+    for (const { chunk, length } of await stillInUse(
+      batch,
+      archived.filter((_, at) => areLost[at]),
+    )) {
+      const blocks = Array.from({ length: Math.ceil(length / LIMITS.checksumBlockBytes) });
+      findings.lost.set(chunk, new Set(blocks.keys()));
     }
   }
 
@@ -220,6 +257,7 @@ export class ChunkChecker {
       return true;
     } catch (error) {
       signal.throwIfAborted();
+      if (codeOf(error) === 'ARCHIVED') return true;
       if (codeOf(error) !== 'CORRUPT' && codeOf(error) !== 'CHUNK_MISSING') this.#silent.add(peer);
       return false;
     }
@@ -248,6 +286,14 @@ function judged(
     bad: [...having('damaged'), ...having('missing').filter((peer) => wanted.includes(peer))],
     unchecked: wanted.filter((peer) => !answers.has(peer)),
   };
+}
+
+function isOnlyInBucket({ answers }: Surveyed): boolean {
+  const copies = [...answers.values()].filter((copy) => copy.condition !== 'missing');
+  return (
+    copies.some(({ isStub }) => isStub) &&
+    copies.every(({ isStub, condition }) => isStub || condition === 'damaged')
+  );
 }
 
 function isSuspect({ good, bad }: Surveyed): boolean {

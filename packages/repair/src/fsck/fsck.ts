@@ -17,7 +17,13 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { AbsentDataParts } from '../peer-removal/absent-data.ts';
-import { ChunkChecker, type ChunkFindings, noFindings, type SizedChunk } from './chunk-checker.ts';
+import {
+  ChunkChecker,
+  type ChunkFindings,
+  type IsObjectLost,
+  noFindings,
+  type SizedChunk,
+} from './chunk-checker.ts';
 import { damagedFiles } from './damaged-files.ts';
 import type { QueryVersion } from './paths.ts';
 
@@ -25,7 +31,10 @@ import type { QueryVersion } from './paths.ts';
 const BATCH_BYTES = { read: 32 * 2 ** 20, lookedUp: 512 * 2 ** 20 };
 
 /** What {@link fsck} works with. */
-export type FsckParts = AbsentDataParts;
+export interface FsckParts extends AbsentDataParts {
+  /** Absent where nothing is archived. */
+  readonly isObjectLost?: IsObjectLost;
+}
 
 /** Where a check reports to, and what stops it. */
 export interface FsckObserver {
@@ -104,7 +113,13 @@ class FsckRun {
       if (current !== undefined) return current;
       throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');
     };
-    this.#checker = new ChunkChecker({ map, call: parts.call, readData, signal: observer.signal });
+    this.#checker = new ChunkChecker({
+      map,
+      call: parts.call,
+      isObjectLost: parts.isObjectLost,
+      readData,
+      signal: observer.signal,
+    });
   }
 
   /** Undefined for a volume that was deleted meanwhile. */
@@ -140,7 +155,7 @@ class FsckRun {
   #totals(
     volume: VolumeRecord,
     lineage: readonly VolumeRecord[],
-  ): CheckedChunks & { silentPeers: string[] } {
+  ): CheckedChunks & Pick<CheckedVolume, 'silentPeers' | 'bucketFailure'> {
     const { counts, silentPeers } = noFindings();
     for (const one of lineage) {
       const found = this.#findings.get(one.number) ?? noFindings();
@@ -149,7 +164,14 @@ class FsckRun {
       for (const key of Object.keys(counts) as (keyof CheckedChunks)[])
         counts[key] += found.counts[key];
     }
-    return { ...counts, silentPeers: [...silentPeers].sort() };
+    const [bucketFailure] = lineage.flatMap(
+      ({ number }) => this.#findings.get(number)?.bucketFailure ?? [],
+    );
+    return {
+      ...counts,
+      silentPeers: [...silentPeers].sort(),
+      ...(bucketFailure && { bucketFailure }),
+    };
   }
 
   async #damagedFiles(

@@ -74,8 +74,8 @@ export class OrphanSearch {
    * Checks each local chunk that is old enough. Rejects in an outage: nothing is freed in doubt.
    */
   async run(): Promise<void> {
-    const { store, ageMs, signal } = this.#parts;
-    const before = Math.floor((this.#clock.nowMs() - ageMs) / 1000);
+    const { store, signal } = this.#parts;
+    const before = this.#oldBefore();
     this.#reported.clear();
     let batch: ListedChunk[] = [];
     const all = listing((after) => store.list('all', after, REPAIR_LIMITS.pageCount), this.#after);
@@ -92,27 +92,46 @@ export class OrphanSearch {
     this.#after = '';
   }
 
-  async #judge(chunks: readonly ListedChunk[], ownBefore: number): Promise<void> {
-    const { shards, look, lookAtAll, fence, deleteChunks, store, onFreed } = this.#parts;
-    const { unknown: unnamed } = await this.#findUnknown(chunks, look);
-    // Without candidates, the GC watermark need not be raised.
-    if (unnamed.length === 0) return;
-    const before = Math.min(ownBefore, await this.#oldToAllBefore());
-    const unknown = unnamed.filter(({ chunk }) => madeAtOf(chunk) < before);
-    if (unknown.length === 0) return;
-    await Promise.all(shards().map((shard) => fence(shard, before)));
-    // A shard that is added from now on begins with this watermark. One that was added before may name these chunks.
-    await this.#parts.refreshShards();
-    // A chunk that a command has named meanwhile is known by now, and the GC watermark rejects
-    // later commands. Ask all replicas: a leader with a damaged state may know too few chunks.
-    const { unknown: left, gcWatermark } = await this.#findUnknown(unknown, lookAtAll);
-    const orphans = left.filter(({ chunk }) => madeAtOf(chunk) < gcWatermark);
+  /** Those of any chunks that no shard knows, or ever will. It deletes nothing. Rejects in an outage. */
+  async among(chunks: readonly ChunkId[]): Promise<ChunkId[]> {
+    const before = this.#oldBefore();
+    const old = chunks.filter((chunk) => madeAtOf(chunk) < before).map((chunk) => ({ chunk }));
+    return (await this.#orphansOf(old, before)).map(({ chunk }) => chunk);
+  }
+
+  #oldBefore(): number {
+    return Math.floor((this.#clock.nowMs() - this.#parts.ageMs) / 1000);
+  }
+
+  async #judge(chunks: readonly ListedChunk[], before: number): Promise<void> {
+    const { deleteChunks, store, onFreed } = this.#parts;
+    const orphans = await this.#orphansOf(chunks, before);
     if (orphans.length === 0) return;
     const ids = orphans.map(({ chunk }) => chunk);
     // Delete them locally too, in case the map places them elsewhere.
     await store.delete(ids);
     onFreed(orphans);
     await deleteChunks(ids);
+  }
+
+  async #orphansOf<T extends Pick<ListedChunk, 'chunk'>>(
+    chunks: readonly T[],
+    ownBefore: number,
+  ): Promise<T[]> {
+    const { shards, look, lookAtAll, fence } = this.#parts;
+    const { unknown: unnamed } = await this.#findUnknown(chunks, look);
+    // Without candidates, the GC watermark need not be raised.
+    if (unnamed.length === 0) return [];
+    const before = Math.min(ownBefore, await this.#oldToAllBefore());
+    const unknown = unnamed.filter(({ chunk }) => madeAtOf(chunk) < before);
+    if (unknown.length === 0) return [];
+    await Promise.all(shards().map((shard) => fence(shard, before)));
+    // A shard that is added from now on begins with this watermark. One that was added before may name these chunks.
+    await this.#parts.refreshShards();
+    // A chunk that a command has named meanwhile is known by now, and the GC watermark rejects
+    // later commands. Ask all replicas: a leader with a damaged state may know too few chunks.
+    const { unknown: left, gcWatermark } = await this.#findUnknown(unknown, lookAtAll);
+    return left.filter(({ chunk }) => madeAtOf(chunk) < gcWatermark);
   }
 
   /**
@@ -133,10 +152,10 @@ export class OrphanSearch {
   }
 
   /** The chunks that no shard knows. Those made before `gcWatermark` will never become known. */
-  async #findUnknown(
-    chunks: readonly ListedChunk[],
+  async #findUnknown<T extends Pick<ListedChunk, 'chunk'>>(
+    chunks: readonly T[],
     look: Look,
-  ): Promise<{ unknown: readonly ListedChunk[]; gcWatermark: number }> {
+  ): Promise<{ unknown: readonly T[]; gcWatermark: number }> {
     const all = this.#parts.shards();
     let unknown = all.length === 0 ? [] : chunks;
     let gcWatermark = Number.POSITIVE_INFINITY;
@@ -176,6 +195,11 @@ export class Orphans {
       onClockBehind: (behind) => options.log.warn({ event: 'orphans.clock.behind', ...behind }),
       signal: this.#stop.signal,
     });
+  }
+
+  /** See {@link OrphanSearch.among}. */
+  among(chunks: readonly ChunkId[]): Promise<ChunkId[]> {
+    return this.#search.among(chunks);
   }
 
   /** Starts the first search after a delay. */

@@ -12,14 +12,15 @@ export interface PolicyOfThen {
 
 /**
  * The policy of then but for what is asked for now. As many durable copies as go with the copies that are
- * asked for; a schedule of backups when the cluster knows a repository of the name that they went into.
+ * asked for; a schedule of backups when the cluster knows a repository of the name that they went into. Never
+ * `archive-after`: a cluster that is begun anew has no bucket yet, and a restore must not fail for that.
  */
 export async function policyOfThen(
   { repositories }: Pick<ClusterClient, 'repositories'>,
   { record }: { readonly record: VolumeInBackup | undefined },
   asked: Partial<VolumePolicy>,
 ): Promise<PolicyOfThen> {
-  const then = record?.policy ?? {};
+  const { archiveAfterMs: _archive, ...then } = record?.policy ?? {};
   const { minReplicas: _, ...rest } = then;
   const policy = without(asked.replicas === undefined ? then : rest, asked);
   const { backupSchedule: _schedule, backupRepository, backupKeep: _keep, ...others } = policy;

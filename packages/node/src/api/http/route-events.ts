@@ -139,6 +139,11 @@ const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
     kind: 'recovery.finished',
     did: 'finished the recovery of the cluster',
   }),
+  'POST /v1/bucket': ({ answer }: Call<{ bucket: { place: string } }>) => ({
+    kind: 'bucket.set',
+    did: `set the bucket to ${answer.bucket.place}`,
+  }),
+  'DELETE /v1/bucket': () => ({ kind: 'bucket.removed', did: 'removed the bucket' }),
   'POST /v1/webhook': ({ answer }: Call<{ origin: string }>) => ({
     kind: 'webhook.set',
     did: `set the webhook to a URL at ${answer.origin}`,

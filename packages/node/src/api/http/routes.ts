@@ -12,6 +12,7 @@ import {
 } from '@holdfast/protocol';
 import type { FindAbsentData } from '@holdfast/repair';
 import { isSerial } from '@holdfast/rpc/certificates';
+import type { BucketSettings } from '../../bucket/bucket-settings.ts';
 import type { ClusterWebhook } from '../../history/cluster-webhook.ts';
 import { type PeerDataSpace, withRisk } from '../../jobs/trash-space.ts';
 import type { QueryShard } from '../../leaders/shard-calls.ts';
@@ -24,6 +25,7 @@ import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
+import { addBucket } from './bucket-routes.ts';
 import { addClients } from './client-routes.ts';
 import { addCompleteness } from './completeness-route.ts';
 import { addDisks, type DiskOperations } from './disk-routes.ts';
@@ -69,6 +71,7 @@ export interface AdminOperations
   readonly createToken: CreateToken;
   readonly findAbsent: FindAbsentData;
   readonly fsck: RunFsck;
+  readonly bucket: BucketSettings;
   readonly recovery: Recovery;
 }
 
@@ -93,6 +96,7 @@ export async function addRoutes(api: Api, operations: AdminOperations): Promise<
   addSharedMemory(api, operations);
   addSnapshots(api, operations.snapshots);
   addTrash(api, operations);
+  addBucket(api, operations);
   addRepositories(api, operations.registry);
   addTokens(api, operations);
   addClients(api, operations.registry);

@@ -212,6 +212,7 @@ export const DISK = z
     freeBytes: z.number().min(0).describe('now, or when deleted chunks are compacted'),
     usedBytes: COUNT.describe('by chunks that are in use'),
     savedBytes: COUNT.describe('by compression'),
+    archivedBytes: COUNT.describe('that the bucket stands in for'),
   })
   .meta({ id: 'Disk' });
 

@@ -39,6 +39,9 @@ const TIER_FIELDS = {
   ssd: COUNT.describe('bytes that all copies take on SSDs'),
   hdd: COUNT.describe('likewise on HDDs'),
   saved: COUNT.describe('bytes that they would take more without compression'),
+  archived: COUNT.describe(
+    'bytes that they would take more without the bucket, which keeps one copy',
+  ),
 };
 const VOLUME_TIERS = z.object({
   ...TIER_FIELDS,

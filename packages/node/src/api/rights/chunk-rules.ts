@@ -71,12 +71,18 @@ interface Write {
 
 /** The rules of the methods `chunk.*`. */
 export function chunkRules(signer: TicketSigner): Record<string, WireRule> {
+  const read: WireRule = ({
+    header,
+    peer,
+    pass,
+  }: RestrictedCall<{ chunk: ChunkId; ticket?: string }>) => {
+    const { chunk, ticket = '' } = header;
+    if (isOwn(peer, chunk) || signer.isValid(peer, chunk, ticket)) return pass();
+    throw new HoldfastError('FORBIDDEN', `this host has no ticket for chunk ${chunk}`);
+  };
   return {
-    'chunk.read': ({ header, peer, pass }: RestrictedCall<{ chunk: ChunkId; ticket?: string }>) => {
-      const { chunk, ticket = '' } = header;
-      if (isOwn(peer, chunk) || signer.isValid(peer, chunk, ticket)) return pass();
-      throw new HoldfastError('FORBIDDEN', `this host has no ticket for chunk ${chunk}`);
-    },
+    'chunk.read': read,
+    'chunk.fetch': read,
     'chunk.write': ({ header, peer, rights, pass }: RestrictedCall<Write>) => {
       if (!rights.allowsAny('write')) throw closed('writing');
       checkOwn(peer, header.chunk);

@@ -127,6 +127,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('intents.settle', { ...log, settled: 1 }),
     on('chunk.write', { chunk: CHUNK, epoch: 1, copies: 1 }, new Uint8Array(10)),
     on('chunk.read', { chunk: CHUNK, offset: 0, length: 10 }),
+    on('chunk.fetch', { chunk: CHUNK, offset: 0, length: 10 }),
     on('chunk.place', { chunk: CHUNK }),
     on('chunk.list', { partition: 1, after: '', count: 10 }),
     ...['kept', 'used', 'delete'].map((name) => on(`chunk.${name}`, { chunks: [CHUNK] })),

@@ -1,0 +1,6 @@
+export {
+  ChunkBucket,
+  type ChunkBucketOptions,
+  type KeptChunk,
+  storeOfBucket,
+} from './chunk-bucket.ts';

@@ -1,0 +1,79 @@
+/** Finds the copies that go to the bucket or come back, and exchanges bytes and stubs. It knows no bucket: its caller does. */
+import { type ChunkId, HoldfastError } from '@holdfast/protocol';
+import type { ChunkPlace } from '../chunk-index.ts';
+import type { CopyPlaces } from '../disks/copy-places.ts';
+import type { Disks } from '../disks/disks.ts';
+import { lastUse } from './heat.ts';
+import { TIER_LIMITS } from './limits.ts';
+
+/** What is due for a copy of `length` bytes. */
+export interface ArchiveChore {
+  readonly chunk: ChunkId;
+  readonly length: number;
+  readonly chore: 'archive' | 'bring-back';
+}
+
+/** Undefined if the copy is as it should be, or nothing is known of its volume yet. `now`: seconds since the epoch. */
+export function archiveChoreOf(
+  chunk: ChunkId,
+  { notes = {}, length, isStub }: Pick<ChunkPlace, 'notes' | 'length' | 'isStub'>,
+  { now, hasSpace }: { readonly now: number; readonly hasSpace: boolean },
+): ArchiveChore['chore'] | undefined {
+  const { archiveAfterMs, readBefore = 0 } = notes;
+  if (archiveAfterMs === undefined) return undefined;
+  if (archiveAfterMs === 0) return isStub ? 'bring-back' : undefined;
+  const afterSeconds = archiveAfterMs / 1000;
+  if (isStub) {
+    const isHot = now - readBefore < Math.min(afterSeconds, TIER_LIMITS.hotSeconds);
+    return isHot && hasSpace ? 'bring-back' : undefined;
+  }
+  const isUnused = now - lastUse(chunk, notes) >= afterSeconds;
+  return isUnused && length >= TIER_LIMITS.archivedBytesMin ? 'archive' : undefined;
+}
+
+/** Each exchange is one record that replaces another, so after a crash the chunk has one of the two forms. */
+export class Archiving {
+  readonly #disks: Disks;
+  readonly #places: CopyPlaces;
+
+  constructor(disks: Disks, places: CopyPlaces) {
+    this.#disks = disks;
+    this.#places = places;
+  }
+
+  /** Goes through all copies, and yields what is due for each page of an index. `now`: seconds since the epoch. */
+  async *due(now: number): AsyncGenerator<ArchiveChore[]> {
+    for (const disk of this.#disks.members) {
+      for await (const page of disk.store.pages()) {
+        const hasSpace = this.#disks.members.some(
+          ({ store: { lastSpace } }) =>
+            lastSpace.freeBytes >= lastSpace.totalBytes * TIER_LIMITS.returnFreeShare,
+        );
+        yield page.flatMap(([chunk, place]) => {
+          const chore = archiveChoreOf(chunk, place, { now, hasSpace });
+          return chore === undefined ? [] : { chunk, length: place.length, chore };
+        });
+        if (!this.#disks.members.includes(disk)) break;
+      }
+    }
+  }
+
+  /** Replaces a copy by a stub, durably. **The bucket must have the chunk.** Does nothing if it is gone. Throws as ChunkStore.write. */
+  async dropBytes(chunk: ChunkId): Promise<void> {
+    const disk = this.#places.holderOf(chunk);
+    if (disk !== undefined) await this.#places.move(chunk, disk, disk, 'stub');
+  }
+
+  /** Replaces a stub by the chunk's bytes, durably. Does nothing if it is gone. Throws CORRUPT for other bytes, and as ChunkStore.write. */
+  async takeBytes(chunk: ChunkId, fetched: Uint8Array): Promise<void> {
+    const from = this.#places.holderOf(chunk);
+    if (from === undefined) return;
+    // A whole volume that comes back must not push busy data off the SSDs. What is hot rises by itself.
+    const [to] = this.#places.targets(
+      from.store.entry(chunk)?.notes?.class ?? 'hdd',
+      fetched.length,
+    );
+    if (to === undefined) throw new HoldfastError('ENOSPC', 'no disk of this host takes data');
+    await this.#places.move(chunk, from, to, { fetched });
+  }
+}

@@ -1,0 +1,103 @@
+/** Moves this peer's unused copies to the bucket, and brings them back. */
+import type { ChunkBucket } from '@holdfast/chunk-bucket';
+import { type ArchiveChore, type DiskSet, stubIn } from '@holdfast/chunk-store';
+import { type ChunkId, codeOf, type PeerNumber } from '@holdfast/protocol';
+import { forEachOf, type Log } from '@holdfast/waiting';
+
+/** Chunks that travel at a time. Reads need the other connections. */
+const CHUNKS_IN_FLIGHT = 4;
+
+/** What {@link Archiver} works with. */
+export interface ArchiverParts {
+  readonly self: PeerNumber;
+  readonly store: Pick<DiskSet, 'archiving' | 'read'>;
+  /** The running peers that a chunk belongs on, in the order of the map. */
+  readonly replicasOf: (chunk: ChunkId) => readonly PeerNumber[];
+  /** The first bytes of a chunk from another peer. Throws as `chunk.read`. */
+  readonly readFrom: (peer: PeerNumber, chunk: ChunkId, length: number) => Promise<Uint8Array>;
+  readonly log: Pick<Log, 'debug'>;
+}
+
+type ArchiveBucket = Pick<ChunkBucket, 'keep' | 'has' | 'read'>;
+
+/**
+ * Bytes give way to a stub only after some peer has read the object back, and this one has seen that it is there. Nothing is
+ * recorded: after a crash the copy is due again, and each step can be repeated.
+ */
+export class Archiver {
+  readonly #parts: ArchiverParts;
+  /** A chunk has found no space, so this pass downloads no more. */
+  #isFull = false;
+
+  constructor(parts: ArchiverParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Goes once through all copies, and resolves to the milliseconds that it took to find what is due. A chunk that fails waits for
+   * the next pass. Throws BUCKET_FAILED, which all would meet. Unless `mayArchive`, it only brings chunks back.
+   */
+  async pass(
+    bucket: ArchiveBucket,
+    { nowMs, mayArchive }: { readonly nowMs: number; readonly mayArchive: boolean },
+    signal: AbortSignal,
+  ): Promise<number> {
+    this.#isFull = false;
+    let [searchMs, fromMs] = [0, performance.now()];
+    for await (const chores of this.#parts.store.archiving.due(nowMs / 1000)) {
+      searchMs += performance.now() - fromMs;
+      if (signal.aborted) break;
+      await this.#tend(
+        chores.filter(({ chore }) => mayArchive || chore !== 'archive'),
+        bucket,
+        signal,
+      );
+      fromMs = performance.now();
+    }
+    return searchMs;
+  }
+
+  async #tend(
+    chores: readonly ArchiveChore[],
+    bucket: ArchiveBucket,
+    signal: AbortSignal,
+  ): Promise<void> {
+    let obstacle: unknown;
+    const tendOne = (due: ArchiveChore): Promise<void> =>
+      (due.chore === 'archive' ? this.#archive(due, bucket) : this.#bringBack(due, bucket)).catch(
+        (error: unknown) => {
+          if (codeOf(error) === 'BUCKET_FAILED') obstacle = error;
+          if (codeOf(error) === 'ENOSPC') this.#isFull = true;
+          this.#parts.log.debug({ event: 'chunk.unmoved', ...due, error });
+        },
+      );
+    await forEachOf(
+      chores,
+      CHUNKS_IN_FLIGHT,
+      tendOne,
+      () => obstacle !== undefined || signal.aborted,
+    );
+    if (obstacle !== undefined) throw obstacle;
+  }
+
+  /** Only the first replica uploads and reads back, since a bucket charges for each download. The others follow its stub. */
+  async #archive({ chunk, length }: ArchiveChore, bucket: ArchiveBucket): Promise<void> {
+    const { self, store, replicasOf, readFrom } = this.#parts;
+    const [first = self] = replicasOf(chunk);
+    const isLed = first !== self;
+    if (isLed && (await readFrom(first, chunk, 0).then(() => undefined, stubIn)) === undefined)
+      return;
+    if (!isLed || !(await bucket.has(chunk)))
+      await bucket.keep(chunk, (await store.read(chunk, 0, length)).bytes);
+    await store.archiving.dropBytes(chunk);
+  }
+
+  async #bringBack({ chunk, length }: ArchiveChore, bucket: ArchiveBucket): Promise<void> {
+    const { self, store, replicasOf, readFrom } = this.#parts;
+    if (this.#isFull) return;
+    let bytes: Uint8Array | undefined;
+    for (const peer of replicasOf(chunk))
+      if (peer !== self) bytes ??= await readFrom(peer, chunk, length).catch(() => undefined);
+    await store.archiving.takeBytes(chunk, bytes ?? (await bucket.read(chunk)));
+  }
+}

@@ -1,0 +1,63 @@
+/** Deletes objects of the bucket. Nothing else does. */
+import type { ChunkBucket } from '@holdfast/chunk-bucket';
+import { type ChunkId, HoldfastError, LIMITS } from '@holdfast/protocol';
+import { mapInParallel } from '@holdfast/waiting';
+
+/** Orphans that are remembered from one sweep to the next. The others wait for a later one. */
+const SUSPECTS_MAX = 1_000_000;
+const DELETIONS_IN_FLIGHT = 8;
+
+/** What {@link BucketSweep} works with. */
+export interface BucketSweepParts {
+  /** Those of the chunks that no shard knows, or ever will: see OrphanSearch.among. Throws in doubt. */
+  readonly orphansAmong: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
+  /** How often the cluster was recovered. */
+  readonly incarnation: () => number;
+}
+
+type SweptBucket = Pick<ChunkBucket, 'list' | 'remove' | 'lastIncarnation'>;
+
+/**
+ * An object goes only when its chunk was an orphan in two sweeps in a row. Whether stubs name it is never asked, so no race with
+ * a peer that archives, repairs or returns can lose data. The time between two sweeps is the time in which a deletion can be undone.
+ */
+export class BucketSweep {
+  readonly #parts: BucketSweepParts;
+  #suspects: ReadonlySet<ChunkId> = new Set();
+
+  constructor(parts: BucketSweepParts) {
+    this.#parts = parts;
+  }
+
+  /** Goes through the bucket once, and resolves with the number of deleted objects. After a failure, no chunk counts as seen. */
+  async run(bucket: SweptBucket): Promise<number> {
+    const [before, suspects] = [this.#suspects, new Set<ChunkId>()];
+    this.#suspects = new Set();
+    if ((await bucket.lastIncarnation()) > this.#parts.incarnation())
+      throw new HoldfastError(
+        'CONFLICT',
+        'the cluster was recovered without these hosts, and the bucket is not theirs any more',
+      );
+    let deleted = 0;
+    for await (const batch of batchesOf(bucket)) {
+      const orphans = await this.#parts.orphansAmong(batch);
+      const due = orphans.filter((chunk) => before.has(chunk));
+      await mapInParallel(due, DELETIONS_IN_FLIGHT, (chunk) => bucket.remove(chunk));
+      deleted += due.length;
+      for (const chunk of orphans)
+        if (!before.has(chunk) && suspects.size < SUSPECTS_MAX) suspects.add(chunk);
+    }
+    this.#suspects = suspects;
+    return deleted;
+  }
+}
+
+async function* batchesOf(bucket: SweptBucket): AsyncGenerator<ChunkId[]> {
+  let batch: ChunkId[] = [];
+  for await (const { chunk } of bucket.list()) {
+    if (batch.push(chunk) < LIMITS.knownChunksMax) continue;
+    yield batch;
+    batch = [];
+  }
+  if (batch.length > 0) yield batch;
+}

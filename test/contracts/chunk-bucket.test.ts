@@ -1,0 +1,133 @@
+import { randomBytes } from 'node:crypto';
+import { ChunkBucket, storeOfBucket } from '@holdfast/chunk-bucket';
+import type { BucketAccess, ChunkId } from '@holdfast/protocol';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { BucketSweep } from '../../packages/node/src/bucket/sweep.ts';
+import { startTestAzure } from '../azure/server.ts';
+import type { ObjectServer } from '../object-stores/server.ts';
+import { startTestS3 } from '../s3/server.ts';
+
+const [CHUNK, OTHER] = ['01'.repeat(16), '02'.repeat(16)] as [ChunkId, ChunkId];
+const BYTES = randomBytes(100_000);
+const KEY = `c/chunks/${CHUNK}`;
+
+const KINDS = [
+  {
+    name: 'S3',
+    start: () => startTestS3({ bucket: 'cold', accessKeyId: 'id', secretAccessKey: 'secret' }),
+    access: (port: number, bucket: string): BucketAccess => ({
+      place: `s3:http://127.0.0.1:${port}/${bucket}`,
+      credentials: { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' },
+    }),
+  },
+  {
+    name: 'Azure',
+    start: () => startTestAzure({ account: 'account1', container: 'cold', key: 'a2V5' }),
+    access: (port: number, bucket: string): BucketAccess => ({
+      place: `azure:${bucket}:/`,
+      endpoint: `http://127.0.0.1:${port}/account1`,
+      credentials: { AZURE_ACCOUNT_NAME: 'account1', AZURE_ACCOUNT_KEY: 'a2V5' },
+    }),
+  },
+];
+
+describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
+  let server: ObjectServer;
+  let bucket: ChunkBucket;
+  const opened = (name = 'cold', clusterId = 'c'): ChunkBucket => {
+    const access = kind.access(server.port, name);
+    const { signal } = new AbortController();
+    return new ChunkBucket({
+      store: storeOfBucket(access),
+      place: access.place,
+      clusterId,
+      secret: Buffer.alloc(32),
+      signal,
+    });
+  };
+  const damage = (): void => void server.objects.get(KEY)?.fill(0, 50, 60);
+  beforeEach(async () => {
+    server = await kind.start();
+    bucket = opened();
+  });
+  afterEach(() => server.close());
+
+  it('are read back before they count as kept, and downloaded once for many readers', async () => {
+    await bucket.prove();
+    await bucket.keep(CHUNK, BYTES);
+    expect([...server.objects.keys()]).toEqual([KEY]);
+    expect(server.requests.at(-1)).toMatchObject({ method: 'GET', key: KEY });
+    const before = server.requests.length;
+    const reads = [
+      ...(await Promise.all([bucket.read(CHUNK), bucket.read(CHUNK)])),
+      await bucket.read(CHUNK),
+    ];
+    expect(reads.map((bytes) => BYTES.equals(bytes))).toEqual([true, true, true]);
+    expect(server.requests.length - before).toBe(1);
+  });
+
+  it('are not kept by a store that forgets them, or that has other bytes', async () => {
+    server.behaviour.fault = ({ method }) => void (method === 'GET' && server.objects.clear());
+    await expect(bucket.keep(CHUNK, BYTES)).rejects.toMatchObject({ code: 'BUCKET_FAILED' });
+    server.behaviour.fault = () => undefined;
+    await bucket.keep(CHUNK, BYTES);
+    await expect(bucket.keep(CHUNK, randomBytes(10))).rejects.toMatchObject({ code: 'CORRUPT' });
+    expect(BYTES.equals(await bucket.read(CHUNK))).toBe(true);
+  });
+
+  it('are never returned damaged, and are replaced when they are kept again', async () => {
+    await bucket.keep(CHUNK, BYTES);
+    damage();
+    await expect(bucket.read(CHUNK)).rejects.toMatchObject({ code: 'CORRUPT' });
+    expect([await bucket.isLost(CHUNK, false), await bucket.isLost(CHUNK, true)]).toEqual([
+      false,
+      true,
+    ]);
+    await bucket.keep(CHUNK, BYTES);
+    expect(BYTES.equals(await bucket.read(CHUNK))).toBe(true);
+  });
+
+  it('are lost when their object is missing, but not when the bucket is', async () => {
+    expect(await bucket.isLost(CHUNK, false)).toBe(true);
+    await expect(opened('gone').isLost(CHUNK, false)).rejects.toMatchObject({
+      code: 'BUCKET_FAILED',
+    });
+  });
+
+  describe('that are swept', () => {
+    let orphans: readonly ChunkId[] | Error;
+    let sweep: BucketSweep;
+    beforeEach(async () => {
+      orphans = [CHUNK];
+      sweep = new BucketSweep({
+        incarnation: () => 1,
+        orphansAmong: async (chunks) => {
+          if (orphans instanceof Error) throw orphans;
+          return orphans.filter((chunk) => chunks.includes(chunk));
+        },
+      });
+      for (const chunk of [CHUNK, OTHER]) await bucket.keep(chunk, BYTES);
+    });
+
+    it('go when they were orphans twice in a row, and those of other clusters never', async () => {
+      await opened('cold', 'other').keep(CHUNK, BYTES);
+      const deleted: number[] = [];
+      for (const found of [[CHUNK], [], [CHUNK], new Error('no quorum'), [CHUNK], [CHUNK]]) {
+        orphans = found;
+        deleted.push(await sweep.run(bucket).catch(() => -1));
+      }
+      expect(deleted).toEqual([0, 0, 0, -1, 0, 1]);
+      expect([...server.objects.keys()].sort()).toEqual([
+        `c/chunks/${OTHER}`,
+        `other/chunks/${CHUNK}`,
+      ]);
+    });
+
+    it('stay when hosts sweep that a recovery has left behind', async () => {
+      await sweep.run(bucket);
+      await bucket.announce(2);
+      await expect(sweep.run(bucket)).rejects.toMatchObject({ code: 'CONFLICT' });
+      expect(await bucket.has(CHUNK)).toBe(true);
+    });
+  });
+});
