@@ -904,6 +904,9 @@ importers:
       koffi:
         specifier: 'catalog:'
         version: 3.3.4
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.6
 
   packages/volume-driver:
     dependencies:
@@ -947,6 +950,9 @@ importers:
       '@holdfast/archive':
         specifier: workspace:*
         version: link:../archive
+      '@holdfast/attachment':
+        specifier: workspace:*
+        version: link:../attachment
       '@holdfast/backup':
         specifier: workspace:*
         version: link:../backup

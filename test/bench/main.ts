@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import type { Figure } from '@holdfast/host/bench/figures';
 import { startLocalCluster } from '../demo/local-cluster.ts';
 import { compareSystems, SYSTEMS } from './against/main.ts';
+import { measureFragmented } from './block-volume.ts';
 import { withCluster } from './cluster.ts';
 import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
 import { CURVES } from './growth.ts';
@@ -48,6 +49,7 @@ const { values: options } = parseArgs({
     simulate: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
     memory: { type: 'boolean', default: false },
+    fragmented: { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
     beside: { type: 'string' },
     against: { type: 'string' },
@@ -77,6 +79,9 @@ if (options.help) {
     'pnpm bench --simulate: the registry, the map and the status with 25, 50 and 100 simulated peers',
   );
   console.log(
+    'pnpm bench --fragmented [--quick]: a block volume of which 10 GiB are overwritten at random; needs fio and 45 GiB',
+  );
+  console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
   console.log(
@@ -88,6 +93,7 @@ if (options.help) {
     else if (options.memory) console.log(await measureMemory(options.quick));
     else if (options.shards) await mainShards();
     else if (options.simulate) await mainSimulate();
+    else if (options.fragmented) console.log(await measureFragmented(options.quick));
     else if (options.growth) await mainGrowth();
     else await (options.cpu ? mainCpu() : options.against === undefined ? main() : mainAgainst());
   } catch (error) {

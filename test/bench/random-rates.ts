@@ -1,4 +1,4 @@
-/** How many blocks at random places are read in a second, cold and warm, and written without a sync. */
+/** How many blocks at random places are read in a second, cold and warm, and written without a sync; and how many are appended with one. */
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Figure, operationsPerSecond } from '@holdfast/host/bench/figures';
@@ -33,7 +33,22 @@ export async function randomRates(directory: string, scale: Scale): Promise<Figu
       [`random 4 KiB reads, ${isCold ? 'cold' : 'first'},`]: cold,
       'random 4 KiB reads, warm,': warm,
       'random 4 KiB writes, not synced,': writes,
+      'appends of 4 KiB with fdatasync,': await syncedAppends(join(directory, 'log'), scale),
     };
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+async function syncedAppends(path: string, scale: Scale): Promise<Figure> {
+  const file = fs.openSync(path, 'a');
+  try {
+    const page = Buffer.alloc(4096, 1);
+    const { times, ms } = await repeat(scale.randomOperations, scale, () => {
+      fs.writeSync(file, page);
+      fs.fdatasyncSync(file);
+    });
+    return operationsPerSecond(times, ms);
   } finally {
     fs.closeSync(file);
   }

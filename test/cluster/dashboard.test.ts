@@ -109,6 +109,28 @@ describe('the dashboard', () => {
     await act('Snapshot notes', { Name: 'monday' }, 'holdfast snapshot create notes@monday');
   });
 
+  it('creates a block volume, which needs a size and does not shrink', async () => {
+    await visit(page, '/volumes');
+    await button('Create volume').click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Name').fill('disk');
+    await dialog.getByLabel('Type').selectOption('block');
+    const create = dialog.locator('[type=submit]');
+    expect(await create.isDisabled()).toBe(true);
+    await dialog.getByLabel('Size').fill('1G');
+    await page.getByText('holdfast volume create disk --type=block --size=1G').waitFor();
+    await create.click();
+    await page.getByText('of a file system of 1 GiB').waitFor();
+    await button('Resize disk').click();
+    await dialog.getByLabel('Size limit').fill('500M');
+    await page.getByText('A block volume can only grow.').waitFor();
+    await page.keyboard.press('Escape');
+    await visit(page, '/volumes');
+    await page.getByRole('row', { name: /disk/ }).getByText('block', { exact: true }).waitFor();
+    await cluster.peer(0).holdfast('volume', 'set', 'disk', 'trash=none');
+    await cluster.peer(0).holdfast('volume', 'rm', 'disk');
+  });
+
   it('lists a backup, and makes a volume of it', async () => {
     const password = join(cluster.root, 'password');
     await writeFile(password, 'secret\n');

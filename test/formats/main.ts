@@ -83,7 +83,7 @@ async function useCluster(root: string): Promise<void> {
   await command(root, 'snapshot', 'create', 'files@first');
   await fileSystem.unlink(top, 'link', CALLER);
   await makeFile(fileSystem, top, 'later', 'after the snapshot');
-  await client.volumes.clone('clone', 'files@first', {});
+  await client.volumes.clone('clone', 'files@first', { consistency: 'close-to-open' });
   await client.volumes.create('block', { type: 'block', quotaBytes: 2 ** 24 });
   await client.volumes.create('removed', {});
   await client.volumes.remove('removed', { force: true });

@@ -64,6 +64,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   transfer: ['protocol', 'tree'],
   'volume-jobs': [
     'archive',
+    'attachment',
     'backup',
     'client',
     'durable',

@@ -1,19 +1,14 @@
 /** The volumes that a host has attached, for all who use them there. */
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { VolumeFences } from '@holdfast/fuse-mount/fences';
-import {
-  codeOf,
-  HoldfastError,
-  IMAGE_FILES,
-  isRefusal,
-  type MountEntry,
-  type VolumeNumber,
-} from '@holdfast/protocol';
+import { codeOf, HoldfastError, IMAGE_FILES, isRefusal, type MountEntry } from '@holdfast/protocol';
 import { interruptible, type Log } from '@holdfast/waiting';
 import type { AttachedVolume, UsesInCluster } from './cluster-uses.ts';
 import { hasFailed, imagePath, mountImage, unmountImage } from './image/image.ts';
 import { hasEnded } from './image/loop-device.ts';
+import { ImageUpkeep, type MountedImage } from './image/upkeep.ts';
 import { MountRoot, refuseIncomplete } from './mount-root.ts';
 import { bind, mountAt, mountTable, unmountAll } from './mount-table.ts';
 import { closeTarget, killHolders, openTarget, reopenTarget, shownAt } from './targets.ts';
@@ -73,9 +68,10 @@ export class Attachments {
   }
 
   /** The block volumes that are mounted on this host and in order. `directory` is the root of ext4, `device` major:minor. */
-  images(): { volume: string; number: VolumeNumber; directory: string; device: string }[] {
-    const table = mountTable();
-    return this.#records.names().flatMap((volume) => {
+  images(): MountedImage[] {
+    const names = this.#records.names();
+    const table = names.length > 0 ? mountTable() : [];
+    return names.flatMap((volume) => {
       const record = this.#records.read(volume);
       const directory = this.#records.imageDirectory(volume);
       const device = mountAt(directory, table)?.device;
@@ -333,11 +329,11 @@ export class Attachments {
 
   /**
    * Until it is closed: ends this user's programs where the host has lost a volume, lifts fences, mounts targets anew, and gives
-   * back volumes that nobody uses. `containers` is for a user whose uses have no targets.
+   * back volumes that nobody uses. It also freezes, grows and trims block volumes. `containers` is for a user whose uses have no targets.
    */
   watch(containers?: OwnContainers): { close(): Promise<void> } {
     const records = this.#records;
-    return new AttachmentWatch({
+    const watch = new AttachmentWatch({
       ...this.#options,
       containers,
       records,
@@ -350,6 +346,13 @@ export class Attachments {
       showImage: (name) => this.#showImage(name),
       release: (name, signal) => this.#release(name, signal),
     });
+    const upkeep = new ImageUpkeep({
+      ...this.#options,
+      poll: (report, signal) => this.#options.cluster.pollImages(report, signal),
+      images: () => this.images(),
+      locked: (name, work) => this.locked(name, work),
+    });
+    return { close: async () => void (await Promise.all([upkeep.close(), watch.close()])) };
   }
 
   #is(use: LocalUse, id: string): boolean {

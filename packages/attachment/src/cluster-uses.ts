@@ -1,6 +1,12 @@
 /** Tells the cluster which volumes a host uses. */
 import type { ClusterClient } from '@holdfast/client';
-import { HoldfastError, isRefusal, type VolumeRecord } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  type ImageNews,
+  type ImageReport,
+  isRefusal,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 
 /** What attaching has to know of a volume. */
 export type AttachedVolume = Pick<VolumeRecord, 'number' | 'policy'>;
@@ -16,6 +22,8 @@ export interface UsesInCluster {
   detach(name: string, host: string, signal?: AbortSignal): Promise<void>;
   /** Whether a try to attach or detach the volume was given up, and its effect is not known. The next one ends that. */
   isInDoubt(name: string): boolean;
+  /** As `Volumes.pollImages`. */
+  pollImages(report: ImageReport, signal: AbortSignal): Promise<ImageNews>;
   /** All volumes, and the hosts that have them attached. */
   records(
     signal?: AbortSignal,
@@ -46,6 +54,10 @@ export class ClusterUses implements UsesInCluster {
 
   records(signal?: AbortSignal): Promise<readonly VolumeRecord[]> {
     return this.#client.volumes.list(signal);
+  }
+
+  pollImages(report: ImageReport, signal: AbortSignal): Promise<ImageNews> {
+    return this.#client.volumes.pollImages(report, signal);
   }
 
   async #attach(name: string, host: string, signal?: AbortSignal): Promise<number> {

@@ -10,6 +10,8 @@ const cIoctl = libc.func('int ioctl(int fd, unsigned long request, void *argumen
 const cFlock = libc.func('int flock(int fd, int operation)');
 const cSyncfs = libc.func('int syncfs(int fd)');
 
+/** Those that are not given must be 0. */
+const SYSCALL_ARGUMENTS = 5;
 /** LOCK_EX and LOCK_NB of flock(2). */
 const EXCLUSIVE_AT_ONCE = 2 | 4;
 
@@ -26,6 +28,18 @@ function inThread(call: typeof cIoctl, ...args: readonly unknown[]): Promise<num
 /** ioctl(2): its result, or the negative errno. */
 export function ioctl(descriptor: number, request: number, argument?: Buffer): Promise<number> {
   return inThread(cIoctl, descriptor, request, argument ?? null);
+}
+
+/** A call of the kernel's mount API, for which the C library may have no function: its result, or the negative errno. */
+export async function mountCall(
+  number: number,
+  ...args: readonly (number | string)[]
+): Promise<number> {
+  const held = args.map((arg) => (typeof arg === 'string' ? Buffer.from(`${arg}\0`) : arg));
+  const kinds = held.map((arg) => (typeof arg === 'number' ? 'long' : 'void *'));
+  const zeros = Array<number>(SYSCALL_ARGUMENTS - held.length).fill(0);
+  const call = libc.func('syscall', 'int', ['long', ...kinds, ...zeros.map(() => 'long')]);
+  return inThread(call, number, ...held, ...zeros);
 }
 
 /** syncfs(2): 0 or the negative errno. */

@@ -414,6 +414,7 @@ function isUnchanged(entry: SourceEntry, known: TreeNode | undefined): known is 
 function isSame(entry: SourceEntry, known: TreeNode): boolean {
   if (entry.unchanged === 'content') return true;
   return (
+    entry.mayHaveChanged !== true &&
     entry.size === known.size &&
     entry.mtimeNs === known.mtimeNs &&
     entry.ctimeNs === known.ctimeNs &&

@@ -1,7 +1,8 @@
 /** Reads the files of snapshots. It never looks at a volume's present, since that would recall the delegation of its writer. */
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, nameText } from '@holdfast/protocol';
-import { isSafeName, type SourceEntry, VolumeSource } from '@holdfast/tree';
+import { isSafeName } from '@holdfast/tree';
+import { openSnapshotFiles, type SnapshotFiles } from '@holdfast/volume-jobs/block/snapshot-source';
 import { presentOf, snapshotRoot } from '@holdfast/volume-jobs/snapshot-hold';
 
 /** Entries of a directory that are listed. */
@@ -16,12 +17,12 @@ export interface SnapshotPlace {
   readonly path: string;
 }
 
-/** Throws NOT_FOUND, ENOTDIR and BAD_REQUEST. Symbolic links are never followed. */
-async function find(
+/** Throws NOT_FOUND and BAD_REQUEST. */
+async function filesOf(
   client: ClusterClient,
   { name, snapshot, path }: SnapshotPlace,
   signal: AbortSignal,
-): Promise<{ source: VolumeSource; entry: SourceEntry }> {
+): Promise<SnapshotFiles> {
   if (path !== '' && !path.split('/').every(isSafeName))
     throw new HoldfastError('BAD_REQUEST', "a path in a snapshot has no '.', '..' or empty name");
   const volume = await client.volumes.get(name, signal);
@@ -30,8 +31,7 @@ async function find(
     throw new HoldfastError('NOT_FOUND', `volume '${name}' has no snapshot '${snapshot}'`);
   const fileSystem = client.fileSystem();
   const root = await snapshotRoot(fileSystem, presentOf(volume), snapshot);
-  const source = new VolumeSource(fileSystem, root, { signal, isSnapshot: true });
-  return { source, entry: await source.find(path) };
+  return openSnapshotFiles(client, { volume, root, signal });
 }
 
 /** The first 5,000 entries of a directory, in any order. Throws NOT_FOUND, ENOTDIR, BAD_REQUEST. */
@@ -40,7 +40,9 @@ export async function listDirectory(
   place: SnapshotPlace,
   signal: AbortSignal,
 ) {
-  const { source, entry } = await find(client, place, signal);
+  await using files = await filesOf(client, place, signal);
+  const { source } = files;
+  const entry = await source.find(place.path);
   if (entry.kind !== 'directory') throw new HoldfastError('ENOTDIR', 'this is not a directory');
   const entries = [];
   for await (const { name, kind, size, mtimeNs, target } of source.list(place.path, entry)) {
@@ -64,7 +66,9 @@ export async function readSnapshotFile(
   signal: AbortSignal,
   send: (size: number, bytes: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
-  const { source, entry } = await find(client, place, signal);
+  await using files = await filesOf(client, place, signal);
+  const { source } = files;
+  const entry = await source.find(place.path);
   if (entry.kind !== 'file')
     throw new HoldfastError('BAD_REQUEST', 'only a regular file can be downloaded');
   const file = await source.open(place.path, entry);

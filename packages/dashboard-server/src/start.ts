@@ -34,7 +34,7 @@ const PIPELINED_MAX = 4;
 const RENEWAL_LOOK_MS = 3_600_000;
 
 /** Options of {@link startDashboard}. */
-export interface DashboardOptions extends Pick<DashboardParts, 'fill' | 'log'> {
+export interface DashboardOptions extends Pick<DashboardParts, 'fill' | 'mounts' | 'log'> {
   readonly dataDirectory: string;
   /** IP address to listen on. Default: as the peer does, and the loopback with `http`. */
   readonly bind?: string | undefined;
@@ -58,6 +58,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Listeni
     signIns: await SignIns.open(dataDirectory, secret, log),
     peer,
     live: new LiveState((path, signal) => peer.get(ANY_VIEWER, path, signal)),
+    mounts: options.mounts,
     work: new ClusterWork(dataDirectory),
     fill,
     log,

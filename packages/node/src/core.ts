@@ -1,4 +1,5 @@
 /** Puts together the parts that every call needs: registry, cluster map, connections, consensus, metadata. */
+
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
@@ -58,6 +59,7 @@ import { SystemShard } from './shards/system-shard.ts';
 import { VolumeShards } from './shards/volume-shards.ts';
 import { reaches } from './status/call-backs.ts';
 import { ask } from './status/peer-answer.ts';
+import { FreezeWishes, freezer } from './volumes/freezes.ts';
 import { VolumeSnapshots } from './volumes/snapshots.ts';
 import { VolumeLifecycle } from './volumes/volumes.ts';
 
@@ -98,6 +100,7 @@ export interface Core extends CoreInput {
   readonly leaderDiskSpace: () => Promise<LeaderDiskSpace>;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
+  readonly freezes: FreezeWishes;
   readonly shardCalls: ShardCalls;
   /** What the cluster itself does in volume shards, wherever they are led. */
   readonly runInShard: RunInShard;
@@ -161,7 +164,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     self,
     registry,
     groups,
-    ...ownWork(registry, volumeShards, caller),
+    ...ownWork(registry, volumeShards, caller, log),
     ...statusOf(volumeShards),
     systemShard,
     stateGuard,
@@ -242,19 +245,40 @@ function ownWork(
   registry: Registry,
   shards: VolumeShards,
   caller: Omit<ShardCallerOptions, 'here'>,
+  log: CoreInput['log'],
 ): Pick<
   Core,
-  'volumes' | 'snapshots' | 'shardCalls' | 'runInShard' | 'queryShard' | 'glance' | 'askReplica'
+  | 'volumes'
+  | 'snapshots'
+  | 'freezes'
+  | 'shardCalls'
+  | 'runInShard'
+  | 'queryShard'
+  | 'glance'
+  | 'askReplica'
 > {
   const shardCalls = callsOf(shards);
   const options = { ...caller, here: shardCalls };
   const run = shardRunner(options);
   const look = shardLooker(options);
-  const snapshots = new VolumeSnapshots({ registry, run, look });
+  const freezes = new FreezeWishes();
+  const whileFrozen = freezer(options, { registry, freezes }, ({ name }) =>
+    log.warn({ event: 'snapshot.not-frozen', volume: name }),
+  );
+  const snapshots = new VolumeSnapshots({ registry, run, look, whileFrozen });
   const volumes = new VolumeLifecycle({ registry, run, snapshots });
   const askReplica = replicaAsker(options);
   const glance = shards.glance.bind(shards);
-  return { volumes, snapshots, shardCalls, runInShard: run, queryShard: look, glance, askReplica };
+  return {
+    volumes,
+    snapshots,
+    freezes,
+    shardCalls,
+    runInShard: run,
+    queryShard: look,
+    glance,
+    askReplica,
+  };
 }
 
 async function openVolumeShards(

@@ -84,6 +84,7 @@ import {
 import { whoMisses } from './status/reachability.ts';
 import { RepairMeter } from './status/repair-meter.ts';
 import { type ClusterStatus, clusterStatus, notReady, peerSpaces } from './status/status.ts';
+import { serveFreezes } from './volumes/freezes.ts';
 
 /** Milliseconds between looks at our own certificate. */
 const RENEWAL_LOOK_MS = 3_600_000;
@@ -293,6 +294,7 @@ async function serve(
   const trash = new TrashKeeper({ ...core, now: Date.now, spaces });
   serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));
   serveCallBacks(rpc, core);
+  serveFreezes(rpc, core);
   const space = new SpaceSurvey(core, store);
   serveRegistry(notingChanges(core), { ...core, jobs, status });
   const past = openHistory(core, store, status);

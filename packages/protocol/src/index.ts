@@ -58,6 +58,12 @@ export * from './versions.ts';
 export * from './volumes/block-volumes.ts';
 export * from './volumes/databases.ts';
 export type * from './volumes/fsck.ts';
+export {
+  FREEZE_MS_MAX,
+  type FreezeWish,
+  type ImageNews,
+  type ImageReport,
+} from './volumes/image-upkeep.ts';
 export * from './volumes/single-host.ts';
 export * from './volumes/snapshot-names.ts';
 export * from './volumes/trash.ts';

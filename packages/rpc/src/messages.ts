@@ -24,6 +24,7 @@ export const RPC = {
   twin: '/holdfast.v1.Membership/Twin',
   view: '/holdfast.v1.Membership/View',
   execute: '/holdfast.v1.Membership/Execute',
+  freeze: '/holdfast.v1.Membership/Freeze',
   callBack: '/holdfast.v1.Membership/CallBack',
   survey: '/holdfast.v1.Recovery/Survey',
   recover: '/holdfast.v1.Recovery/Recover',

@@ -7,6 +7,9 @@ export { DirectorySink } from './directory-sink.ts';
 export { DirectorySource, isPathGone } from './directory-source.ts';
 export { DrySink } from './dry-sink.ts';
 export { type ByteRange, isSafeName, type TreeEntry, type Xattr } from './entry.ts';
+export { Ext4Change } from './ext4/ext4-change.ts';
+export { Ext4Image } from './ext4/ext4-image.ts';
+export { Ext4Source } from './ext4/ext4-source.ts';
 export { isWithin, mountOf, ownMounts } from './mount-points.ts';
 export { bytesOf, withDirectory } from './open-directory.ts';
 export type {
@@ -16,7 +19,7 @@ export type {
   SinkFile,
   TreeSink,
 } from './sink.ts';
-export type { SourceEntry, SourceFile, TreeSource } from './source.ts';
+export type { SearchableSource, SourceEntry, SourceFile, TreeSource } from './source.ts';
 export { StageFiles } from './stage-files.ts';
 export { isReservedName } from './stage-names.ts';
 export { syncFileSystem } from './system-calls.ts';

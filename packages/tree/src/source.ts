@@ -15,6 +15,8 @@ export interface SourceEntry extends TreeEntry {
    * at. Absent: unknown; then size, times and inode decide.
    */
   readonly unchanged?: 'content' | 'all';
+  /** The file's bytes may differ from the parent's although size, times and inode are the same. */
+  readonly mayHaveChanged?: true;
 }
 
 /** A file that is open for reading. */
@@ -44,4 +46,10 @@ export interface TreeSource {
   list(path: string, entry: SourceEntry): AsyncIterable<SourceEntry>;
   xattrs(path: string, entry: SourceEntry): Promise<readonly Xattr[]>;
   open(path: string, entry: SourceEntry): Promise<SourceFile>;
+}
+
+/** A tree in which a path can be looked up. */
+export interface SearchableSource extends TreeSource {
+  /** What a path leads to, without following symbolic links: '' is the root. NOT_FOUND, ENOTDIR. */
+  find(path: string): Promise<SourceEntry>;
 }

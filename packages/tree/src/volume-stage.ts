@@ -121,6 +121,11 @@ export class VolumeStage {
     await new StageFiles(fileSystem, root).moveUp({ name, node: this.#stage.node });
   }
 
+  /** Its name in the volume's root, until it is published. */
+  get name(): string {
+    return this.#stage.name;
+  }
+
   /** The directory that is filled. */
   get node(): NodeReference {
     return this.#stage.node;

@@ -9,8 +9,9 @@ import {
 } from '@holdfast/archive';
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, parseSnapshotName, type VolumePolicy } from '@holdfast/protocol';
-import { VolumeSource } from '@holdfast/tree';
 import { STANDARD_STREAM, standardInput, writeArchive } from './archive-files.ts';
+import type { OnThisHost } from './block/image-files.ts';
+import { openSnapshotFiles } from './block/snapshot-source.ts';
 import { fillVolume } from './fill-volume.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { whyStopped } from './why-stopped.ts';
@@ -49,8 +50,8 @@ export async function exportVolume(
   const of = { volume, ...(wanted.name === undefined ? {} : { name: wanted.name }) };
   try {
     return await withSnapshot(client, of, async ({ root }) => {
-      const source = new VolumeSource(client.fileSystem(), root, { signal, isSnapshot: true });
-      const { bytes, counts } = exportTree(source, {
+      await using files = await openSnapshotFiles(client, { volume, root, signal });
+      const { bytes, counts } = exportTree(files.source, {
         format,
         sparse,
         onProgress,
@@ -66,7 +67,7 @@ export async function exportVolume(
 }
 
 /** What is imported, and into what. */
-export interface ImportRequest {
+export interface ImportRequest extends OnThisHost {
   readonly name: string;
   /** A path, or `-`. */
   readonly input: string;
@@ -79,13 +80,13 @@ export interface ImportRequest {
 /** Fills a volume with an archive's content, as {@link fillVolume} does. */
 export async function importVolume(
   client: ClusterClient,
-  { name, input, format, limits, policy }: ImportRequest,
+  { name, input, format, limits, policy, mounts }: ImportRequest,
   report: TransferReport,
 ): Promise<ArchiveCounts> {
   const { onProgress, onWarning, signal } = report;
   const tell = { onProgress, onWarning, signal };
   const options = { limits, ...tell, ...(format === undefined ? {} : { format }) };
-  return fillVolume(client, { name, policy }, report, (sink) =>
+  return fillVolume(client, { name, policy, mounts }, report, (sink) =>
     input === STANDARD_STREAM
       ? importTree(standardInput(signal), sink, options)
       : importFile(input, sink, options),

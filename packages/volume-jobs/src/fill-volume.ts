@@ -1,4 +1,5 @@
 /** Fills new or empty volumes, all or nothing. */
+
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
@@ -14,6 +15,7 @@ import {
 } from '@holdfast/protocol';
 import { isBeingFilled, type TreeSink, type VolumeSinkOptions, VolumeStage } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
+import { type OnThisHost, writeStage } from './block/image-files.ts';
 import { nameUnlessRemoved, presentName } from './present-name.ts';
 import { withFillAdvice } from './quota-advice.ts';
 import { hasContent, presentOf, stageIn } from './snapshot-hold.ts';
@@ -24,7 +26,7 @@ export const DEAD_WAIT_MS = 15_000;
 const STAGE_PAUSE_MS = 500;
 
 /** A volume that is to be filled. */
-export interface FillRequest {
+export interface FillRequest extends OnThisHost {
   readonly name: string;
   /** What the user asks of the volume; one that exists must fit it. */
   readonly policy: Partial<VolumePolicy>;
@@ -61,7 +63,7 @@ export async function fillVolume<T>(
       VolumeStage.begin(fileSystem, root, { id, sessions: client, ...sinkOptions(locked) }),
     );
     try {
-      return await fillStage(client, stage, locked, write);
+      return await fillStage(client, stage, { ...locked, ...request }, write);
     } catch (error) {
       isLeft = await stage.discard().then(
         () => false,
@@ -77,8 +79,16 @@ export async function fillVolume<T>(
         'EINTR',
         `stopped; what was written to '${name}' could not be removed, and is hidden there: the next import removes it`,
       );
-    throw withFillAdvice(whyStopped(error, signal), name);
+    throw withFillAdvice(whyStopped(forType(error, volume), signal), name);
   }
+}
+
+/** The image of a block volume counts as content, also when no file is in it. */
+function forType(error: unknown, { name, policy }: VolumeRecord): unknown {
+  const isNotEmpty = error instanceof HoldfastError && error.detail['notEmpty'] === true;
+  if (!isNotEmpty || policy.type !== 'block') return error;
+  const message = `block volume '${name}' has been in use, so it does not count as empty; name a new volume, or restore into this one with --overwrite`;
+  return new HoldfastError('CONFLICT', message, { cause: error });
 }
 
 /** Makes the volume, or sees that the one that is there fits. */
@@ -121,10 +131,11 @@ async function whenFree<T>({ signal }: FillReport, step: () => Promise<T>): Prom
 async function fillStage<T>(
   client: ClusterClient,
   stage: VolumeStage,
-  { signal }: FillReport,
+  { signal, onWarning, mounts }: FillReport & OnThisHost,
   write: (sink: TreeSink) => Promise<T>,
 ): Promise<T> {
-  const result = await client.inBulk(stage.node.volume, () => write(stage.sink));
+  const onAttributeProblem = attributeWarning(onWarning);
+  const result = await writeStage(client, stage, { mounts, onAttributeProblem }, write);
   signal.throwIfAborted();
   await stage.publish();
   return result;
@@ -166,9 +177,11 @@ export async function fillOrGoOn<T>(
     stage = await whenFree(report, () =>
       VolumeStage.resume(fileSystem, root, { id, sessions: client, ...sinkOptions(locked) }),
     );
-    return stage === undefined ? undefined : await fillStage(client, stage, locked, write);
+    return stage === undefined
+      ? undefined
+      : await fillStage(client, stage, { ...locked, ...request }, write);
   } catch (error) {
-    const reason = whyStopped(error, signal);
+    const reason = whyStopped(forType(error, volume), signal);
     const now = await nameUnlessRemoved(client, volume);
     if (stage !== undefined && isPassing(reason, begun !== undefined))
       throw withWayOn(reason, name, now);

@@ -1,4 +1,5 @@
 /** Copies files and directories out of snapshots, into directories of this host or into volumes. */
+
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { ClusterClient } from '@holdfast/client';
@@ -19,10 +20,16 @@ import {
   isSafeName,
   ownMounts,
   VolumeCopyPlace,
-  VolumeSource,
+  withDirectory,
 } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
 import type { WorkReport } from './backup/backup-volume.ts';
+import {
+  isDirectory as isDirectoryIn,
+  type OnThisHost,
+  withBlockFolder,
+} from './block/image-files.ts';
+import { openSnapshotFiles } from './block/snapshot-source.ts';
 import { CLUSTER_ADDRESS, isHarmedByRemoving, locationOf } from './locations.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { rootOf } from './volume-root.ts';
@@ -85,7 +92,7 @@ export function missingIn(error: unknown, { volume, snapshot, names }: CopySourc
 }
 
 /** What is copied, and what may happen. */
-export interface SnapshotCopyRequest {
+export interface SnapshotCopyRequest extends OnThisHost {
   readonly from: CopySource;
   readonly to: CopyDestination;
   /** Whether what has the name gives way. */
@@ -198,29 +205,65 @@ async function directoryAt(
   return node;
 }
 
+/** Prepares the place in a block volume, whose files are in `folder`. */
+async function prepareInFolder(
+  folder: string,
+  { volume, names, mustBeDirectory }: CopyDestination & { where: 'volume' },
+  { name, isDirectory, overwrite, onAttributeProblem }: PlaceOptions,
+): Promise<Prepared> {
+  const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
+  const isThere = (to: readonly string[]) => isDirectoryIn(folder, nameBytes(to.join('/')));
+  const isInto = await isThere(names);
+  const into = isInto || mustBeDirectory ? names : names.slice(0, -1);
+  if (!(await isThere(into))) throw noDirectory(shown(into));
+  const called = isInto ? name : (names.at(-1) ?? name);
+  const target = { name: nameBytes(called), overwrite, isDirectory };
+  const place = await withDirectory(folder, nameBytes(into.join('/')), (directory) =>
+    DirectoryCopyPlace.begin(directory, { target, onAttributeProblem }),
+  );
+  return { place, to: shown([...into, called]) };
+}
+
+/** Runs a copy with its place. */
+async function withPlace<T>(
+  client: ClusterClient,
+  request: SnapshotCopyRequest,
+  options: PlaceOptions,
+  copy: (prepared: Prepared) => Promise<T>,
+): Promise<T> {
+  const { to, dataDirectory } = request;
+  if (to.where === 'host') return copy(await prepareOnHost(to, options, dataDirectory));
+  const volume = await client.volumes.get(to.volume);
+  if (volume?.policy.type !== 'block') return copy(await prepareInVolume(client, to, options));
+  return withBlockFolder(client, volume, request, async (folder) =>
+    copy(await prepareInFolder(folder, to, options)),
+  );
+}
+
 /**
  * Copies out of a snapshot, all or nothing: the copy has its name when it is complete. Into a
  * directory that exists it goes under its own name. NOT_FOUND, EEXIST, EISDIR, ENOTDIR, CONFLICT.
  */
 export async function copyFromSnapshot(
   client: ClusterClient,
-  { from, to, overwrite, dataDirectory }: SnapshotCopyRequest,
+  wanted: SnapshotCopyRequest,
   { onExpected, onProgress, onWarning, signal }: WorkReport<CopyCounts>,
 ): Promise<CopyResult> {
+  const { from, overwrite } = wanted;
   const volume = await client.volumes.get(from.volume);
   if (volume === undefined)
     throw new HoldfastError('NOT_FOUND', `there is no volume '${from.volume}'`);
-  const fileSystem = client.fileSystem();
   let leftBeside: string | undefined;
   try {
     return await withSnapshot(client, { volume, name: from.snapshot }, async (held) => {
-      const source = new VolumeSource(fileSystem, held.root, { signal, isSnapshot: true });
+      await using files = await openSnapshotFiles(client, { volume, root: held.root, signal });
+      const { source } = files;
       const path = nameBytes(from.names.join('/'));
       const entry = await source.find(path).catch((error: unknown) => {
         throw missingIn(error, from);
       });
-      const { usedBytes: bytes, usedInodes: files } = held.snapshot;
-      if (path === '') onExpected({ bytes, files });
+      const { usedBytes: bytes, usedInodes } = held.snapshot;
+      if (path === '') onExpected({ bytes, files: files.usedInodes ?? usedInodes });
       const options = {
         name: from.names.at(-1) ?? `${from.volume}@${from.snapshot}`,
         isDirectory: entry.kind === 'directory',
@@ -228,31 +271,26 @@ export async function copyFromSnapshot(
         signal,
         onAttributeProblem: attributeWarning(onWarning),
       };
-      const {
-        place,
-        inVolume,
-        locked = signal,
-        to: shown,
-      } = await (to.where === 'host'
-        ? prepareOnHost(to, options, dataDirectory)
-        : prepareInVolume(client, to, options));
-      try {
-        const request = { source, path, entry, name: place.name, signal, onProgress };
-        const copy = async (): Promise<CopyCounts> => {
-          const copied = await copyEntry(place.sink, request);
-          signal.throwIfAborted();
-          // Within the bulk, which ends at a rollback: that may bring back a copy that was half done.
-          await place.publish();
-          return copied;
-        };
-        const counts = await (inVolume === undefined ? copy() : client.inBulk(inVolume, copy));
-        return { to: shown, counts };
-      } catch (error) {
-        await place.discard().catch(() => {
-          leftBeside = shown;
-        });
-        throw whyStopped(error, locked);
-      }
+      return await withPlace(client, wanted, options, async (prepared) => {
+        const { place, inVolume, locked = signal, to: shown } = prepared;
+        try {
+          const request = { source, path, entry, name: place.name, signal, onProgress };
+          const copy = async (): Promise<CopyCounts> => {
+            const copied = await copyEntry(place.sink, request);
+            signal.throwIfAborted();
+            // Within the bulk, which ends at a rollback: that may bring back a copy that was half done.
+            await place.publish();
+            return copied;
+          };
+          const counts = await (inVolume === undefined ? copy() : client.inBulk(inVolume, copy));
+          return { to: shown, counts };
+        } catch (error) {
+          await place.discard().catch(() => {
+            leftBeside = shown;
+          });
+          throw whyStopped(error, locked);
+        }
+      });
     });
   } catch (error) {
     if (leftBeside !== undefined && signal.aborted)

@@ -7,6 +7,7 @@ import { stopReason } from '@holdfast/host/stop-signal';
 import { installPrograms } from '../../../scripts/debian-packages.mjs';
 import { command } from '../../applications/processes.ts';
 import { startLocalCluster } from '../../demo/local-cluster.ts';
+import { attachBlockVolume } from '../block-volume.ts';
 import type { Scale } from '../scale.ts';
 import type { Workload } from '../workloads.ts';
 import { bindfs } from './bindfs.ts';
@@ -88,7 +89,8 @@ export async function compareSystems(comparison: Comparison): Promise<void> {
     if (!stop.aborted) throw error;
     process.exitCode = 1;
   } finally {
-    for (const end of endings.reverse()) await end();
+    for (const end of endings.reverse())
+      await end().catch((error: unknown) => console.error(`bench: ${messageOf(error)}`));
     if (stop.aborted) console.error(`bench: ${messageOf(stop.reason)}`);
   }
 }
@@ -110,10 +112,14 @@ async function startAll(
   });
   endings.push(() => cluster.close());
   await cluster.untilSettled();
-  const endless = new RoundsTime(Number.POSITIVE_INFINITY);
-  const contenders: Contender[] = [
-    { title: 'Holdfast', directory: await cluster.volume('bench'), figures: {}, time: endless },
-  ];
+  const own = {
+    'Holdfast, file': await cluster.volume('bench'),
+    'Holdfast, block': await attachBlockVolume(cluster.peer(0), 'block'),
+  };
+  endings.push(async () => void (await cluster.peer(0).holdfast('volume', 'detach', 'block')));
+  const contenders: Contender[] = Object.entries(own).map(([title, directory]) => {
+    return { title, directory, figures: {}, time: new RoundsTime(Number.POSITIVE_INFINITY) };
+  });
   for (const system of systems) {
     stop.throwIfAborted();
     const directory = installed.includes(system) ? await start(system, stop, endings) : undefined;

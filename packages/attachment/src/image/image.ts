@@ -1,4 +1,5 @@
 /** Makes, checks, mounts and unmounts the ext4 file system of a block volume. A process may be killed at any step. */
+
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { chmod, chown, lstat, mkdir, open, rename, rm, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -15,6 +16,7 @@ import {
 } from '@holdfast/protocol';
 import { mountAt, mountTable, unmountAll } from '../mount-table.ts';
 import { runProgram, tryProgram } from '../system-calls.ts';
+import { canGrowMounted, growMounted, growUnmounted, isSmallerThan } from './grow.ts';
 import { BLOCK_BYTES, hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from './loop-device.ts';
 
 /** All are named, because an image moves between hosts: a newer e2fsprogs would choose some that an older host refuses. */
@@ -24,12 +26,16 @@ const FEATURES =
 const MAKE = `mkfs.ext4 -q -F -b ${BLOCK_BYTES} -I 256 -i 16384 -m 0 -O ${FEATURES}`.split(' ');
 /** A new image reads as zeros, so neither the journal nor the inode tables are written, now or later. */
 const LAZILY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
-const MOUNT_OPTIONS = 'errors=remount-ro,noinit_itable';
+/** As mount(8) takes them. The journal is ext4's usual one: docs/decisions/0040-files-out-of-images.md. */
+export const MOUNT_OPTIONS = 'errors=remount-ro,noinit_itable';
 /** Of e2fsck(8): the highest status that means that all is well now. */
 const REPAIRED = 3;
 /** Milliseconds for a loop device to end after its last unmount, and between two looks. */
 const ENDING_MS = 3_000;
 const POLL_MS = 20;
+
+/** The options of a volume that its image follows. */
+export type ImagePolicy = Pick<VolumePolicy, 'quotaBytes' | 'uid' | 'gid' | 'mode'>;
 
 /** Where a mount of the cluster has a block volume's image. */
 export function imagePath(mountPath: string, volume: VolumeNumber): string {
@@ -52,8 +58,8 @@ export async function makeImage(path: string, bytes: number): Promise<void> {
 }
 
 /** Replays the journal, and repairs what is safe to repair. Throws CORRUPT when more is wrong. */
-export async function checkFileSystem(device: string): Promise<void> {
-  const { status, output } = await tryProgram(['e2fsck', '-p', device]);
+export async function checkFileSystem(device: string, { isFull = false } = {}): Promise<void> {
+  const { status, output } = await tryProgram(['e2fsck', isFull ? '-fp' : '-p', device]);
   if (status <= REPAIRED) return;
   throw new HoldfastError(
     'CORRUPT',
@@ -62,14 +68,14 @@ export async function checkFileSystem(device: string): Promise<void> {
 }
 
 /**
- * Mounts an image at a directory, which is made, and resolves to the folder with its files. `policy` gives a new image its size,
+ * Mounts an image at a directory, which is made, and resolves to the folder with its files. `policy` gives the image its size,
  * and that folder its owner and mode. Throws as {@link checkFileSystem} and `LoopDevice.open`, and the errors of system calls.
  * The caller sees to it that the image has no other loop device, and `onDevice` tells it of this one before anything is written.
  */
 export async function mountImage(
   path: string,
   directory: string,
-  policy: Pick<VolumePolicy, 'quotaBytes' | 'uid' | 'gid' | 'mode'>,
+  policy: ImagePolicy,
   onDevice?: (use: LoopUse) => void,
 ): Promise<string> {
   if (mountAt(directory) === undefined) {
@@ -77,9 +83,26 @@ export async function mountImage(
     await using device = await LoopDevice.open(path);
     onDevice?.(device.use);
     await checkFileSystem(device.path);
+    const isToGrow = await isSmallerThan(device.path, policy.quotaBytes);
+    // A mounted file system grows through its journal, which is the safer way.
+    const growsNow = isToGrow && !canGrowMounted();
+    if (growsNow) {
+      await checkFileSystem(device.path, { isFull: true });
+      await growUnmounted(path, device.path, policy.quotaBytes);
+    }
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     await runProgram(['mount', '-t', 'ext4', '-o', MOUNT_OPTIONS, device.path, directory]);
+    // If this fails, the watch tries again and tells why.
+    if (isToGrow && !growsNow)
+      await growMounted({ image: path, device: device.path, directory }, policy.quotaBytes).catch(
+        () => {},
+      );
   }
+  return makeFolder(directory, policy);
+}
+
+/** Makes the folder for the files in a mounted image, unless it has one, and resolves to its path. */
+export async function makeFolder(directory: string, policy: ImagePolicy): Promise<string> {
   const files = join(directory, IMAGE_FILES);
   if (await exists(files)) return files;
   const unfinished = `${files}.new`;

@@ -1,7 +1,8 @@
 /** Loop devices, as loop(4) and linux/loop.h define them. */
-import { constants, existsSync, readFileSync } from 'node:fs';
+import { constants, existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { constants as system } from 'node:os';
+import { basename } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { ioctl, tryProgram } from '../system-calls.ts';
 
@@ -64,15 +65,26 @@ export class LoopDevice {
   }
 }
 
+/** The path of a loop device that is given as major:minor. Throws ENOTSUP. */
+export async function nodeOfLoopDevice(device: string): Promise<string> {
+  const path = `/dev/${basename(readlinkSync(`/sys/dev/block/${device}`))}`;
+  await (await openNode(path, ['b', ...device.split(':')], 'r')).close();
+  return path;
+}
+
 /** Opens /dev/loop-control. Throws ENOTSUP, and says what to do. */
 export function openLoopControl(): Promise<FileHandle> {
   return openNode('/dev/loop-control', ['c', '10', '237']);
 }
 
 /** The /dev of a container has no node for a device that has appeared since its start. */
-async function openNode(path: string, numbers: readonly string[]): Promise<FileHandle> {
+async function openNode(
+  path: string,
+  numbers: readonly string[],
+  flags = 'r+',
+): Promise<FileHandle> {
   if (!existsSync(path)) await tryProgram(['mknod', '-m', '600', path, ...numbers]);
-  return open(path, 'r+').catch(({ code }: NodeJS.ErrnoException) => {
+  return open(path, flags).catch(({ code }: NodeJS.ErrnoException) => {
     throw unsupported(
       `${path} cannot be opened (${code}). Run 'modprobe loop' on the host; a container needs the device rules of docker/compose.yaml`,
     );

@@ -6,6 +6,7 @@ import {
   type Repository,
   type RestoreCounts,
 } from '@holdfast/backup';
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import {
   type RestoredVolume,
@@ -86,6 +87,9 @@ export function addRestore(backup: Command): void {
     .option(
       '--without-policy',
       'use the defaults, not the quota, replicas and schedules that the volume had at the backup',
+    )
+    .addOption(
+      policyOption('type', 'type of a new volume, file or block, instead of that at the backup'),
     )
     .addOption(
       policyOption(
@@ -219,6 +223,7 @@ async function restoreTo(
     lockWaitMs: lockWait(options),
     isExact: options.delete === true,
     skipsDamaged: options.skipDamaged === true,
+    mounts: hostMounts(dataDirectory),
     ...(filter === undefined ? {} : { filter }),
     ...(path === undefined ? {} : { path }),
     ...(overwrite === undefined
@@ -244,7 +249,7 @@ async function restoreTo(
       if (Object.keys(policy).length > 0)
         throw new HoldfastError(
           'BAD_REQUEST',
-          "--size and --replicas do not go with --overwrite or a path in a volume; change the volume with 'holdfast volume set'",
+          "--type, --size and --replicas do not go with --overwrite or a path in a volume; change the volume with 'holdfast volume set'",
         );
       const over = { ...request, volume, names, force };
       return await restoreIntoVolume(client, repository, over, report);

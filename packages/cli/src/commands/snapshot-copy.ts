@@ -1,3 +1,4 @@
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import type { CopyCounts } from '@holdfast/tree';
@@ -42,7 +43,7 @@ export function addCopy(snapshot: Command): void {
           };
           const { to: shown, counts } = await copyFromSnapshot(
             client,
-            { from, to, overwrite, dataDirectory },
+            { from, to, overwrite, dataDirectory, mounts: hostMounts(dataDirectory) },
             report,
           ).catch((error: unknown) => {
             throw explained(error);

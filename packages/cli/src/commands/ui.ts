@@ -3,6 +3,7 @@ import { setPriority } from 'node:os';
 import { requestLink, requestSessions } from '@holdfast/dashboard-server/control';
 import { requireMember } from '@holdfast/host/data-directory';
 import { FillProcesses } from '@holdfast/host/fill-processes';
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { codeOf, HoldfastError, parseDuration } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
@@ -128,6 +129,7 @@ async function serve({ dataDirectory }: CommandContext, options: UiOptions): Pro
     cert: options.uiCert || undefined,
     key: options.uiKey || undefined,
     fill: (volume) => fills.start(volume),
+    mounts: hostMounts(dataDirectory),
     log: createLog('info', 'dashboard'),
   });
   await stopped;

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { ArchiveCounts } from '@holdfast/archive';
 import { ARCHIVE_FORMATS, type ArchiveFormat, formatOfName } from '@holdfast/archive/format';
 import type { ClusterClient } from '@holdfast/client';
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import {
@@ -137,6 +138,7 @@ function addImport(volume: Command): void {
       'fill a new or empty volume from an archive (tar, tar.gz, tar.zst or zip; - for standard input), completely or not at all',
     )
     .addOption(formatOption('format of the archive; by default its first bytes tell'))
+    .addOption(policyOption('type', 'type of the volume if it is made: file, or block with --size'))
     .addOption(policyOption('quotaBytes', 'quota of the volume if it is made, such as 10G'))
     .addOption(policyOption('replicas', 'copies of its data if it is made, 1 to 7'))
     .option(
@@ -161,6 +163,7 @@ function addImport(volume: Command): void {
           format,
           limits: given({ entriesMax: maxEntries, bytesMax: maxBytes, ratioMax: maxRatio }),
           policy: policyAsked(options),
+          mounts: hostMounts(dataDirectory),
         };
         const { importVolume } = await import('@holdfast/volume-jobs/archive-volume');
         const counts = await transfer(dataDirectory, output, (client, report) =>

@@ -36,7 +36,9 @@ export function addVolumeAttach(volume: Command): void {
       withAttachments(
         command,
         async (attachments) => {
-          await attachments.detach(name, USE);
+          // Also those that a killed restore has left.
+          const ids = attachments.uses(name).map(({ id }) => id);
+          for (const id of new Set([USE, ...ids])) await attachments.detach(name, id);
           const users = [...new Set(attachments.uses(name).map(({ user }) => user))];
           contextOf(command).output.result({ detached: name, stillUsedBy: users }, () => [
             users.length === 0

@@ -1,3 +1,4 @@
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { endSoon, stopReason } from '@holdfast/host/stop-signal';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
@@ -24,6 +25,7 @@ export function addVolumeFill(volume: Command): void {
       try {
         const outcome = await restoreClaimed(client, name, {
           localVolume: localVolumesAt(engine),
+          mounts: hostMounts(dataDirectory),
           report: (event, fields) => log.info({ event, ...fields }),
           signal: stopReason((signal) => `stopped by ${signal}`),
         });

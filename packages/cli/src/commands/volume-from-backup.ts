@@ -1,3 +1,4 @@
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { type BackupSource, bytesText, countText, type VolumePolicy } from '@holdfast/protocol';
 import { restoreToVolume } from '@holdfast/volume-jobs/backup/backup-volume';
 import { chooseSource } from '@holdfast/volume-jobs/backup/choose-backup';
@@ -33,7 +34,7 @@ export async function createRestored(
     const snapshot = await namingDamaged(output, (onDamaged) =>
       chooseSource(repository, source, clusterId, onDamaged),
     );
-    const wanted = { name, policy, withPolicy, isForNew: true };
+    const wanted = { name, policy, withPolicy, isForNew: true, mounts: hostMounts(dataDirectory) };
     const request = { snapshot, isExact: false, lockWaitMs: 0, ...wanted };
     const { counts, policy: came } = await working(output, `making ${name}`, place, (report) =>
       restoreToVolume(client, repository, request, restoring(report)),

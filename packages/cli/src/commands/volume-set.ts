@@ -30,6 +30,10 @@ export function addVolumeSet(volume: Command): void {
             `${name}: ${policyField(key).option} is ${valueText(key, changed.policy[key])} now`,
         ),
       );
+      if (changed.policy.type === 'block' && asked.quotaBytes !== undefined)
+        output.progress(
+          "its file system grows within seconds where it is attached, or else at the next attach; 'holdfast events' tells",
+        );
       await tellOfTooFewPeers({ admin, output }, asked);
     });
 }

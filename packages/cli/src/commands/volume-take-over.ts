@@ -1,3 +1,4 @@
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { HoldfastError, type VolumePolicy } from '@holdfast/protocol';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
@@ -39,6 +40,7 @@ export async function createTakenOver(
           warnings.add(String(entry), `${String(what)}: ${String(reason)}`);
       },
       localVolume: localVolumesAt(ENGINE_SOCKET),
+      mounts: hostMounts(dataDirectory),
       onProgress: ({ files, bytes, filesExpected = 0, bytesExpected = 0 }) => {
         line.expect({ files: filesExpected, bytes: bytesExpected });
         line.update({ files, bytes });

@@ -170,6 +170,11 @@ export class Snapshots {
     signal?: AbortSignal,
   ): Promise<readonly NamedDifference[]> {
     const record = await this.#record(volume, signal);
+    if (record.policy.type === 'block')
+      throw new HoldfastError(
+        'ENOTSUP',
+        `'${volume}' is a block volume, whose snapshots record changed blocks and not files; copy both out with 'holdfast snapshot cp', and compare them`,
+      );
     const all = await this.list(volume, signal);
     const older = named(all, volume, from).generation;
     const newer = to === undefined ? undefined : named(all, volume, to).generation;

@@ -5,6 +5,8 @@ import {
   askAnew,
   type BackupSource,
   HoldfastError,
+  type ImageNews,
+  type ImageReport,
   type LastBackup,
   type LastVerification,
   LIMITS,
@@ -288,6 +290,14 @@ export class Volumes {
   /** Ends that claim; success when it has ended already. */
   async releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void> {
     await this.#call('registry.populate-release', { name, token }, signal);
+  }
+
+  /** Reports the block volumes that this host has mounted, and waits up to 4 s for what it is to do with them. */
+  async pollImages(report: ImageReport, signal: AbortSignal): Promise<ImageNews> {
+    const method = 'registry.images-poll';
+    const how = { isLongPoll: true };
+    return (await this.#cluster.callLeader<ImageNews>(SYSTEM_SHARD, method, report, signal, how))
+      .header;
   }
 
   /** Notes a backup of the volume that has succeeded. */

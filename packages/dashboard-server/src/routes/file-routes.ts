@@ -97,7 +97,7 @@ function attachment(name: string): string {
   return `attachment; filename*=UTF-8''${encoded}`;
 }
 
-function addRestore(api: Api, { work, log }: DashboardParts): void {
+function addRestore(api: Api, { work, mounts, log }: DashboardParts): void {
   const schema = {
     summary: "Copy a file or directory back into its volume, like 'holdfast snapshot cp'",
     params,
@@ -123,7 +123,7 @@ function addRestore(api: Api, { work, log }: DashboardParts): void {
       onWarning: (path: string, message: string) =>
         log.warn({ event: 'file.warning', path, message }),
     };
-    const request = { from, to, overwrite: body.overwrite };
+    const request = { from, to, overwrite: body.overwrite, mounts };
     const copied = await work.run(async (client) => {
       const copy = await copyFromSnapshot(client, request, report);
       const did = `restored files from snapshot ${from.volume}@${from.snapshot}`;

@@ -1,4 +1,5 @@
 /** What the routes work with. */
+import type { HostMounts } from '@holdfast/volume-jobs/block/image-files';
 import type { Log } from '@holdfast/waiting';
 import type { FastifyReply } from 'fastify';
 import type { DashboardSession } from '../access/sessions.ts';
@@ -26,6 +27,8 @@ export interface DashboardParts {
   readonly work: ClusterWork;
   /** Starts the process that fills a volume from its backup. */
   readonly fill: (volume: string) => void;
+  /** This host's mount, through which files are restored into block volumes. */
+  readonly mounts?: HostMounts | undefined;
   readonly log: Log;
 }
 

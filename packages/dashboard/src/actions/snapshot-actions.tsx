@@ -96,12 +96,18 @@ function RollBackForm({ volume, snapshot }: OfSnapshot) {
   const { name, attachedTo } = volume;
   const [force, setForce] = useState(false);
   const isInUse = attachedTo.length > 0;
+  const isBlock = volume.policy.type === 'block';
+  const ofOpenFiles = !isBlock
+    ? ' Files that are open have to be opened again.'
+    : isInUse
+      ? ` First stop what uses it on ${attachedTo.join(', ')}: a block volume cannot be rolled back while it is mounted.`
+      : '';
   return (
     <ActionForm
       verb="Roll back"
       isHarmful
       isReady={force || !isInUse}
-      effect={`All files of ${name} become what they were on ${momentText(snapshot.createdAt)}. The present state is kept as a new snapshot, so you can undo this. Files that are open have to be opened again.`}
+      effect={`All files of ${name} become what they were on ${momentText(snapshot.createdAt)}. The present state is kept as a new snapshot, so you can undo this.${ofOpenFiles}`}
       command={holdfast('snapshot', 'rollback', `${name}@${snapshot.name}`, force && '--force')}
       run={async () => {
         const path = { name, snapshot: snapshot.name };
@@ -112,7 +118,7 @@ function RollBackForm({ volume, snapshot }: OfSnapshot) {
         return `Volume ${name} is rolled back. Snapshot ${kept.snapshot.name} has what it was before.`;
       }}
     >
-      {isInUse && (
+      {isInUse && !isBlock && (
         <Tick
           label={`Do it although containers on ${attachedTo.join(', ')} use the volume`}
           value={force}

@@ -15,6 +15,11 @@ import { useNewName } from './new-name.ts';
 type Volume = Shapes['Volume'];
 
 const SIZE_HINT = 'Write a size with its unit, such as 500M or 10G.';
+const SINGLE_LABEL = 'Only one host may use it at a time, as databases need';
+const TYPES = [
+  { value: 'file', label: 'File: all hosts share it' },
+  { value: 'block', label: 'Block: one host at a time, as fast as a local disk' },
+];
 
 /** Bytes of a size, 0 for an empty text. Undefined when it has no unit, or is no size. */
 function quotaOf(text: string): number | undefined {
@@ -34,13 +39,16 @@ export function CreateVolume() {
 function CreateForm() {
   const [, navigate] = useLocation();
   const { name, isFree, field } = useNewName('');
+  const [isBlock, setBlock] = useState(false);
   const [size, setSize] = useState('');
   const [replicas, setReplicas] = useState(DEFAULT_POLICY.replicas);
-  const [isSingle, setSingle] = useState(false);
+  const [isTicked, setSingle] = useState(false);
+  const isSingle = isTicked && !isBlock;
   const quotaBytes = quotaOf(size);
   const isUsual = replicas === DEFAULT_POLICY.replicas;
   const run = async () => {
     const policy = {
+      ...(isBlock ? { type: 'block' as const } : {}),
       ...(quotaBytes ? { quotaBytes } : {}),
       ...(isUsual ? {} : { replicas }),
       ...(isSingle ? { access: 'single' as const } : {}),
@@ -53,13 +61,14 @@ function CreateForm() {
   return (
     <ActionForm
       verb="Create"
-      isReady={isFree && quotaBytes !== undefined}
-      effect={`An empty volume appears on every host, for Docker and in /mnt/cluster. It takes space only as it fills${quotaBytes ? `, up to ${bytesText(quotaBytes)}` : ''}, and keeps ${countText(replicas, 'copy', 'copies')} of its data.${replicas === 1 ? ' The loss of any one disk loses data.' : ''}`}
+      isReady={isFree && quotaBytes !== undefined && (!isBlock || quotaBytes > 0)}
+      effect={creationEffect(isBlock, quotaBytes, replicas)}
       command={holdfast(
         'volume',
         'create',
         name || 'NAME',
-        size !== '' && `--size=${size}`,
+        isBlock && '--type=block',
+        (size !== '' || isBlock) && `--size=${size || 'SIZE'}`,
         !isUsual && `--replicas=${replicas}`,
         isSingle && '--access=single',
       )}
@@ -68,8 +77,8 @@ function CreateForm() {
       <Field label="Name" {...field} />
       <SimpleGrid cols={2}>
         <Field
-          label="Size limit"
-          placeholder="none"
+          label={isBlock ? 'Size' : 'Size limit'}
+          placeholder={isBlock ? 'such as 20G' : 'none'}
           value={size}
           set={setSize}
           error={quotaBytes === undefined && SIZE_HINT}
@@ -81,13 +90,26 @@ function CreateForm() {
           onChange={(event) => setReplicas(Number(event.currentTarget.value))}
         />
       </SimpleGrid>
-      <Tick
-        label="Only one host may use it at a time, as databases need"
-        value={isSingle}
-        set={setSingle}
+      <NativeSelect
+        label="Type"
+        data={TYPES}
+        value={isBlock ? 'block' : 'file'}
+        onChange={(event) => setBlock(event.currentTarget.value === 'block')}
       />
+      {!isBlock && <Tick label={SINGLE_LABEL} value={isSingle} set={setSingle} />}
     </ActionForm>
   );
+}
+
+function creationEffect(
+  isBlock: boolean,
+  quotaBytes: number | undefined,
+  replicas: number,
+): string {
+  const where = isBlock
+    ? 'An empty volume appears for Docker, and is mounted on whichever host uses it.'
+    : 'An empty volume appears on every host, for Docker and in /mnt/cluster.';
+  return `${where} It takes space only as it fills${quotaBytes ? `, up to ${bytesText(quotaBytes)}` : ''}, and keeps ${countText(replicas, 'copy', 'copies')} of its data.${replicas === 1 ? ' The loss of any one disk loses data.' : ''}`;
 }
 
 /** `holdfast volume set NAME size=…` */
@@ -103,14 +125,16 @@ function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0
   const { name, policy } = volume;
   const [size, setSize] = useState('');
   const quotaBytes = size === 'none' ? 0 : quotaOf(size);
-  const isReady = size !== '' && quotaBytes !== undefined;
+  const isBlock = policy.type === 'block';
+  const isShrinking = isBlock && size !== '' && (quotaBytes ?? 0) < policy.quotaBytes;
+  const isReady = size !== '' && quotaBytes !== undefined && !isShrinking;
   const [before, after] = [policy.quotaBytes, quotaBytes ?? 0].map((bytes) =>
     bytesText(bytes, 'none'),
   );
   const isTight = quotaBytes !== undefined && quotaBytes > 0 && quotaBytes <= usedBytes;
   const result = isTight
     ? `It already holds ${bytesText(usedBytes)}, so nothing more can be written until files are removed.`
-    : 'Containers keep running, and no data moves.';
+    : `Containers keep running, and no data moves.${isBlock ? ' This cannot be undone.' : ''}`;
   return (
     <ActionForm
       verb="Resize"
@@ -129,10 +153,12 @@ function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0
     >
       <Field
         label="Size limit"
-        placeholder="such as 10G, or none"
+        placeholder={isBlock ? 'such as 10G' : 'such as 10G, or none'}
         value={size}
         set={setSize}
-        error={quotaBytes === undefined && SIZE_HINT}
+        error={
+          quotaBytes === undefined ? SIZE_HINT : isShrinking && 'A block volume can only grow.'
+        }
       />
     </ActionForm>
   );

@@ -21,6 +21,7 @@ import {
   useActivities,
   type VolumeActivity,
   VolumeState,
+  VolumeType,
 } from '../parts/volume-facts.tsx';
 import { TimeLine } from './time-line.tsx';
 
@@ -75,6 +76,7 @@ function KnownVolume({ volume }: { volume: Volume }) {
         {from ? `Cloned from ${from.volumeName}@${from.snapshot}` : 'Created'}{' '}
         <Ago at={createdAt} />
       </span>
+      <VolumeType volume={volume} />
       <VolumeState volume={volume} />
     </Group>
   );
@@ -127,7 +129,9 @@ function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivit
         label="Used"
         value={usedBytes === undefined ? <Muted>Unknown</Muted> : bytesText(usedBytes)}
       >
-        {numberText(usedInodes)} files and directories, {limit}
+        {policy.type === 'block'
+          ? `of a file system of ${bytesText(policy.quotaBytes)}`
+          : `${numberText(usedInodes)} files and directories, ${limit}`}
       </Figure>
       <Figure label="Throughput" value={rateText(trafficOf(activity))}>
         {numberText(activity?.load.operationsPerSecond ?? 0)} operations a second

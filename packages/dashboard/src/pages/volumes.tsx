@@ -19,6 +19,7 @@ import {
   usersOf,
   type VolumeActivity,
   VolumeState,
+  VolumeType,
   VolumeUse,
 } from '../parts/volume-facts.tsx';
 
@@ -31,6 +32,7 @@ const COLUMNS: TableColumn<Row>[] = [
     cell: (row) => (
       <Group gap={8}>
         <VolumeLink name={row.name} />
+        <VolumeType volume={row} />
         <VolumeState volume={row} />
       </Group>
     ),

@@ -39,6 +39,11 @@ export function VolumeUse({ volume: { usedBytes, policy } }: { volume: Volume })
   );
 }
 
+/** Nothing for a file volume. */
+export function VolumeType({ volume: { policy } }: { volume: Volume }) {
+  return policy.type === 'block' && <Pill tone="neutral">block</Pill>;
+}
+
 /** Nothing for a volume that is ready and well. */
 export function VolumeState({ volume: { name, state, restore } }: { volume: Volume }) {
   const reason = useLive('/v1/status').data?.reasons.find(

@@ -38,6 +38,12 @@ const OF_CLIENTS: Readonly<Record<string, Wording>> = {
     ({ here, container, volume, why }) =>
       `container ${container} on ${here}, which uses volume '${volume}', was killed: ${why}`,
   ],
+  'image.grown': ['info', ({ here, volume }) => `${here} has grown block volume '${volume}'`],
+  'image.grows-later': [
+    'warning',
+    ({ here, volume }) =>
+      `${here} may not grow block volume '${volume}' while it is mounted; it grows at its next attach`,
+  ],
   'container.stranded': [
     'error',
     ({ here, container, volume }) =>
@@ -47,6 +53,11 @@ const OF_CLIENTS: Readonly<Record<string, Wording>> = {
 
 const OF_PEERS: Readonly<Record<string, Wording>> = {
   'cluster.founded': ['info', ({ here }) => `the cluster was founded on ${here}`],
+  'snapshot.not-frozen': [
+    'warning',
+    ({ volume }) =>
+      `the host of block volume '${volume}' did not freeze it for a snapshot, which may lack what was not synced`,
+  ],
   'peer.started': ['info', ({ here }) => `the peer of ${here} has started`],
   'peer.stopping': ['info', ({ here }) => `the peer of ${here} is stopping`],
   'peer.failed': ['error', ({ here, why }) => `the peer of ${here} has failed: ${why}`],

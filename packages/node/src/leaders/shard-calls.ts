@@ -176,7 +176,8 @@ export function replicaAsker(options: ShardCallerOptions): AskReplica {
   };
 }
 
-function withLeader<Request extends { readonly shard: ShardId }, Answer>(
+/** Makes a call on the leader of a shard, here or by gRPC. Throws what it throws, or an outage after `waitMs`. */
+export function withLeader<Request extends { readonly shard: ShardId }, Answer>(
   options: ShardCallerOptions,
   request: Request,
   call: {

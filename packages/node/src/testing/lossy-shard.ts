@@ -101,6 +101,7 @@ export class LossyShard {
     })) as ViewAnswers[W['view']];
 
   readonly snapshots = new VolumeSnapshots({
+    whileFrozen: (_volume, step) => step(),
     registry: {
       view: async () => ({ volume: this.record }) as never,
     },

@@ -1,4 +1,5 @@
 /** Makes, lists and removes snapshots by the names of volume and snapshot, from any peer. */
+
 import { randomInt } from 'node:crypto';
 import {
   askAnew,
@@ -22,6 +23,7 @@ import {
 import { scheduledName, scheduledTime } from '@holdfast/schedule';
 import type { QueryShard, RunInShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
+import type { WhileFrozen } from './freezes.ts';
 import { incompleteError, incompletenessOf, showsIncomplete } from './incomplete.ts';
 
 /** Snapshots asked for at once. */
@@ -35,6 +37,7 @@ export interface VolumeSnapshotsOptions {
   readonly registry: Pick<Registry, 'view'>;
   readonly run: RunInShard;
   readonly look: QueryShard;
+  readonly whileFrozen: WhileFrozen;
 }
 
 /** How a snapshot is taken. */
@@ -133,6 +136,16 @@ export class VolumeSnapshots {
     throw incompleteError({ message, isUnderWay: true });
   }
 
+  async #pin(
+    record: VolumeRecord,
+    operation: Extract<Operation, { op: 'create-snapshot' }>,
+    timeNs: bigint,
+  ): Promise<Snapshot | undefined> {
+    const { run, whileFrozen } = this.#options;
+    const take = () => run(record.shard, record.number, operation, timeNs);
+    return (await whileFrozen(record, take)).snapshot;
+  }
+
   async #take(
     record: VolumeRecord,
     operation: Extract<Operation, { op: 'create-snapshot' }>,
@@ -140,7 +153,7 @@ export class VolumeSnapshots {
   ): Promise<Snapshot> {
     const [volume, wanted] = [record.name, operation.name];
     try {
-      const { snapshot } = await this.#options.run(record.shard, record.number, operation, timeNs);
+      const snapshot = await this.#pin(record, operation, timeNs);
       if (snapshot !== undefined) return snapshot;
       throw new HoldfastError('INTERNAL', 'the shard answered without a snapshot');
     } catch (error) {
@@ -166,18 +179,18 @@ export class VolumeSnapshots {
   }
 
   async #takeScheduled(record: VolumeRecord, dueMs: number): Promise<boolean> {
-    const { shard, number } = record;
     const name = scheduledName(dueMs);
     const since = await this.#generation(record);
     // In this order: another leader that has done the run has noted it by now, or takes its snapshot from `since` on.
-    const { snapshotRuns } = await this.#volume(record);
+    const present = await this.#volume(record);
+    const { snapshotRuns } = present;
     if (snapshotRuns?.since !== record.snapshotRuns?.since) return false;
     if (snapshotRuns?.due !== undefined && Date.parse(snapshotRuns.due) >= dueMs) return true;
     await this.#refuseIncomplete(record);
     const operation = { op: 'create-snapshot', name, since, unlessRestoring: true } as const;
     let made: Snapshot | undefined;
     try {
-      made = (await this.#options.run(shard, number, operation, nowNs())).snapshot;
+      made = await this.#pin(present, operation, nowNs());
     } catch (error) {
       // Nobody else gives this name: an earlier try, or another leader, has made it.
       if (!(error instanceof HoldfastError) || error.code !== 'EEXIST') throw error;
@@ -283,6 +296,10 @@ export class VolumeSnapshots {
     if (found?.isUnderWay === true) throw incompleteError(found);
     // Asked again: the looks may have waited for a holder, while containers started.
     const { attachedTo } = await this.#volume(record);
+    if (attachedTo.length > 0 && record.policy.type === 'block') {
+      const message = `block volume '${record.name}' is in use on ${attachedTo.join(', ')}, and a mounted file system cannot be rolled back, not even by force; stop what uses it first`;
+      throw new HoldfastError('CONFLICT', message, { detail: { attachedTo } });
+    }
     if (attachedTo.length > 0 && !force) {
       throw new HoldfastError(
         'CONFLICT',

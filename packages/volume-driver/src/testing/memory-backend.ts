@@ -123,6 +123,11 @@ export class MemoryBackend implements VolumeBackend {
     this.#volume(name).users.delete(host);
   }
 
+  /** It has no block volumes. */
+  pollImages(): Promise<never> {
+    return Promise.reject(new HoldfastError('ENOTSUP'));
+  }
+
   isInDoubt(): boolean {
     return false;
   }

@@ -1,4 +1,5 @@
 /** Backs volumes up to a repository, and restores them. */
+
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, readdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -27,15 +28,15 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import {
-  ChangedSource,
   DirectorySink,
   DrySink,
   syncFileSystem,
   type TreeSink,
   type TreeSource,
-  VolumeSource,
 } from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
+import type { OnThisHost } from '../block/image-files.ts';
+import { openSnapshotFiles } from '../block/snapshot-source.ts';
 import { fillOrGoOn } from '../fill-volume.ts';
 import { type PolicyOfThen, policyOfThen } from '../restore/policy.ts';
 import { restoreOver } from '../restore/restore-over.ts';
@@ -49,7 +50,7 @@ import {
 } from '../volume-record.ts';
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, type ExpectedWork } from '../work-done.ts';
-import { changeSince } from './change.ts';
+import { changedSource } from './change.ts';
 
 /** What long work tells while it goes on. */
 export interface WorkReport<Counts> {
@@ -150,20 +151,14 @@ export async function backupVolume(
   };
   try {
     return await withBackupSnapshot(client, of, async ({ snapshot, root, holdBase }) => {
-      const { usedBytes, usedInodes } = snapshot;
-      const whole = new VolumeSource(client.fileSystem(), root, {
-        signal,
-        device: record.number,
-        isSnapshot: true,
-      });
+      await using files = await openSnapshotFiles(client, { volume: record, root, signal });
+      const [usedBytes, usedInodes] = [snapshot.usedBytes, files.usedInodes ?? snapshot.usedInodes];
       const source = async (parent: BackupSnapshot | undefined): Promise<TreeSource> => {
         const base = await holdBase(baseOf(parent, record));
-        const span = { from: base?.generation ?? 0, to: snapshot.generation };
-        const isUsable = base !== undefined && span.from < span.to;
-        const change = isUsable ? await changeSince(client, record, span, signal) : undefined;
-        if (change !== undefined) return new ChangedSource(whole, change);
-        onExpected({ bytes: usedBytes, files: belowRoot(usedInodes) });
-        return whole;
+        const of = { volume: record, files, base, snapshot, signal };
+        const changed = await changedSource(client, of);
+        if (changed === undefined) onExpected({ bytes: usedBytes, files: belowRoot(usedInodes) });
+        return changed ?? files.source;
       };
       const result = await backup(repository, {
         source,
@@ -177,7 +172,7 @@ export async function backupVolume(
           ...tags,
         ],
         timeNs: snapshot.timeNs,
-        extra: [{ path: RECORD_PATH, content: encodeRecord(record, snapshot) }],
+        extra: [{ path: RECORD_PATH, content: encodeRecord(record, { usedBytes, usedInodes }) }],
         lockWaitMs,
         signal,
         ...(onDamage !== undefined && { onDamage }),
@@ -192,7 +187,7 @@ export async function backupVolume(
 }
 
 /** What is restored. */
-export interface RestoreRequest {
+export interface RestoreRequest extends OnThisHost {
   readonly snapshot: BackupSnapshot;
   /** A path below the volume's root; all without it. */
   readonly path?: string;
@@ -315,7 +310,7 @@ export async function restoreToVolume(
   },
   report: WorkReport<RestoreCounts>,
 ): Promise<RestoredVolume> {
-  const { name, policy, isForNew } = request;
+  const { name, policy, isForNew, mounts } = request;
   try {
     const found = await lookInto(repository, request, report.signal);
     const isMade = isForNew || (await client.volumes.get(name)) === undefined;
@@ -330,7 +325,7 @@ export async function restoreToVolume(
       return begun?.id.slice(0, 8);
     };
     const stageId = stageIdOf(request, found);
-    const fill = { name, policy, policyIfNew, isForNew, stageId, backupIn };
+    const fill = { name, policy, policyIfNew, isForNew, stageId, backupIn, mounts };
     const counts = await fillOrGoOn(client, fill, report, (sink) =>
       restoreInto(repository, sink, { request, found, isNewRoot: true }, report),
     );
@@ -354,8 +349,8 @@ export async function restoreIntoVolume(
   },
   report: WorkReport<RestoreCounts>,
 ): Promise<{ readonly counts: RestoreCounts; readonly kept: string }> {
-  const { volume, names, force } = request;
-  const over = { volume, names, force, mayOverwrite: request.overwrite !== undefined };
+  const { volume, names, force, mounts } = request;
+  const over = { volume, names, force, mounts, mayOverwrite: request.overwrite !== undefined };
   try {
     const found = await lookInto(repository, request, report.signal);
     const { result, kept } = await restoreOver(client, over, report, (sink, isNewRoot) =>

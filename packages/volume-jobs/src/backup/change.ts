@@ -1,7 +1,17 @@
 /** Asks what has changed in a volume since its last backup. */
+
 import type { ClusterClient } from '@holdfast/client';
-import { HoldfastError, type InodeNumber, ROOT_INODE, type VolumeRecord } from '@holdfast/protocol';
-import type { SourceEntry, TreeChange } from '@holdfast/tree';
+import {
+  HoldfastError,
+  type InodeNumber,
+  isGoneError,
+  ROOT_INODE,
+  type Snapshot,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { ChangedSource, type SourceEntry, type TreeChange, type TreeSource } from '@holdfast/tree';
+import type { SnapshotFiles } from '../block/snapshot-source.ts';
+import { presentOf, snapshotRoot } from '../snapshot-hold.ts';
 
 /** Changed inodes that are kept in memory; with more of them a walk costs no more than they do. */
 const CHANGES_MAX = 1_000_000;
@@ -69,11 +79,39 @@ async function changedIn(
   return { content, above: climb.isComplete ? climb.above : undefined };
 }
 
+/** The files of a snapshot, with what has changed since `base`. Undefined when that cannot be told. */
+export async function changedSource(
+  client: ClusterClient,
+  of: {
+    readonly volume: VolumeRecord;
+    readonly files: SnapshotFiles;
+    readonly snapshot: Snapshot;
+    readonly base: Snapshot | undefined;
+    readonly signal: AbortSignal;
+  },
+): Promise<TreeSource | undefined> {
+  const { volume, files, snapshot, base, signal } = of;
+  if (base === undefined || base.generation >= snapshot.generation) return undefined;
+  const span = { from: base.generation, to: snapshot.generation };
+  if (volume.policy.type !== 'block') {
+    const change = await changeSince(client, volume, span, signal);
+    return change && new ChangedSource(files.source, change);
+  }
+  try {
+    const root = await snapshotRoot(client.fileSystem(), presentOf(volume), base.name);
+    // If the name is another snapshot's by now, asking for the change fails.
+    return await files.since?.(root, span);
+  } catch (error) {
+    if (isGoneError(error)) return undefined;
+    throw error;
+  }
+}
+
 /**
  * What a walk need not look at: at the cost of the change, not of the volume. Undefined when that cannot
  * be told (any more): then all is looked at.
  */
-export async function changeSince(
+async function changeSince(
   client: ClusterClient,
   volume: VolumeRecord,
   span: Span,

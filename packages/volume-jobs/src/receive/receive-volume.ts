@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { ClusterClient } from '@holdfast/client';
 import {
   BACKUP_SNAPSHOTS,
+  bytesText,
   HoldfastError,
   type NodeReference,
   RECEIVE_SNAPSHOTS,
@@ -142,6 +143,7 @@ async function receiveFrom(
       'NOT_FOUND',
       `there is no volume '${name}', and the stream has only what changed since ${header.volume}@${header.base.name}: receive that one first, sent without --from`,
     );
+  refuseOtherType(header, found, request);
   const volume = found ?? (await client.volumes.create(name, policyFor(header, request)));
   const signal = client.untilSessionEnds(volume.number, report.signal);
   try {
@@ -165,7 +167,36 @@ async function receiveFrom(
 }
 
 function policyFor({ policy }: StreamHeader, request: ReceiveRequest): Partial<VolumePolicy> {
-  return { ...(request.takesPolicy ? policyElsewhere(policy) : {}), ...request.policy };
+  const sent = policyElsewhere(policy);
+  // An image is of use only in a block volume of its size.
+  const needed = sent.type === 'block' && { type: sent.type, quotaBytes: sent.quotaBytes ?? 0 };
+  return { ...needed, ...(request.takesPolicy ? sent : {}), ...request.policy };
+}
+
+/** The stream of a block volume has its image, and that of a file volume its files. Throws CONFLICT. */
+function refuseOtherType(
+  header: StreamHeader,
+  found: VolumeRecord | undefined,
+  request: ReceiveRequest,
+): void {
+  const { type: sent = 'file', quotaBytes: sentBytes = 0 } = policyElsewhere(header.policy);
+  const { type = 'file', quotaBytes = 0 } = found?.policy ?? policyFor(header, request);
+  if (type !== sent)
+    throw new HoldfastError(
+      'CONFLICT',
+      `the stream is of a ${sent} volume, and cannot become the ${type} volume '${request.volume}'; to change the type, use 'holdfast volume export' and 'import'`,
+    );
+  if (type !== 'block') return;
+  if (quotaBytes < sentBytes)
+    throw new HoldfastError(
+      'CONFLICT',
+      `the stream is of a block volume of ${bytesText(sentBytes)}; give '${request.volume}' at least that size`,
+    );
+  if (found !== undefined && found.attachedTo.length > 0)
+    throw new HoldfastError(
+      'CONFLICT',
+      `block volume '${found.name}' is in use on ${found.attachedTo.join(', ')}, and a mounted file system cannot receive, not even by force; stop what uses it first`,
+    );
 }
 
 /** The snapshot that shows what one shows that is told by its id. */

@@ -20,7 +20,7 @@ export async function policyOfThen(
   { record }: { readonly record: VolumeInBackup | undefined },
   asked: Partial<VolumePolicy>,
 ): Promise<PolicyOfThen> {
-  const { archiveAfterMs: _archive, ...then } = record?.policy ?? {};
+  const { archiveAfterMs: _archive, ...then } = forType(record?.policy ?? {}, asked);
   const { minReplicas: _, ...rest } = then;
   const policy = without(asked.replicas === undefined ? then : rest, asked);
   const { backupSchedule: _schedule, backupRepository, backupKeep: _keep, ...others } = policy;
@@ -32,6 +32,15 @@ export async function policyOfThen(
     policy: others,
     left: `its backups at '${then.backupSchedule}' into '${into}': this cluster knows no repository of that name; see 'holdfast backup repo add', then 'holdfast backup schedule set'`,
   };
+}
+
+/** A policy without what the type that is asked for does not allow. */
+function forType(
+  policy: Partial<VolumePolicy>,
+  asked: Partial<VolumePolicy>,
+): Partial<VolumePolicy> {
+  const { access: _access, quotaInodes: _inodes, ...others } = policy;
+  return asked.type === 'block' ? others : policy;
 }
 
 /** A policy without what another one says. */

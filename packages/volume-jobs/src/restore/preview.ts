@@ -1,14 +1,17 @@
 /** Tells what a restore would do, without doing it. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Repository, RestoreCounts } from '@holdfast/backup';
-import { DirectorySink, DrySink, VolumeSink } from '@holdfast/tree';
+import { DirectorySink, DrySink, type TreeSink, VolumeSink } from '@holdfast/tree';
 import {
   lookInto,
   type RestoreRequest,
   restoreInto,
   type WorkReport,
 } from '../backup/backup-volume.ts';
+import { withBlockFolder } from '../block/image-files.ts';
+import { hasContent, presentOf } from '../snapshot-hold.ts';
 import { connectToCluster } from '../this-host.ts';
 import { rootOf } from '../volume-root.ts';
 import { whyStopped } from '../why-stopped.ts';
@@ -46,8 +49,18 @@ export async function previewRestore(
     if (volume === undefined) return await run(new DrySink(undefined));
     const fileSystem = client.fileSystem();
     const { signal } = report;
-    const sink = new VolumeSink(fileSystem, await rootOf(fileSystem, target.volume), { signal });
-    return await run(new DrySink(new PlaceInVolume(new DrySink(sink), target.names)));
+    const runIn = (sink: TreeSink): Promise<RestoreCounts> =>
+      run(new DrySink(new PlaceInVolume(new DrySink(sink), target.names)));
+    if (volume.policy.type !== 'block')
+      return await runIn(
+        new VolumeSink(fileSystem, await rootOf(fileSystem, target.volume), { signal }),
+      );
+    // Attaching would give it a file system.
+    if (!(await hasContent(fileSystem, presentOf(volume))))
+      return await run(new DrySink(undefined));
+    return await withBlockFolder(client, volume, request, (folder) =>
+      runIn(new DirectorySink(folder)),
+    );
   } finally {
     await client.close();
   }

@@ -1,4 +1,5 @@
 /** Restores into a volume that is not empty, or into a place in one. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
 import {
@@ -11,8 +12,16 @@ import {
   RESTORES_AT,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { type SinkDirectory, type SinkEntry, type TreeSink, VolumeSink } from '@holdfast/tree';
+import {
+  DirectorySink,
+  type SinkDirectory,
+  type SinkEntry,
+  type TreeSink,
+  VolumeSink,
+  withDirectory,
+} from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
+import { hasEntries, makePlace, type OnThisHost, withBlockFolder } from '../block/image-files.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
 import { presentName } from '../present-name.ts';
 import { withQuotaAdvice } from '../quota-advice.ts';
@@ -80,7 +89,7 @@ export class PlaceInVolume implements TreeSink {
 }
 
 /** What is asked for. */
-export interface OverRequest {
+export interface OverRequest extends OnThisHost {
   readonly volume: string;
   readonly names: readonly string[];
   /** Whether it may have something in it. */
@@ -96,7 +105,7 @@ export interface OverRequest {
  */
 export async function restoreOver<T>(
   client: ClusterClient,
-  { volume, names, mayOverwrite, force }: OverRequest,
+  { volume, names, mayOverwrite, force, mounts }: OverRequest,
   report: {
     readonly onWarning: (path: string, text: string) => void;
     readonly signal: AbortSignal;
@@ -114,25 +123,37 @@ export async function restoreOver<T>(
   const fileSystem = client.fileSystem();
   const root = presentOf(record);
   const signal = client.untilSessionEnds(record.number, report.signal);
-  const sink = new VolumeSink(fileSystem, root, {
-    signal,
-    linksFrom: names,
-    onAttributeProblem: attributeWarning(report.onWarning),
-  });
-  if (!mayOverwrite) await refuseContent(sink, { volume, names });
-  const kept = await begin(client, { volume: record, fileSystem, root }, report.signal);
-  try {
-    const isNewRoot = (await directoryAt(sink, names)) === undefined;
-    const result = await client.inBulk(record.number, () =>
-      write(new PlaceInVolume(sink, names), isNewRoot),
-    );
-    return { result, kept: `${await presentName(client, record)}@${kept}` };
-  } catch (error) {
-    const name = await presentName(client, record);
-    throw withKept(withQuotaAdvice(whyStopped(error, signal), name), `${name}@${kept}`);
-  } finally {
-    await setLock(fileSystem, root, { start: RESTORES_AT, type: 'unlock' }).catch(() => {});
+  const onAttributeProblem = attributeWarning(report.onWarning);
+  const keeping = async (restore: () => Promise<T>): Promise<{ result: T; kept: string }> => {
+    const kept = await begin(client, { volume: record, fileSystem, root }, report.signal);
+    try {
+      const result = await restore();
+      return { result, kept: `${await presentName(client, record)}@${kept}` };
+    } catch (error) {
+      const name = await presentName(client, record);
+      throw withKept(withQuotaAdvice(whyStopped(error, signal), name), `${name}@${kept}`);
+    } finally {
+      await setLock(fileSystem, root, { start: RESTORES_AT, type: 'unlock' }).catch(() => {});
+    }
+  };
+  if (record.policy.type === 'block') {
+    const path = names.join('/');
+    return withBlockFolder(client, record, { mounts }, async (folder) => {
+      if (!mayOverwrite && (await hasEntries(folder, path))) throw notEmpty({ volume, names });
+      return keeping(async () => {
+        const isNewRoot = await makePlace(folder, names);
+        return withDirectory(folder, path, (place) =>
+          write(new DirectorySink(place, onAttributeProblem), isNewRoot),
+        );
+      });
+    });
   }
+  const sink = new VolumeSink(fileSystem, root, { signal, linksFrom: names, onAttributeProblem });
+  if (!mayOverwrite) await refuseContent(sink, { volume, names });
+  return keeping(async () => {
+    const isNewRoot = (await directoryAt(sink, names)) === undefined;
+    return client.inBulk(record.number, () => write(new PlaceInVolume(sink, names), isNewRoot));
+  });
 }
 
 /**
@@ -201,8 +222,12 @@ async function refuseContent(
 ): Promise<void> {
   const at = await directoryAt(sink, names);
   if (at === undefined || (await at.names()).length === 0) return;
+  throw notEmpty({ volume, names });
+}
+
+function notEmpty({ volume, names }: Pick<OverRequest, 'volume' | 'names'>): HoldfastError {
   const path = nameText(names.join('/'));
-  throw new HoldfastError(
+  return new HoldfastError(
     'CONFLICT',
     `${volume}:/${path} is not empty; say with --overwrite what happens to its files (always, if-changed, if-newer, never)`,
   );

@@ -1,4 +1,5 @@
 /** Fills volumes that were made from a backup, or from a local Docker volume. */
+
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Repository, RestoreCounts } from '@holdfast/backup';
@@ -16,6 +17,7 @@ import { isBeingFilled, type TreeSink, VolumeStage } from '@holdfast/tree';
 import { type BackupContent, lookInto, restoreInto } from '../backup/backup-volume.ts';
 import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
+import { type OnThisHost, writeStage } from '../block/image-files.ts';
 import { presentName } from '../present-name.ts';
 import { withCreateAdvice } from '../quota-advice.ts';
 import { presentOf } from '../snapshot-hold.ts';
@@ -42,7 +44,7 @@ export type RestorerReport = (event: string, fields: Readonly<Record<string, unk
 type Outcome = 'done' | 'failed' | 'left';
 
 /** Options of {@link restoreClaimed}. */
-export interface RestorerOptions {
+export interface RestorerOptions extends OnThisHost {
   readonly report: RestorerReport;
   readonly localVolume: FindLocalVolume;
   readonly onProgress?: ((progress: RestoreProgress) => void) | undefined;
@@ -115,6 +117,7 @@ class Restorer {
   readonly #by: string;
   readonly #report: RestorerReport;
   readonly #onProgress: (progress: RestoreProgress) => void;
+  readonly #mounts: OnThisHost['mounts'];
   readonly #stop = new AbortController();
   #progress: RestoreProgress | undefined;
   #trouble = '';
@@ -124,8 +127,9 @@ class Restorer {
   constructor(
     client: ClusterClient,
     claimed: { volume: VolumeRecord; restore: VolumeRestore; by: string },
-    { report, onProgress = () => {} }: Pick<RestorerOptions, 'report' | 'onProgress'>,
+    { report, onProgress = () => {}, mounts }: Omit<RestorerOptions, 'signal' | 'localVolume'>,
   ) {
+    this.#mounts = mounts;
     this.#onProgress = onProgress;
     this.#client = client;
     this.#volume = claimed.volume;
@@ -194,7 +198,8 @@ class Restorer {
     if (stage === undefined) return;
     try {
       const write = opened ?? (await open(this, restore, signal));
-      await this.#client.inBulk(number, () => write(stage.sink, signal));
+      const how = { mounts: this.#mounts, onAttributeProblem: this.#onAttributeProblem };
+      await writeStage(this.#client, stage, how, (sink) => write(sink, signal));
     } catch (error) {
       const isUseless = !isResumable && !isPassing(error) && !signal.aborted;
       if (isUseless) await stage.discard().catch(() => {}); // else the next attempt removes it
@@ -278,8 +283,7 @@ class Restorer {
       readonly signal: AbortSignal;
     },
   ): Promise<VolumeStage | undefined> {
-    const onAttributeProblem = (entry: string, what: string, error: unknown): void =>
-      this.#report('restore.attribute', { entry, what, reason: describeFailure(error) });
+    const onAttributeProblem = this.#onAttributeProblem;
     try {
       const options = { id: STAGE_ID, sessions: this.#client, signal, onAttributeProblem };
       return isResumable
@@ -291,6 +295,9 @@ class Restorer {
       throw error;
     }
   }
+
+  readonly #onAttributeProblem = (entry: string, what: string, error: unknown): void =>
+    this.#report('restore.attribute', { entry, what, reason: describeFailure(error) });
 
   async #givePolicy(found: BackupContent): Promise<void> {
     const { asked, withPolicy } = this.#restore;
@@ -362,7 +369,7 @@ class Restorer {
 export async function restoreClaimed(
   client: ClusterClient,
   name: string,
-  { report, signal, localVolume, onProgress }: RestorerOptions,
+  { report, signal, localVolume, ...more }: RestorerOptions,
 ): Promise<Outcome> {
   const known = await client.volumes.get(name, signal);
   if (known === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
@@ -377,7 +384,7 @@ export async function restoreClaimed(
   const volume = await client.volumes.claimRestore(known.number, claim, signal);
   const restore = volume.restore ?? known.restore;
   report('restore.began', { volume: name, from: restore.source, by });
-  const restorer = new Restorer(client, { volume, restore, by }, { report, onProgress });
+  const restorer = new Restorer(client, { volume, restore, by }, { report, ...more });
   const outcome = await restorer.run(open, signal);
   await restorer.end(outcome);
   report('restore.ended', { volume: name, outcome });

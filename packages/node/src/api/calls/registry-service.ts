@@ -5,6 +5,7 @@ import {
   checkVolumeName,
   DATABASES,
   HoldfastError,
+  type ImageNews,
   type JobName,
   type RunReport,
   type VolumeNumber,
@@ -19,6 +20,7 @@ import type { BackupJobs } from '../../jobs/backup-jobs.ts';
 import type { MapCache } from '../../membership/map-cache.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { ClusterStatus } from '../../status/status.ts';
+import type { FreezeWishes } from '../../volumes/freezes.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeBeginning, VolumeLifecycle } from '../../volumes/volumes.ts';
 import { ASKED_POLICY } from '../policy-schema.ts';
@@ -31,6 +33,7 @@ export interface RegistryServiceOptions {
   readonly map: MapCache;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
+  readonly freezes: FreezeWishes;
   readonly jobs: BackupJobs;
   readonly status: () => Promise<ClusterStatus>;
 }
@@ -138,6 +141,12 @@ const END = z.object({
   waits: z.boolean().optional(),
   request: z.uuid().optional(),
 });
+const IMAGES = z.object({
+  host: z.string(),
+  volumes: z.array(z.custom<VolumeNumber>(Number.isSafeInteger)),
+  known: z.array(z.uuid()),
+  met: z.array(z.uuid()),
+});
 const PAGE = z.object({ after: z.number().optional() });
 const SINCE = z.object({ sinceEpoch: z.number(), takesChanges: z.boolean().optional() });
 
@@ -233,8 +242,18 @@ function serveContainerStarts(
 function serveSnapshots(
   on: RegisterMethod,
   onChange: RegisterMethod,
-  { registry, snapshots }: RegistryServiceOptions,
+  { registry, snapshots, freezes }: RegistryServiceOptions,
 ): void {
+  on('registry.images-poll', IMAGES, async (report, peer): Promise<ImageNews> => {
+    checkActsFor(peer, report.host);
+    registry.assertLeader();
+    const wishes = await freezes.poll(report);
+    const sizeOf = (number: VolumeNumber): number => {
+      const volume = registry.applied().volume(number);
+      return volume?.attachedTo.includes(report.host) ? volume.policy.quotaBytes : 0;
+    };
+    return { wishes, sizes: report.volumes.map(sizeOf) };
+  });
   onChange('registry.snapshot-create', NEW_SNAPSHOT, async ({ volume, number, name, ...how }) => {
     return { snapshot: await snapshots.create({ name: volume, number }, name, how) };
   });

@@ -24,6 +24,7 @@ const ANSWERED = {
     'intents.settle',
     'meta.answer',
     'meta.keepalive',
+    'registry.images-poll',
     'registry.map',
     'registry.repositories',
     'registry.revision',

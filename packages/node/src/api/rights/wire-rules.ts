@@ -2,6 +2,8 @@
 import { type HostReport, REPORT_METHOD } from '@holdfast/history/reports/report';
 import {
   HoldfastError,
+  type ImageReport,
+  ROOT_VOLUME,
   type VolumeNumber,
   type VolumeRecord,
   type VolumeRight,
@@ -124,6 +126,15 @@ function snapshotRules({ registry }: WireRuleParts): Record<string, WireRule> {
     'registry.snapshot-create': needs('write'),
     'registry.snapshot-remove': (call: OfSnapshot) => needs(rightToRemove(call.header.name))(call),
     'registry.snapshot-rollback': needs('manage'),
+    'registry.images-poll': async ({ header, rights, pass }: RestrictedCall<ImageReport>) => {
+      const state = await registry.read();
+      // No volume has the number 0.
+      const isOwn = (name?: string): boolean => name !== undefined && rights.allows('write', name);
+      const volumes = header.volumes.map((one) =>
+        isOwn(state.volume(one)?.name) ? one : ROOT_VOLUME,
+      );
+      return pass({ ...header, volumes });
+    },
   };
 }
 

@@ -113,6 +113,7 @@ export function wireSamples(volume: number): readonly Sample[] {
   const log = { shard: 1, session: SESSION, epoch: 1 };
   const steps = [{ timeNs: 1n, operation: { op: 'unlink', ...PLACE } }];
   const intent = { volume, sequence: 1, steps, nextInode: 2 };
+  const reports = [{ job: { kind: 'backup', volume: 1 }, due: AT, progress: counted }];
   const on = (method: string, header: object, body?: Uint8Array): Sample =>
     body === undefined ? { method, header } : { method, header, body };
   return [
@@ -160,6 +161,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.database-note', { name: 'v', database: 'MySQL' }),
     on('registry.populate-claim', { name: 'v', host: 'h1', token: TOKEN }),
     on('registry.populate-release', { name: 'v', token: TOKEN }),
+    on('registry.images-poll', { host: 'h1', volumes: [1], known: [TOKEN], met: [TOKEN] }),
     on('registry.repositories', {}),
     on('registry.verification-note', {
       repository: 'r',
@@ -171,10 +173,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.restore-policy', { ...BY, policy: { quotaBytes: 1 } }),
     on('registry.repository-access', { name: 'r' }),
     on('registry.job-take', { worker: 'w', host: 'h', running: [] }),
-    on('registry.job-renew', {
-      worker: 'w',
-      reports: [{ job: { kind: 'backup', volume: 1 }, due: AT, progress: counted }],
-    }),
+    on('registry.job-renew', { worker: 'w', reports }),
     on('registry.job-end', { worker: 'w', job: { kind: 'prune', repository: 'r' }, due: AT }),
   ];
 }

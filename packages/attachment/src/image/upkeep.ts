@@ -1,0 +1,247 @@
+/** Looks after the block volumes that are mounted on this host: freezes them for snapshots, grows them, and trims them. */
+import { once } from 'node:events';
+import { open } from 'node:fs/promises';
+import {
+  bytesText,
+  FREEZE_MS_MAX,
+  type FreezeWish,
+  HoldfastError,
+  type ImageNews,
+  type ImageReport,
+  type VolumeNumber,
+} from '@holdfast/protocol';
+import { type Log, Rounds } from '@holdfast/waiting';
+import { ioctl, syncFileSystem } from '../system-calls.ts';
+import { canGrowMounted, growMounted, isSmallerThan } from './grow.ts';
+import { imagePath } from './image.ts';
+import { nodeOfLoopDevice, useOfLoopDevice } from './loop-device.ts';
+import { measureImage, TRIM_STEP_BYTES, TrimTrigger, trimStep } from './trim.ts';
+
+/** linux/fs.h */
+const FIFREEZE = 0xc004_5877;
+const FITHAW = 0xc004_5878;
+/** Milliseconds until the next look while no image is mounted, or after a failure. */
+const AGAIN_MS = 500;
+/** For an answer of the leader, which may wait 4 s for news. */
+const ANSWER_MS = 6_000;
+/** Between two looks at what the images take. It is longer than ext4 takes to commit. */
+const TRIM_MS = 10_000;
+
+/** A block volume that is mounted on this host. */
+export interface MountedImage {
+  readonly volume: string;
+  readonly number: VolumeNumber;
+  /** The root of its file system. */
+  readonly directory: string;
+  /** Its loop device, as major:minor. */
+  readonly device: string;
+}
+
+/** What {@link ImageUpkeep} works with. */
+interface UpkeepParts {
+  readonly host: string;
+  readonly mountRoot: string;
+  readonly log: Log;
+  readonly poll: (report: ImageReport, signal: AbortSignal) => Promise<ImageNews>;
+  readonly images: () => MountedImage[];
+  /** Runs work while no process of this host does other work on the volume. */
+  readonly locked: (name: string, work: () => Promise<void>) => Promise<void>;
+}
+
+/** What is known of one mount of an image. */
+interface ImageState {
+  /** The size that it was last asked to have. */
+  wantedBytes: number;
+  readonly trim: TrimTrigger;
+}
+
+/** The freeze of one volume, for all who wish it. */
+interface Freeze {
+  readonly over: AbortController;
+  readonly done: Promise<void>;
+  isFrozen: boolean;
+}
+
+/** Runs from its construction until it is closed. Several processes of a host may each have one. */
+export class ImageUpkeep {
+  readonly #parts: UpkeepParts;
+  readonly #rounds: readonly Rounds[];
+  readonly #closed = new AbortController();
+  readonly #freezes = new Map<VolumeNumber, Freeze>();
+  #wishes: readonly FreezeWish[] = [];
+  /** By the use of the loop device. */
+  #states = new Map<string, ImageState>();
+  /** Ends the present poll, because there is something to report. */
+  #news = new AbortController();
+
+  constructor(parts: UpkeepParts) {
+    this.#parts = parts;
+    // A process that was killed may have left them frozen.
+    for (const image of parts.images()) void this.#with(image, 'image.not-thawed', thaw);
+    this.#rounds = [new Rounds(() => this.#poll()), new Rounds(() => this.#trimAll())];
+    for (const rounds of this.#rounds) rounds.start();
+  }
+
+  /** Resolves when all is thawed. Other work is not waited for, since it may wait for a quorum. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    for (const rounds of this.#rounds) void rounds.stop();
+    const frozen = [...this.#freezes.values()].filter(({ isFrozen }) => isFrozen);
+    this.#follow([], []);
+    await Promise.race([
+      Promise.all(frozen.map(({ done }) => done)),
+      once(AbortSignal.timeout(AGAIN_MS), 'abort'),
+    ]);
+  }
+
+  async #poll(): Promise<number> {
+    const { host, poll } = this.#parts;
+    this.#news = new AbortController();
+    const news = this.#news.signal;
+    try {
+      const images = this.#parts.images();
+      if (images.length === 0) return this.#rest();
+      const met = this.#wishes.filter(({ volume }) => this.#freezes.get(volume)?.isFrozen);
+      const report = {
+        host,
+        volumes: images.map(({ number }) => number),
+        known: this.#wishes.map(({ id }) => id),
+        met: met.map(({ id }) => id),
+      };
+      const signal = AbortSignal.any([news, this.#closed.signal, AbortSignal.timeout(ANSWER_MS)]);
+      const { wishes, sizes } = await poll(report, signal);
+      signal.throwIfAborted();
+      this.#follow(wishes, this.#parts.images());
+      for (const [index, image] of images.entries()) this.#grow(image, sizes[index] ?? 0);
+      return 0;
+    } catch {
+      if (news.aborted) return 0;
+      // Without the leader, nobody would say when to thaw.
+      return this.#rest();
+    }
+  }
+
+  #rest(): number {
+    this.#follow([], []);
+    return AGAIN_MS;
+  }
+
+  /** Freezes what is wished for, and thaws all else. */
+  #follow(wishes: readonly FreezeWish[], images: readonly MountedImage[]): void {
+    this.#wishes = wishes;
+    const isWished = (number: VolumeNumber): boolean => wishes.some((one) => one.volume === number);
+    for (const [number, { over }] of this.#freezes) {
+      if (isWished(number)) continue;
+      over.abort();
+      this.#freezes.delete(number);
+    }
+    for (const image of images.filter(
+      ({ number }) => isWished(number) && !this.#freezes.has(number),
+    )) {
+      const over = new AbortController();
+      const onFrozen = (isFrozen: boolean): void => {
+        freeze.isFrozen = isFrozen;
+        this.#news.abort();
+      };
+      const done = this.#with(image, 'image.not-frozen', () =>
+        keepFrozen(image, over.signal, onFrozen),
+      );
+      const freeze: Freeze = { over, done, isFrozen: false };
+      this.#freezes.set(image.number, freeze);
+    }
+  }
+
+  #grow(image: MountedImage, bytes: number): void {
+    const state = this.#stateOf(image);
+    if (bytes <= state.wantedBytes) return;
+    state.wantedBytes = bytes;
+    const { log, mountRoot } = this.#parts;
+    const { volume, number, directory } = image;
+    void this.#with(image, 'image.not-grown', async () => {
+      const device = await nodeOfLoopDevice(image.device);
+      if (!(await isSmallerThan(device, bytes))) return;
+      if (!canGrowMounted()) {
+        const message = `it grows to ${bytesText(bytes)} when it is attached the next time: Holdfast lacks CAP_SYS_RESOURCE on this host`;
+        return log.warn({ event: 'image.grows-later', volume, message });
+      }
+      await growMounted({ image: imagePath(mountRoot, number), device, directory }, bytes);
+      log.info({ event: 'image.grown', volume, bytes });
+    });
+  }
+
+  async #trimAll(): Promise<number> {
+    const images = this.#parts.images();
+    this.#states = new Map(images.map((image) => [keyOf(image), this.#stateOf(image)]));
+    for (const image of images) await this.#trim(image);
+    return TRIM_MS;
+  }
+
+  async #trim(image: MountedImage): Promise<void> {
+    const { trim } = this.#stateOf(image);
+    const path = imagePath(this.#parts.mountRoot, image.number);
+    // A look that fails, as in an outage, is repeated in the next round.
+    const measure = () => measureImage(path, image.directory).catch(() => undefined);
+    const before = await measure();
+    if (before === undefined || !trim.looked(before.wasteBytes)) return;
+    for (
+      let offset = 0;
+      offset < before.bytes && !this.#closed.signal.aborted;
+      offset += TRIM_STEP_BYTES
+    )
+      await this.#with(image, 'image.not-trimmed', () => trimStep(image.directory, offset));
+    const after = await measure();
+    if (after !== undefined) trim.trimmed(after.wasteBytes);
+  }
+
+  #stateOf(image: MountedImage): ImageState {
+    const state = this.#states.get(keyOf(image)) ?? { wantedBytes: 0, trim: new TrimTrigger() };
+    this.#states.set(keyOf(image), state);
+    return state;
+  }
+
+  /** Runs work under the volume's lock if the image is still mounted then. A failure is logged as `event`. */
+  async #with(
+    image: MountedImage,
+    event: string,
+    work: (image: MountedImage) => Promise<void>,
+  ): Promise<void> {
+    const { locked, images, log } = this.#parts;
+    const { volume, number, device } = image;
+    await locked(volume, async () => {
+      if (images().some((one) => one.number === number && one.device === device)) await work(image);
+    }).catch((error: unknown) => log.warn({ event, volume, reason: String(error) }));
+  }
+}
+
+function keyOf({ number, device }: MountedImage): string {
+  return `${number} ${device} ${useOfLoopDevice(device).mark}`;
+}
+
+/** Freezes a file system until `over` fires, and for FREEZE_MS_MAX at most. */
+async function keepFrozen(
+  { directory }: MountedImage,
+  over: AbortSignal,
+  onFrozen: (isFrozen: boolean) => void,
+): Promise<void> {
+  if (over.aborted) return;
+  await using root = await open(directory);
+  // Programs go on while most of the page cache is written back.
+  await syncFileSystem(root.fd);
+  if (over.aborted) return;
+  const result = await ioctl(root.fd, FIFREEZE);
+  if (result < 0) throw new HoldfastError('CONFLICT', `the kernel refuses it (errno ${-result})`);
+  try {
+    onFrozen(true);
+    const limit = AbortSignal.timeout(FREEZE_MS_MAX);
+    if (!over.aborted) await Promise.race([once(over, 'abort'), once(limit, 'abort')]);
+  } finally {
+    onFrozen(false);
+    await ioctl(root.fd, FITHAW);
+  }
+}
+
+/** It fails with EINVAL for a file system that is not frozen. */
+async function thaw({ directory }: MountedImage): Promise<void> {
+  await using root = await open(directory);
+  await ioctl(root.fd, FITHAW);
+}

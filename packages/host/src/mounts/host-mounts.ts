@@ -1,0 +1,29 @@
+/** This host's mount and attachments, for work that writes files into a block volume. */
+import { randomUUID } from 'node:crypto';
+import type { HostMounts } from '@holdfast/volume-jobs/block/image-files';
+import { mountsOf } from './mount-point.ts';
+
+const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** Nothing is looked at or loaded before it is needed. */
+export function hostMounts(dataDirectory: string): HostMounts {
+  return {
+    mountPath: () => mountsOf(dataDirectory)[0]?.path,
+    async whileAttached({ client, mountPath, name }, work) {
+      const [{ COMMAND_USER: user }, { hostAttachments }] = await Promise.all([
+        import('@holdfast/attachment'),
+        import('./attachments.ts'),
+      ]);
+      const attachments = hostAttachments({ client, mountPath, user, log: QUIET });
+      // If this process is killed, 'holdfast volume detach' ends the use.
+      const id = randomUUID();
+      const folder = await attachments.attach(name, { id });
+      const result = await work(folder).catch(async (error: unknown) => {
+        await attachments.detach(name, id).catch(() => {});
+        throw error;
+      });
+      await attachments.detach(name, id);
+      return result;
+    },
+  };
+}

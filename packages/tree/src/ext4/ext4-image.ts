@@ -1,0 +1,159 @@
+/** Reads an image of ext4 that does not change, without mounting it. */
+import { LRUCache } from 'lru-cache';
+import type { Xattr } from '../entry.ts';
+import type { SourceFile } from '../source.ts';
+import { type Ext4Extent, extentsOf, overlapping } from './extents.ts';
+import {
+  BLOCK_BYTES,
+  damaged,
+  decodeInode,
+  decodeNames,
+  decodeSuperblock,
+  type Ext4Inode,
+  joined,
+  type Superblock,
+} from './format.ts';
+import { committedBlocks, JOURNAL_MAGIC } from './journal.ts';
+import { xattrsInBlock, xattrsInInode } from './xattrs.ts';
+
+/** Blocks of inodes, directories and extents that are kept in memory. */
+const BLOCKS_MAX = 2_048;
+/** Inodes that the file system has for itself, with its root and lost+found. */
+const OWN_INODES = 11;
+/** A shorter target of a symbolic link is stored in its inode. */
+const SHORT_TARGET_BYTES = 60;
+
+/**
+ * Shows the image as a mount would: with the committed changes of its journal, which a snapshot has if the file system was not
+ * frozen for it. Nothing is written. All methods throw CORRUPT, and what reading the image throws.
+ */
+export class Ext4Image {
+  readonly #file: Pick<SourceFile, 'read'>;
+  readonly #blocks = new LRUCache<number, Promise<Buffer>>({ max: BLOCKS_MAX });
+  /** Reads the newest content of each block that has it in the journal. */
+  #journalled = new Map<number, () => Promise<Buffer>>();
+  #superblock: Superblock;
+
+  /** Throws ENOTSUP for features that block volumes do not have. The caller closes `file`. */
+  static async open(file: Pick<SourceFile, 'read'>): Promise<Ext4Image> {
+    const first = Buffer.alloc(BLOCK_BYTES);
+    await file.read(first, 0);
+    const image = new Ext4Image(file, decodeSuperblock(first));
+    await image.#replay();
+    return image;
+  }
+
+  private constructor(file: Pick<SourceFile, 'read'>, superblock: Superblock) {
+    this.#file = file;
+    this.#superblock = superblock;
+  }
+
+  async #replay(): Promise<void> {
+    const { journalToReplay } = this.#superblock;
+    if (journalToReplay === undefined) return;
+    const extents = await this.extents(await this.inode(journalToReplay));
+    const read = async (index: number, isEscaped = false): Promise<Buffer> => {
+      const [block, offset] = [Buffer.alloc(BLOCK_BYTES), index * BLOCK_BYTES];
+      const [extent] = overlapping(extents, offset, offset + 1);
+      if (extent !== undefined) await this.#readStored(block, extent.at + offset - extent.offset);
+      if (isEscaped) block.writeUInt32BE(JOURNAL_MAGIC);
+      return block;
+    };
+    const committed = [...(await committedBlocks(read))];
+    this.#journalled = new Map(
+      committed.map(([number, { index, isEscaped }]) => [number, () => read(index, isEscaped)]),
+    );
+    this.#blocks.clear();
+    this.#superblock = decodeSuperblock(await this.#block(0));
+  }
+
+  /** About how many inodes programs have made. */
+  get usedInodes(): number {
+    return Math.max(1, this.#superblock.inodes - this.#superblock.freeInodes - OWN_INODES);
+  }
+
+  /** The numbers of the blocks whose content is not what the image has in their place. */
+  get journalledBlocks(): Iterable<number> {
+    return this.#journalled.keys();
+  }
+
+  /** Whether an inode of this number has a record. */
+  hasRecord(number: number): boolean {
+    return number >= 1 && number <= this.#superblock.inodes;
+  }
+
+  /** The record of an inode, which may be unused. */
+  async inode(number: number): Promise<Ext4Inode> {
+    if (!this.hasRecord(number)) throw damaged(`there is no inode ${number}`);
+    const { inodesPerGroup, inodeBytes } = this.#superblock;
+    const table = await this.#inodeTable(Math.floor((number - 1) / inodesPerGroup));
+    const offset = ((number - 1) % inodesPerGroup) * inodeBytes;
+    const block = await this.#block(table + Math.floor(offset / BLOCK_BYTES));
+    const start = offset % BLOCK_BYTES;
+    return decodeInode(number, block.subarray(start, start + inodeBytes));
+  }
+
+  async #inodeTable(group: number): Promise<number> {
+    const { descriptorBytes, firstScatteredDescriptors, blocksPerGroup } = this.#superblock;
+    const perBlock = BLOCK_BYTES / descriptorBytes;
+    const index = Math.floor(group / perBlock);
+    // Of the groups that scattered descriptors lie in, only the first begins with a superblock.
+    const isScattered = index >= firstScatteredDescriptors && index > 0;
+    const block = await this.#block(isScattered ? index * perBlock * blocksPerGroup : 1 + index);
+    const at = (group % perBlock) * descriptorBytes;
+    const high = descriptorBytes > 32 ? block.readUInt32LE(at + 0x28) : 0;
+    return joined(high, block.readUInt32LE(at + 0x8));
+  }
+
+  /** Where the bytes of a file or directory lie, ascending. */
+  extents(inode: Ext4Inode): Promise<Ext4Extent[]> {
+    return extentsOf(inode, (block) => this.#block(block));
+  }
+
+  /** The entries of a directory, in any order. */
+  async *names(directory: Ext4Inode): AsyncGenerator<{ name: string; inode: number }> {
+    for (const { at, length } of await this.extents(directory)) {
+      for (let offset = at; offset < at + length; offset += BLOCK_BYTES)
+        yield* decodeNames(await this.#block(offset / BLOCK_BYTES));
+    }
+  }
+
+  /** The target of a symbolic link, as latin1. */
+  async target(link: Ext4Inode): Promise<string> {
+    if (link.size < SHORT_TARGET_BYTES) return link.content.toString('latin1', 0, link.size);
+    const [extent] = await this.extents(link);
+    if (extent === undefined) throw damaged(`the link in inode ${link.number} has no target`);
+    return (await this.#block(extent.at / BLOCK_BYTES)).toString('latin1', 0, link.size);
+  }
+
+  async xattrs({ spare, xattrBlock }: Ext4Inode): Promise<Xattr[]> {
+    const more = xattrBlock === 0 ? [] : xattrsInBlock(await this.#block(xattrBlock));
+    return [...xattrsInInode(spare), ...more];
+  }
+
+  /** Fills `into` with the bytes of the image from `at`. */
+  async read(into: Uint8Array, at: number): Promise<void> {
+    await this.#readStored(into, at);
+    if (this.#journalled.size === 0) return;
+    const end = at + into.length;
+    for (let start = at - (at % BLOCK_BYTES); start < end; start += BLOCK_BYTES) {
+      const read = this.#journalled.get(start / BLOCK_BYTES);
+      if (read === undefined) continue;
+      (await read()).copy(into, Math.max(0, start - at), Math.max(0, at - start));
+    }
+  }
+
+  async #readStored(into: Uint8Array, at: number): Promise<void> {
+    if ((await this.#file.read(into, at)) < into.length)
+      throw damaged(`byte ${at + into.length} lies beyond its end`);
+  }
+
+  #block(number: number): Promise<Buffer> {
+    const known = this.#blocks.get(number);
+    if (known !== undefined) return known;
+    const bytes = Buffer.alloc(BLOCK_BYTES);
+    const block = this.read(bytes, number * BLOCK_BYTES).then(() => bytes);
+    this.#blocks.set(number, block);
+    return block;
+  }
+}
