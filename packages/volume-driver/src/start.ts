@@ -187,8 +187,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   );
   const stranded = local ? [new StrandedContainers({ engine: local.engine, mountRoot, log })] : [];
   server.addHook('onClose', async () => populating.close());
-  const reporters =
-    local && options.reports ? [reporterOf(options.reports, outbox, local, mounts)] : [];
+  const reporters = options.reports ? [reporterOf(options.reports, outbox, local, mounts)] : [];
   const watches = [quorum, catalogue, containers, ...stranded, ...reporters];
   return { server, mounts, reconciliation, watches };
 }
@@ -206,11 +205,11 @@ function watchOf(attachments: Attachments, containers: FencedContainers): Assemb
 function reporterOf(
   route: ReportRoute,
   outbox: EventOutbox,
-  { engine }: LocalEngine,
+  local: LocalEngine | undefined,
   mounts: Mounts,
 ): Reporter {
-  const uses = new ContainerUses(engine, mounts);
-  const measure = async () => ({ containers: await uses.list() });
+  const uses = local && new ContainerUses(local.engine, mounts);
+  const measure = async () => (uses ? { containers: await uses.list() } : {});
   return new Reporter({ ...route, source: 'volume-driver', outbox, measure });
 }
 
