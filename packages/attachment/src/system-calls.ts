@@ -59,6 +59,9 @@ const PACKAGES: Readonly<Record<string, string>> = {
   resize2fs: 'e2fsprogs',
 };
 
+/** Additions to a program's environment. */
+type Variables = Readonly<Record<string, string>>;
+
 /** The PATH of a service or a user may lack the system's directories. */
 const SYSTEM_PATH = '/usr/sbin:/sbin:/usr/bin:/bin';
 /** The host's files, for a container that sees the host's processes. */
@@ -80,12 +83,15 @@ export function commandOf(program: string): [string, ...string[]] {
  * Runs a program to its end, and resolves to its status and all that it printed. ENOTSUP when it is not installed, and
  * UNKNOWN_OUTCOME when it could not be started or was killed.
  */
-export async function tryProgram([program = '', ...args]: readonly string[]): Promise<{
+export async function tryProgram(
+  [program = '', ...args]: readonly string[],
+  variables: Variables = {},
+): Promise<{
   readonly status: number;
   readonly output: string;
 }> {
   const [file, ...before] = commandOf(program);
-  const options = { env: { PATH: SYSTEM_PATH, LC_ALL: 'C' }, maxBuffer: 2 ** 26 };
+  const options = { env: { ...variables, PATH: SYSTEM_PATH, LC_ALL: 'C' }, maxBuffer: 2 ** 26 };
   return new Promise((resolve, reject) => {
     execFile(file, [...before, ...args], options, (cause, stdout, stderr) => {
       const output = `${stdout}${stderr}`.trim().replaceAll(/\s+/g, ' ').slice(-1_000);
@@ -97,7 +103,7 @@ export async function tryProgram([program = '', ...args]: readonly string[]): Pr
 }
 
 /** As {@link tryProgram}, and CONFLICT with the program's words when it fails. */
-export async function runProgram(command: readonly string[]): Promise<void> {
-  const { status, output } = await tryProgram(command);
+export async function runProgram(command: readonly string[], variables?: Variables): Promise<void> {
+  const { status, output } = await tryProgram(command, variables);
   if (status !== 0) throw new HoldfastError('CONFLICT', `'${command.join(' ')}' failed: ${output}`);
 }

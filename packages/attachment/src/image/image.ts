@@ -23,7 +23,12 @@ import { BLOCK_BYTES, hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from
 const FEATURES =
   'none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum';
 /** An inode of 256 bytes for each 16 KiB, and no space that only root may use. */
-const MAKE = `mkfs.ext4 -q -F -b ${BLOCK_BYTES} -I 256 -i 16384 -m 0 -O ${FEATURES}`.split(' ');
+const MAKE = `mkfs.ext4 -q -F -F -b ${BLOCK_BYTES} -I 256 -i 16384 -m 0 -O ${FEATURES}`.split(' ');
+/**
+ * To learn whether a file is mounted, mkfs asks every loop device for its image, and so waits for each volume that has an outage.
+ * This variable gives it an answer instead, which the second -F overrides.
+ */
+const WITHOUT_SEARCH = { EXT2FS_PRETEND_RO_MOUNT: '1' };
 /** A new image reads as zeros, so neither the journal nor the inode tables are written, now or later. */
 const LAZILY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
 /** As mount(8) takes them. The journal is ext4's usual one: docs/decisions/0040-files-out-of-images.md. */
@@ -51,7 +56,7 @@ export async function makeImage(path: string, bytes: number): Promise<void> {
   await using image = await open(unfinished, 'wx', 0o600);
   await image.truncate(bytes - (bytes % BLOCK_BYTES));
   // By its descriptor, or a mkfs that starts late could find the next one's file.
-  await runProgram([...MAKE, '-E', LAZILY, `/proc/${process.pid}/fd/${image.fd}`]);
+  await runProgram([...MAKE, '-E', LAZILY, `/proc/${process.pid}/fd/${image.fd}`], WITHOUT_SEARCH);
   await image.sync();
   await rename(unfinished, path);
   await syncDirectory(dirname(path));
