@@ -157,14 +157,11 @@ describe('a restricted client', () => {
     expect(JSON.parse(await peer.holdfast('--json', 'client', 'ls'))).toMatchObject([
       { name: 'shop', token: tokenId, volumes: GRANTS.split(',') },
     ]);
-    const T = Date.now();
     await peer.holdfast('token', 'revoke', tokenId);
     await until('no connection', async () =>
       (await peer.status()).builds.every(({ host }) => host !== 'shop'),
     );
-    console.log('CUT', Date.now() - T);
     await fs.writeFile(there('shop-db', 'after'), 'x');
-    console.log('WROTE', Date.now() - T);
     // A mount without a cluster takes long to end.
     await shop.loseMount();
   });

@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
 import { createRequest } from '@holdfast/rpc/certificates';
+import { scheduledName } from '@holdfast/schedule';
 import { identityIn } from '@holdfast/wire';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../testing/peers.ts';
@@ -163,12 +164,23 @@ describe('each right', () => {
       'FORBIDDEN',
     );
     const removal = shop.run(number['shop-db'], { op: 'remove-snapshot', name: 's' });
-    expect(await outcomeOf(removal)).toBe('EROFS');
+    expect(await outcomeOf(removal)).toBe('FORBIDDEN');
     const path = { name: 'shop-new', snapshot: 's' };
     const one = '/v1/volumes/{name}/snapshots/{snapshot}';
     expect(await api(`post ${one}/rollback`, { path, body: {} })).toBe('FORBIDDEN');
     expect(await api(`delete ${one}`, { path })).toBe('FORBIDDEN');
     expect(await api('delete /v1/volumes/{name}', { path })).toBe('FORBIDDEN');
+  });
+
+  test("write makes no snapshot that passes for a schedule's, for which the real ones would be removed", async () => {
+    const volume = 'shop-db';
+    const name = scheduledName(Date.now() + 86_400_000);
+    const outcomes = [
+      await outcomeOf(shop.run(number[volume], { op: 'create-snapshot', name })),
+      await wire('registry.snapshot-create', { volume, name, timeNs: 1n }),
+      await api('post /v1/volumes/{name}/snapshots', { path: { name: volume }, body: { name } }),
+    ];
+    expect(outcomes).toEqual(['FORBIDDEN', 'EINVAL', 'EINVAL']);
   });
 
   test('manage removes a volume, and brings it back under a name that it may manage', async () => {

@@ -52,8 +52,9 @@ const OPERATION_NEEDS: Readonly<Record<OperationName, VolumeRight | 'session' | 
   'write-extents': 'write',
   fallocate: 'write',
   'note-accesses': 'write',
-  'create-snapshot': 'write',
-  'remove-snapshot': 'manage',
+  // Clients ask the registry, which keeps the names of schedules. Forged ones would have the real snapshots removed.
+  'create-snapshot': 'never',
+  'remove-snapshot': 'never',
   'init-volume': 'never',
   'clone-volume': 'never',
   'clone-remote': 'never',
