@@ -263,4 +263,15 @@ describe('archived data', { tags: 'long' }, () => {
       return nodes.some(({ disks }) => isAllArchived(disks?.[0]?.archivedBytes, 2 * MIB));
     });
   });
+
+  it('loses no object after that recovery until the bucket is claimed', async () => {
+    const [peer, before] = [site.cluster.peer(0), await site.keys()];
+    const refusals = () => peer.log('node').split('other side of a recovery').length;
+    await site.done('snapshot', 'rm', 'v@old');
+    const seen = refusals();
+    await until('three sweeps', async () => refusals() >= seen + 3);
+    expect(await site.keys()).toEqual(before);
+    await site.done('bucket', 'claim');
+    await expect.poll(() => site.keys()).toEqual(keysOf['lost']);
+  });
 });

@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { ChunkBucket, storeOfBucket } from '@holdfast/chunk-bucket';
-import type { BucketAccess, ChunkId } from '@holdfast/protocol';
+import type { BucketAccess, ChunkId, PeerNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Archiver, type ArchiverParts } from '../../packages/node/src/bucket/archiver.ts';
 import { BucketSweep } from '../../packages/node/src/bucket/sweep.ts';
 import { startTestAzure } from '../azure/server.ts';
 import type { ObjectServer } from '../object-stores/server.ts';
@@ -75,7 +76,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
     expect(BYTES.equals(await bucket.read(CHUNK))).toBe(true);
   });
 
-  it('are never returned damaged, and are replaced when they are kept again', async () => {
+  it('are never returned damaged, and are overwritten when they are kept again', async () => {
     await bucket.keep(CHUNK, BYTES);
     damage();
     await expect(bucket.read(CHUNK)).rejects.toMatchObject({ code: 'CORRUPT' });
@@ -85,6 +86,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
     ]);
     await bucket.keep(CHUNK, BYTES);
     expect(BYTES.equals(await bucket.read(CHUNK))).toBe(true);
+    expect(server.requests.map(({ method }) => method)).not.toContain('DELETE');
   });
 
   it('are lost when their object is missing, but not when the bucket is', async () => {
@@ -94,13 +96,39 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
     });
   });
 
+  it('leave the disk only while the bucket is still that of the cluster', async () => {
+    const dropped: ChunkId[] = [];
+    const store = {
+      read: async () => ({ bytes: BYTES }),
+      archiving: {
+        async *due() {
+          yield [{ chunk: CHUNK, length: BYTES.length, chore: 'archive' }];
+        },
+        dropBytes: async (chunk: ChunkId) => void dropped.push(chunk),
+      },
+    } as unknown as ArchiverParts['store'];
+    const pass = (confirmBucket: () => Promise<void>) =>
+      new Archiver({
+        self: 1 as PeerNumber,
+        store,
+        replicasOf: () => [],
+        readFrom: async () => BYTES,
+        confirmBucket,
+        log: { debug: () => {} },
+      }).pass(bucket, { nowMs: 0, mayArchive: true }, new AbortController().signal);
+    await pass(() => Promise.reject(new Error('no quorum')));
+    expect(dropped).toEqual([]);
+    await pass(async () => {});
+    expect(dropped).toEqual([CHUNK]);
+  });
+
   describe('that are swept', () => {
     let orphans: readonly ChunkId[] | Error;
     let sweep: BucketSweep;
     beforeEach(async () => {
       orphans = [CHUNK];
       sweep = new BucketSweep({
-        incarnation: () => 1,
+        mark: () => '1-5',
         orphansAmong: async (chunks) => {
           if (orphans instanceof Error) throw orphans;
           return orphans.filter((chunk) => chunks.includes(chunk));
@@ -123,9 +151,24 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
       ]);
     });
 
-    it('stay when hosts sweep that a recovery has left behind', async () => {
+    it.for(['0', '1-6', '2-7'])(
+      'stay beside the mark %s until the bucket is claimed',
+      async (other) => {
+        await sweep.run(bucket);
+        await bucket.mark(other);
+        await expect(sweep.run(bucket)).rejects.toMatchObject({ code: 'CONFLICT' });
+        await bucket.claim('1-5');
+        expect([await sweep.run(bucket), await sweep.run(bucket)]).toEqual([0, 1]);
+      },
+    );
+
+    it('stay when another mark comes during the sweep', async () => {
       await sweep.run(bucket);
-      await bucket.announce(2);
+      let requests = 0;
+      server.behaviour.fault = () => {
+        if (++requests === 2) server.objects.set('c/incarnations/0', Buffer.from('\n'));
+        return undefined;
+      };
       await expect(sweep.run(bucket)).rejects.toMatchObject({ code: 'CONFLICT' });
       expect(await bucket.has(CHUNK)).toBe(true);
     });

@@ -55,25 +55,27 @@ export function storeOfBucket({ place, credentials, endpoint, ...options }: Buck
 export class ChunkBucket {
   readonly #options: ChunkBucketOptions;
   readonly #folder: string;
+  readonly #marks: string;
   readonly #recent = new RecentChunks(RECENT_BYTES_MAX);
 
   constructor(options: ChunkBucketOptions) {
     this.#options = options;
     this.#folder = `${options.clusterId}/chunks/`;
+    this.#marks = `${options.clusterId}/incarnations/`;
   }
 
-  /** When it resolves, the bucket has an object that was read back and gave exactly these bytes. A damaged one is replaced. */
+  /** When it resolves, the bucket has an object that was read back and gave exactly these bytes. A damaged one is overwritten. */
   async keep(chunk: ChunkId, bytes: Uint8Array): Promise<void> {
     const { secret, signal } = this.#options;
     const object = await sealChunk(chunk, bytes, secret);
-    for (const isLastTry of [false, true]) {
-      await this.#ask((store) => store.put(this.#folder + chunk, object, { signal }));
+    // It is not deleted first: a deletion that the store gets late would take the good object.
+    for (const overwrite of [false, true]) {
+      await this.#ask((store) => store.put(this.#folder + chunk, object, { signal, overwrite }));
       const kept = await this.#download(chunk);
       if (kept instanceof Uint8Array && Buffer.compare(kept, bytes) === 0) return;
       // It opens, so a peer has put it there. Nobody can tell which of the two is right.
       if (kept instanceof Uint8Array)
         throw new HoldfastError('CORRUPT', `the bucket has other bytes for chunk ${chunk}`);
-      if (kept === 'damaged' && !isLastTry) await this.remove(chunk);
     }
     throw this.#failure('it does not give back what it was given');
   }
@@ -123,19 +125,24 @@ export class ChunkBucket {
     });
   }
 
-  /** Notes that this incarnation of the cluster uses the bucket. */
-  async announce(incarnation: number): Promise<void> {
-    const { clusterId, signal } = this.#options;
-    const key = `${clusterId}/incarnations/${incarnation}`;
-    await this.#ask((store) => store.put(key, Buffer.from('\n'), { signal }));
+  /** Leaves the mark of an incarnation of the cluster, which says that it may need objects. */
+  async mark(name: string): Promise<void> {
+    const { signal } = this.#options;
+    await this.#ask((store) => store.put(this.#marks + name, Buffer.from('\n'), { signal }));
   }
 
-  /** The highest that was announced; 0 if none was. */
-  async lastIncarnation(): Promise<number> {
-    let last = 0;
-    for await (const { name } of this.#namesIn(`${this.#options.clusterId}/incarnations/`))
-      last = Math.max(last, Number(name) || 0);
-    return last;
+  /** All marks but this one. */
+  async marksBesides(own: string): Promise<string[]> {
+    const marks: string[] = [];
+    for await (const { name } of this.#namesIn(this.#marks)) if (name !== own) marks.push(name);
+    return marks;
+  }
+
+  /** Leaves this mark, and removes all others. An incarnation that still runs leaves its own again. */
+  async claim(own: string): Promise<void> {
+    await this.mark(own);
+    for (const name of await this.marksBesides(own))
+      await this.#ask((store) => store.delete(this.#marks + name, this.#options.signal));
   }
 
   async *#namesIn(folder: string): AsyncGenerator<{ name: string; bytes: number }> {

@@ -11,6 +11,7 @@ import type { ChunkPeers, Orphans } from '@holdfast/repair';
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
 import { type Log, pause, Rounds } from '@holdfast/waiting';
 import { Archiver } from './bucket/archiver.ts';
+import { markOf } from './bucket/incarnation-mark.ts';
 import type { KnownBucket } from './bucket/known-bucket.ts';
 import { BucketSweep } from './bucket/sweep.ts';
 
@@ -65,12 +66,10 @@ function archiveInRounds({ self, map, log, known, store, call }: BucketWorkParts
     const options = { signal: stop, deadlineMs: REPAIR_LIMITS.chunkMsMax };
     const readFrom = async (peer: PeerNumber, chunk: ChunkId, length: number) =>
       (await call(peer, 'chunk.read', { chunk, offset: 0, length }, options)).body;
+    const confirmBucket = () => known.confirm(bucket);
     try {
-      const searchMs = await new Archiver({ self, store, replicasOf, readFrom, log }).pass(
-        bucket,
-        how,
-        stop,
-      );
+      const archiver = new Archiver({ self, store, replicasOf, readFrom, confirmBucket, log });
+      const searchMs = await archiver.pass(bucket, how, stop);
       return Math.max(PASS_REST.ms, PASS_REST.factor * searchMs);
     } catch (error) {
       known.doubt(error);
@@ -83,7 +82,7 @@ function archiveInRounds({ self, map, log, known, store, call }: BucketWorkParts
 function sweepInRounds({ self, map, config, log, known, orphans }: BucketWorkParts): Rounds {
   const sweep = new BucketSweep({
     orphansAmong: (chunks) => orphans.among(chunks),
-    incarnation: () => map.current?.recovery?.incarnation ?? 0,
+    mark: () => markOf(map.current),
   });
   const retryMs = Math.min(config.orphanAgeMs, SWEEP_RETRY_MS);
   return new Rounds(async (signal) => {

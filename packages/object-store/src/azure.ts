@@ -138,7 +138,7 @@ export class AzureStore implements Store {
       headers: {
         'x-ms-blob-type': 'BlockBlob',
         'content-md5': createHash('md5').update(bytes).digest('base64'),
-        'if-none-match': '*',
+        ...(!options.overwrite && { 'if-none-match': '*' }),
       },
       accept: [409, 412],
       ...(options.signal === undefined ? {} : { signal: options.signal }),

@@ -103,9 +103,9 @@ export class S3Store implements Store {
   ): Promise<'created' | 'exists'> {
     const object = { ...options, sha256: options.sha256 ?? sha256Of(bytes), key, bytes };
     // Some stores, such as Garage, accept `If-None-Match` and overwrite all the same. Nothing in their answer shows that.
-    if ((await this.size(key, options.signal)) !== undefined) return 'exists';
+    if (!options.overwrite && (await this.size(key, options.signal)) !== undefined) return 'exists';
     try {
-      return await this.#put(object, !this.#isUnconditional);
+      return await this.#put(object, !options.overwrite && !this.#isUnconditional);
     } catch (error) {
       throw withSpaceAdvice(error);
     }

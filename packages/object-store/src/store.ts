@@ -20,6 +20,8 @@ export interface StoredObject {
 export interface PutOptions {
   /** SHA-256 of the bytes in hex, where the caller has it: spares a signer from hashing again. */
   readonly sha256?: string;
+  /** S3 and Azure then overwrite an object of that name in one step. Other stores ignore it. */
+  readonly overwrite?: boolean;
   readonly signal?: AbortSignal;
 }
 

@@ -10,8 +10,13 @@ const ABOUT = `
 The place is s3:https://HOST/BUCKET[/PREFIX] or azure:CONTAINER:/[PREFIX]. The cluster keeps the credentials of the file, or
 else $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or $AZURE_ACCOUNT_NAME with $AZURE_ACCOUNT_KEY or $AZURE_ACCOUNT_SAS.
 Without any, each host uses its own, such as the role of its machine. Run it again to change the credentials.
+To change the store, copy all objects, set the new place, and copy again. Keep the old one until 'holdfast fsck' finds nothing.
 
 The bucket is no backup: it has the only copy of what is archived, and only this cluster can read it.`;
+
+const ABOUT_CLAIM = `
+After 'holdfast cluster recover', no object is deleted, because the lost hosts may know files that this cluster does not.
+Run this when you need nothing more from their disks. Objects that no file here shows are then deleted within days.`;
 
 interface SetOptions extends Omit<PlaceOptions, 'repo'> {
   readonly credentialsFile?: string;
@@ -52,6 +57,15 @@ export function addBucket(program: Command): void {
           ? ["the cluster has no bucket; 'holdfast bucket set PLACE' sets one"]
           : bucketLines(answer.bucket),
       );
+    });
+  bucket
+    .command('claim')
+    .description('after a recovery, have unused objects deleted again')
+    .addHelpText('after', ABOUT_CLAIM)
+    .action(async (_options: unknown, command: Command) => {
+      const { admin, output } = contextOf(command);
+      await admin('POST', `${PATH}/claim`);
+      output.result({}, () => ['objects that this cluster does not need will be deleted']);
     });
   bucket
     .command('rm')

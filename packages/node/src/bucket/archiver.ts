@@ -15,6 +15,8 @@ export interface ArchiverParts {
   readonly replicasOf: (chunk: ChunkId) => readonly PeerNumber[];
   /** The first bytes of a chunk from another peer. Throws as `chunk.read`. */
   readonly readFrom: (peer: PeerNumber, chunk: ChunkId, length: number) => Promise<Uint8Array>;
+  /** Throws unless the bucket of the pass is still that of the cluster. */
+  readonly confirmBucket: () => Promise<void>;
   readonly log: Pick<Log, 'debug'>;
 }
 
@@ -28,6 +30,8 @@ export class Archiver {
   readonly #parts: ArchiverParts;
   /** A chunk has found no space, so this pass downloads no more. */
   #isFull = false;
+  /** The bucket may not be the cluster's any more, so this pass uploads no more. */
+  #isUnconfirmed = false;
 
   constructor(parts: ArchiverParts) {
     this.#parts = parts;
@@ -43,6 +47,7 @@ export class Archiver {
     signal: AbortSignal,
   ): Promise<number> {
     this.#isFull = false;
+    this.#isUnconfirmed = false;
     let [searchMs, fromMs] = [0, performance.now()];
     for await (const chores of this.#parts.store.archiving.due(nowMs / 1000)) {
       searchMs += performance.now() - fromMs;
@@ -82,13 +87,19 @@ export class Archiver {
 
   /** Only the first replica uploads and reads back, since a bucket charges for each download. The others follow its stub. */
   async #archive({ chunk, length }: ArchiveChore, bucket: ArchiveBucket): Promise<void> {
-    const { self, store, replicasOf, readFrom } = this.#parts;
+    const { self, store, replicasOf, readFrom, confirmBucket } = this.#parts;
+    if (this.#isUnconfirmed) return;
     const [first = self] = replicasOf(chunk);
     const isLed = first !== self;
     if (isLed && (await readFrom(first, chunk, 0).then(() => undefined, stubIn)) === undefined)
       return;
     if (!isLed || !(await bucket.has(chunk)))
       await bucket.keep(chunk, (await store.read(chunk, 0, length)).bytes);
+    // A peer that was cut off, or an upload that took long, must leave no stub for a bucket that its owner now empties.
+    await confirmBucket().catch((error: unknown) => {
+      this.#isUnconfirmed = true;
+      throw error;
+    });
     await store.archiving.dropBytes(chunk);
   }
 

@@ -10,6 +10,7 @@ import {
   type PeerRecord,
 } from '@holdfast/protocol';
 import type { Registry } from '../membership/registry.ts';
+import { markOf } from './incarnation-mark.ts';
 import type { KnownBucket } from './known-bucket.ts';
 
 /** What may be shown of the bucket. */
@@ -23,14 +24,14 @@ export interface ShownBucket {
 export interface BucketSettingsParts {
   readonly registry: Pick<Registry, 'view' | 'execute'>;
   readonly map: { readonly current: ClusterMap | undefined };
-  readonly known: Pick<KnownBucket, 'other' | 'refresh'>;
+  readonly known: Pick<KnownBucket, 'other' | 'refresh' | 'needed'>;
   /** All peers, with the disks of those that answer. */
   readonly peers: () => Promise<
     readonly (PeerRecord & { readonly disks?: readonly DiskReport[] })[]
   >;
 }
 
-/** None of this deletes an object or a secret, so setting the old place again undoes any mistake. All throw the registry's outages. */
+/** None of this deletes a chunk's object or a secret, so setting the old place again undoes any mistake. All throw the registry's outages. */
 export class BucketSettings {
   readonly #parts: BucketSettingsParts;
 
@@ -57,23 +58,37 @@ export class BucketSettings {
     const bucket = await known.other(access);
     await bucket.prove();
     const before = await this.show();
-    if (before !== undefined && before.place !== access.place && (await bucket.list().next()).done)
+    // Also for the same place: other credentials can lead to another account of Azure.
+    if (before !== undefined && (await bucket.list().next()).done)
       await this.#refuseStubs(`copy all objects of ${before.place} to the new place first`);
+    await bucket.mark(markOf(this.#parts.map.current));
     await registry.execute({ op: 'set-bucket', bucket: access });
     await known.refresh();
     return shown(access);
   }
 
+  /** Has the sweep go on after a recovery. Throws NOT_FOUND, BUCKET_FAILED. */
+  async claim(): Promise<void> {
+    const { known, map } = this.#parts;
+    await this.#refuseNone();
+    await known.refresh();
+    await (await known.needed()).claim(markOf(map.current));
+  }
+
   /** Throws NOT_FOUND, and EBUSY while a volume archives or a peer may have stubs. */
   async remove(): Promise<void> {
     const { registry, known } = this.#parts;
-    if ((await this.show()) === undefined)
-      throw new HoldfastError('NOT_FOUND', 'the cluster has no bucket');
+    await this.#refuseNone();
     await this.#refuseStubs(
       "run 'holdfast volume set NAME archive-after=none' for each volume, and wait until 'holdfast df' shows nothing archived",
     );
     await registry.execute({ op: 'remove-bucket' });
     await known.refresh();
+  }
+
+  async #refuseNone(): Promise<void> {
+    if ((await this.show()) === undefined)
+      throw new HoldfastError('NOT_FOUND', 'the cluster has no bucket');
   }
 
   async #refuseStubs(advice: string): Promise<void> {

@@ -13,6 +13,7 @@ import {
 import { type Log, Rounds, sharingRuns } from '@holdfast/waiting';
 import type { Registry } from '../membership/registry.ts';
 import { type BucketOwner, openBucket, readBucketNote, writeBucketNote } from './bucket-note.ts';
+import { markOf } from './incarnation-mark.ts';
 
 /** Milliseconds between two questions to the registry, and to a bucket that works. */
 const LOOK_MS = 5_000;
@@ -37,6 +38,8 @@ export class KnownBucket {
   readonly #parts: KnownBucketParts;
   readonly #rounds = new Rounds(() => this.#round());
   #known: { readonly access: BucketAccess; readonly bucket: ChunkBucket } | undefined;
+  /** Whether the registry named a bucket when it last answered. */
+  #isNamed = false;
   #failure: string | undefined;
   #probeAtMs = 0;
   #replaced = new AbortController();
@@ -90,6 +93,13 @@ export class KnownBucket {
     );
   }
 
+  /** Resolves if the registry still names this bucket. Throws CONFLICT, and as {@link refresh}. */
+  async confirm(bucket: ChunkBucket): Promise<void> {
+    await this.refresh();
+    if (!this.#isNamed || this.current !== bucket)
+      throw new HoldfastError('CONFLICT', 'the bucket was replaced or removed');
+  }
+
   /** This cluster's chunks at any place. Throws BAD_CONFIG. */
   other(access: BucketAccess): Promise<ChunkBucket> {
     return openBucket(access, this.#parts.identity, this.#parts.stopping);
@@ -126,6 +136,7 @@ export class KnownBucket {
   readonly refresh = sharingRuns(async () => {
     const { registry, config, hasStubs } = this.#parts;
     const { bucket: access } = await registry.view({ view: 'bucket' });
+    this.#isNamed = access !== undefined;
     if (isDeepStrictEqual(access, this.#known?.access) || (access === undefined && hasStubs()))
       return;
     const known = access && { access, bucket: await this.other(access) };
@@ -150,7 +161,7 @@ export class KnownBucket {
     const { map, log } = this.#parts;
     try {
       if (this.#failure !== undefined) await this.current?.prove();
-      await this.current?.announce(map.current?.recovery?.incarnation ?? 0);
+      await this.current?.mark(markOf(map.current));
       if (this.#failure !== undefined) log.info({ event: 'bucket.back' });
       this.#failure = undefined;
       this.#probeAtMs = performance.now() + PROBE_MS;

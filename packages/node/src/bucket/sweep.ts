@@ -11,15 +11,17 @@ const DELETIONS_IN_FLIGHT = 8;
 export interface BucketSweepParts {
   /** Those of the chunks that no shard knows, or ever will: see OrphanSearch.among. Throws in doubt. */
   readonly orphansAmong: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
-  /** How often the cluster was recovered. */
-  readonly incarnation: () => number;
+  /** The mark of this incarnation of the cluster. */
+  readonly mark: () => string;
 }
 
-type SweptBucket = Pick<ChunkBucket, 'list' | 'remove' | 'lastIncarnation'>;
+type SweptBucket = Pick<ChunkBucket, 'list' | 'remove' | 'marksBesides'>;
 
 /**
  * An object goes only when its chunk was an orphan in two sweeps in a row. Whether stubs name it is never asked, so no race with
  * a peer that archives, repairs or returns can lose data. The time between two sweeps is the time in which a deletion can be undone.
+ *
+ * After a recovery, neither side knows what the other needs. So nothing goes while the bucket has the mark of another incarnation.
  */
 export class BucketSweep {
   readonly #parts: BucketSweepParts;
@@ -33,15 +35,13 @@ export class BucketSweep {
   async run(bucket: SweptBucket): Promise<number> {
     const [before, suspects] = [this.#suspects, new Set<ChunkId>()];
     this.#suspects = new Set();
-    if ((await bucket.lastIncarnation()) > this.#parts.incarnation())
-      throw new HoldfastError(
-        'CONFLICT',
-        'the cluster was recovered without these hosts, and the bucket is not theirs any more',
-      );
+    await this.#refuseShared(bucket);
     let deleted = 0;
     for await (const batch of batchesOf(bucket)) {
       const orphans = await this.#parts.orphansAmong(batch);
       const due = orphans.filter((chunk) => before.has(chunk));
+      // A sweep of a large bucket takes hours.
+      if (due.length > 0) await this.#refuseShared(bucket);
       await mapInParallel(due, DELETIONS_IN_FLIGHT, (chunk) => bucket.remove(chunk));
       deleted += due.length;
       for (const chunk of orphans)
@@ -49,6 +49,14 @@ export class BucketSweep {
     }
     this.#suspects = suspects;
     return deleted;
+  }
+
+  async #refuseShared(bucket: SweptBucket): Promise<void> {
+    if ((await bucket.marksBesides(this.#parts.mark())).length === 0) return;
+    throw new HoldfastError(
+      'CONFLICT',
+      "hosts on the other side of a recovery may need objects of the bucket, so none is deleted; see 'holdfast bucket claim --help'",
+    );
   }
 }
 

@@ -29,6 +29,15 @@ export function addBucket(api: Api, { bucket }: { readonly bucket: BucketSetting
   api.post('/v1/bucket', { schema: set, config }, async ({ body }) => ({
     bucket: await bucket.set(body),
   }));
+  const claim = {
+    ...about,
+    summary: 'After a recovery, give up the objects that only the lost hosts know',
+    response: answers(NOTHING),
+  };
+  api.post('/v1/bucket/claim', { schema: claim, config }, async () => {
+    await bucket.claim();
+    return {};
+  });
   const remove = {
     ...about,
     summary: 'Remove the bucket, if no data lies only there',

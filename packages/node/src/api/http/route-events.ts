@@ -143,6 +143,7 @@ const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
     kind: 'bucket.set',
     did: `set the bucket to ${answer.bucket.place}`,
   }),
+  'POST /v1/bucket/claim': () => ({ kind: 'bucket.claimed', did: 'claimed the bucket' }),
   'DELETE /v1/bucket': () => ({ kind: 'bucket.removed', did: 'removed the bucket' }),
   'POST /v1/webhook': ({ answer }: Call<{ origin: string }>) => ({
     kind: 'webhook.set',
