@@ -192,13 +192,16 @@ export class AddedDisk implements Disk {
   }
 }
 
-/** Writes a byte through to the disk. A refusal for lack of space is an answer too. */
+/** ENOKEY, for which Node has no name. */
+const NO_KEY_ERRNO = -126;
+
+/** Writes a byte through to the disk. A refusal for lack of space is an answer too, and so is that of a disk which is still locked. */
 async function flushProbe(disk: string): Promise<void> {
   try {
     await using file = await open(join(segmentsPath(disk), 'probe'), 'w', 0o600);
     await file.write('.');
     await file.datasync();
   } catch (error) {
-    if (!isNoSpace(error)) throw error;
+    if (!isNoSpace(error) && (error as NodeJS.ErrnoException).errno !== NO_KEY_ERRNO) throw error;
   }
 }
