@@ -131,8 +131,8 @@ groups:
         expr: holdfast_chunks_disk_failed == 1
         labels: { severity: critical }
         annotations:
-          summary: "the disk of {{ $labels.instance }} failed; its data is copied to other peers"
-          description: when 'holdfast status' shows no moving partitions, replace the disk and join again
+          summary: "a disk of {{ $labels.instance }} has failed, hangs or is missing; its copies are made again"
+          description: "'holdfast status' names the disk, and says what to do"
       - alert: HoldfastDiskCorrupts
         expr: increase(holdfast_chunks_corrupt_total[1h]) > 0
         labels: { severity: warning }

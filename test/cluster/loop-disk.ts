@@ -5,6 +5,11 @@ import { fileURLToPath } from 'node:url';
 
 const CUT = fileURLToPath(new URL('../lab/power-cut.pl', import.meta.url));
 
+/** What was not flushed to an ext4 file system is lost, and all fails until it is mounted again. */
+export function cutPower(mountPoint: string): void {
+  execFileSync('perl', [CUT, mountPoint]);
+}
+
 /** It is mounted at `path` from the start, and its image lies beside that. */
 export class LoopDisk {
   readonly path: string;
@@ -36,9 +41,10 @@ export class LoopDisk {
     spawnSync('umount', ['-l', this.path]);
   }
 
-  /** What was not flushed is lost, and all fails until it is mounted again. */
-  cutPower(): void {
-    execFileSync('perl', [CUT, this.path]);
+  /** Flushes it, unless its power was cut. It must not be in use. */
+  remount(): void {
+    execFileSync('umount', [this.path]);
+    this.mount();
   }
 
   /** Writes wait until {@link thaw}. */

@@ -18,6 +18,7 @@ import { initCluster, joinCluster } from '../../packages/node/src/index.ts';
 import { eventually } from '../../packages/node/src/testing/peers.ts';
 import { facts } from '../../packages/registry/src/testing/registry-bench.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { writeAddedDisks } from './added-disks.ts';
 import { writeHostState } from './host-state.ts';
 import { writePeerNotes } from './peer-notes.ts';
 import { readSamples } from './read-samples.ts';
@@ -85,7 +86,7 @@ async function useCluster(root: string): Promise<void> {
   await makeFile(fileSystem, top, 'later', 'after the snapshot');
   await client.volumes.clone('clone', 'files@first', { consistency: 'close-to-open' });
   await client.volumes.create('block', { type: 'block', quotaBytes: 2 ** 24 });
-  await client.volumes.create('removed', {});
+  await client.volumes.create('removed', { class: 'hdd' });
   await client.volumes.remove('removed', { force: true });
   await client.volumes.attach('files', 'sample');
   await client.close();
@@ -168,6 +169,7 @@ async function writeArchive(scratch: string): Promise<string> {
   }
   await writeHostState(root);
   await writePeerNotes(root);
+  await writeAddedDisks(root);
   await writeTransfers(root, join(scratch, 'state'));
   // Logs and segments are mostly zeros.
   execFileSync('cp', ['-a', '--sparse=always', root, packed]);

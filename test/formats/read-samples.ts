@@ -14,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { eventually } from '../../packages/node/src/testing/peers.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { readAddedDisks } from './added-disks.ts';
 import { readHostState } from './host-state.ts';
 import { readPeerNotes } from './peer-notes.ts';
 import { CALLER, command, startSamplePeer } from './samples.ts';
@@ -34,7 +35,7 @@ export async function readSamples(archive: string): Promise<SampleContents> {
   try {
     execFileSync('tar', ['-C', root, '--no-same-owner', '-xzf', archive]);
     const entries = await replayShards(root);
-    const host = [...(await readHostState(root)), ...(await readPeerNotes(root))];
+    const host = [...(await readHostState(root)), ...(await readPeerNotes(root)), ...(await readAddedDisks(root))];
     const port = await freePorts();
     const peer = await startSamplePeer(root, port);
     try {

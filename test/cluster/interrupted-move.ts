@@ -1,0 +1,40 @@
+/**
+ * Runs the mover of a data directory, and dies after its n-th step: a write, a flush, an entry in an index, or the removal
+ * of a segment. It exits with 0 if there are fewer. The disks that are named last lose their power at that moment.
+ * usage: interrupted-move.ts DIRECTORY SECOND N [MOUNTPOINT...]
+ */
+import { open } from 'node:fs/promises';
+import { ChunkIndex } from '../../packages/chunk-store/src/chunk-index.ts';
+import { SegmentFiles } from '../../packages/chunk-store/src/segment-files.ts';
+import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench.ts';
+import { cutPower } from './loop-disk.ts';
+
+const [directory = '', second, last, ...mountPoints] = process.argv.slice(2);
+const set = await openTestDisks(directory, {
+  nowMs: () => Number(second) * 1000,
+  segmentBytes: 110_000,
+  probes: {},
+});
+let steps = 0;
+
+function countCalls(methods: object, ...names: readonly string[]): void {
+  for (const name of names) {
+    const method = Reflect.get(methods, name) as (...args: unknown[]) => Promise<unknown>;
+    Reflect.set(methods, name, async function (this: unknown, ...args: unknown[]) {
+      const result = await method.apply(this, args);
+      if (++steps < Number(last)) return result;
+      for (const path of mountPoints) cutPower(path);
+      return process.kill(process.pid, 'SIGKILL');
+    });
+  }
+}
+
+const anyFile = await open(import.meta.filename);
+countCalls(Object.getPrototypeOf(anyFile), 'sync', 'datasync');
+countCalls(SegmentFiles.prototype, 'write', 'remove');
+countCalls(ChunkIndex.prototype, 'enter', 'write');
+await anyFile.close();
+// The first round finds the work, and the second does it.
+for (let round = 0; round < 2; round++) await set.mover.round();
+for (const { store } of set.disks.members) while (await store.compact());
+process.exit(0);
