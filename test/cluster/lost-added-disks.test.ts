@@ -126,7 +126,7 @@ describe('a host that loses one of its disks under load', () => {
     await untilAllCopies();
   });
 
-  it('goes on when others fill its HDD', async () => {
+  it('goes on when others fill its HDD, which can still be drained', async () => {
     const filler = join(disks.hdd.path, 'filler');
     await underLoad(async () => {
       spawnSync('fallocate', ['-l', '1G', filler]);
@@ -136,7 +136,7 @@ describe('a host that loses one of its disks under load', () => {
     });
     await underLoad(async () => {});
     await expectLoss(disks.hdd, 'full');
-    rmSync(filler);
+    expect(await peer.holdfast('disk', 'drain', disks.hdd.path)).toContain('can be unmounted');
   });
 
   it('has every synced file in the end', async () => {

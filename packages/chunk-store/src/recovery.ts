@@ -168,7 +168,8 @@ function stateAfter(
   if (kind === 'chunk') {
     // The number of copies may have been changed since it was written.
     if (place?.segment === segment && place.offset === offset) return { chunk, place };
-    return { chunk, place: { segment, offset, copies, ...formOf(head) } };
+    const notes = known('notes', place?.notes);
+    return { chunk, place: { segment, offset, copies, ...formOf(head), ...notes } };
   }
   return { chunk, marker: markerOf({ ...head, kind }, segment, before) };
 }

@@ -554,7 +554,8 @@ export class ChunkStore {
   /** What is durable and could not be entered comes first; and nothing, when the disk is full. */
   async #ready(): Promise<void> {
     await this.#parts.index.settle();
-    await this.#freeSpace.checkFloor();
+    // The floor is for the index, which an added disk does not have. A full one can so be emptied.
+    if (this.#parts.options.added === undefined) await this.#freeSpace.checkFloor();
   }
 
   async #durable(batch: readonly Appended[]): Promise<void> {
