@@ -1,5 +1,5 @@
 // @module-tag long
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -93,11 +93,11 @@ describe.each(['is killed', 'loses its power'])('a peer that %s', (how) => {
     await prepare({ set: before, added, clock });
     await before.close();
     const cut = how === 'is killed' ? [] : disks;
-    for (const disk of cut) disk.remount();
+    for (const { path } of cut) execFileSync('sync', ['-f', path]);
     const args = [MOVE, home, String(second), String(step), ...cut.map(({ path }) => path)];
     const { signal, status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     expect(signal ?? status, stderr).toBeOneOf(['SIGKILL', 0]);
-    for (const disk of cut) disk.remount();
+    if (signal !== null) for (const disk of cut) disk.remount();
     clock.second = second;
     const set = await openTestDisks(home, options);
     try {

@@ -1,6 +1,6 @@
 /** A disk for tests: ext4 on a loop device, which can hang and lose its power. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, renameSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const CUT = fileURLToPath(new URL('../lab/power-cut.pl', import.meta.url));
@@ -41,9 +41,15 @@ export class LoopDisk {
     spawnSync('umount', ['-l', this.path]);
   }
 
-  /** Flushes it, unless its power was cut. It must not be in use. */
+  /**
+   * Mounts what has reached the image, as after a boot. It takes a copy: a mount namespace that was made meanwhile
+   * keeps the old file system alive, and the same image would give that one again.
+   */
   remount(): void {
-    execFileSync('umount', [this.path]);
+    const image = `${this.path}.image`;
+    execFileSync('umount', ['-l', this.path]);
+    execFileSync('cp', ['--sparse=always', image, `${image}.new`]);
+    renameSync(`${image}.new`, image);
     this.mount();
   }
 
