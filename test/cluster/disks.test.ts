@@ -50,6 +50,9 @@ describe('a host with several disks', () => {
       'mount the new disk first',
     );
     expect(readdirSync(empty)).toEqual([]);
+    await expect(peer.holdfast('disk', 'add', '/dev/shm', '--class', 'ssd')).rejects.toThrow(
+      'lies in memory',
+    );
   });
 
   it('takes a disk while it runs, and moves the data of a drained one there', async () => {
@@ -91,13 +94,15 @@ describe('a host with several disks', () => {
 
   it('starts without a disk, names it, and uses it again when it is mounted', async () => {
     peer.startNode();
-    await peer.ready();
+    // It is not ready if it has had something to store, since no other disk takes data.
+    await until('an answer', () => peer.status().then(Boolean, () => false));
     await untilReason('disk.missing');
     const { stdout } = await holdfast(['--data', peer.dataDirectory, 'fsck']);
     expect(stdout).toContain('may have what is missing');
     expect(readdirSync(disk.path)).toEqual([]);
     disk.mount();
     await untilReason('disk.missing', false);
+    await peer.ready();
     await peer.startMount();
     expect(readFileSync(file).equals(DATA)).toBe(true);
   });

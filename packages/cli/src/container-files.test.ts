@@ -54,6 +54,7 @@ it.each([
   'volume export photos -o OWN/new --format tar',
   'volume export photos -o /dev/no-such-tape --format tar',
   'volume send photos -o OWN/new',
+  'disk add OWN --class hdd',
   'init --data OWN/new',
   'join HFTKN-1-x --peer 127.0.0.1:1 --data OWN/new',
 ])('refuses to write into the container: %s', async (line) => {

@@ -9,6 +9,7 @@ import {
   HoldfastError,
   isDiskOut,
 } from '@holdfast/protocol';
+import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import { type Command, Option } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
 import { diskLines, disksOf } from '../disk-lines.ts';
@@ -39,8 +40,10 @@ export function addDisk(program: Command): void {
     .action(async (path: string, options: AddOptions, command: Command) => {
       const { admin, output, dataDirectory } = contextOf(command);
       const isHere = command.optsWithGlobals<{ host?: string }>().host === undefined;
-      if (isHere) await encryptDisk(resolve(path), dataDirectory, options);
-      else if ((options.keyFile ?? options.keyCommand) !== undefined)
+      if (isHere) {
+        await refuseContainerPath(resolve(path), 'see docs/how-to/disks.md for where to mount it');
+        await encryptDisk(resolve(path), dataDirectory, options);
+      } else if ((options.keyFile ?? options.keyCommand) !== undefined)
         throw new HoldfastError(
           'BAD_REQUEST',
           'a key is given on the host that has the disk; leave out --host',

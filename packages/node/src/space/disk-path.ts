@@ -2,8 +2,16 @@
 import { realpath, stat, statfs } from 'node:fs/promises';
 import { type DiskReport, HoldfastError, isDiskOut } from '@holdfast/protocol';
 
-/** statfs(2): FUSE_SUPER_MAGIC. */
-const FUSE = 0x65735546;
+/** What is no disk, by the type that statfs(2) gives. */
+const NO_DISKS: ReadonlyMap<number, string> = new Map([
+  [0x65735546, 'a FUSE mount'],
+  [0x01021994, 'memory'],
+  [0x858458f6, 'memory'],
+  [0x794c7630, "an overlay, such as a container's own files"],
+]);
+
+const WHERE_TO_MOUNT =
+  "Holdfast's container sees the host's mounts below /mnt, and its plugin sees /run/holdfast/mnt/NAME as /mnt/NAME";
 
 /**
  * The path without symbolic links, or that of the listed disk which it names. Throws NOT_FOUND, BAD_REQUEST, and CONFLICT if
@@ -13,7 +21,7 @@ export async function pathForDisk(given: string, disks: readonly DiskReport[]): 
   const path = await realpath(given).catch((cause: NodeJS.ErrnoException) => {
     throw new HoldfastError(
       'NOT_FOUND',
-      `the peer cannot see ${given} (${cause.code}); mount the disk there. If Holdfast runs in a container, mount it below /mnt`,
+      `the peer cannot see ${given} (${cause.code}); mount the disk there. ${WHERE_TO_MOUNT}`,
       { cause },
     );
   });
@@ -24,8 +32,6 @@ export async function pathForDisk(given: string, disks: readonly DiskReport[]): 
       `${given} is not a directory; make a file system on the disk, mount it, and name its mount point`,
     );
   }
-  if ((await statfs(path)).type === FUSE)
-    throw new HoldfastError('BAD_REQUEST', `${given} lies in a FUSE mount; name a local disk`);
   for (const disk of disks) {
     if (disk.path === path) return path;
     if (isDiskOut(disk)) continue;
@@ -37,7 +43,12 @@ export async function pathForDisk(given: string, disks: readonly DiskReport[]): 
       `${given} is on the same file system as ${disk.path}, which is in use already; mount the new disk first`,
     );
   }
-  return path;
+  const place = NO_DISKS.get((await statfs(path)).type);
+  if (place === undefined) return path;
+  throw new HoldfastError(
+    'BAD_REQUEST',
+    `${given} lies in ${place}; mount a local disk there. ${WHERE_TO_MOUNT}`,
+  );
 }
 
 /** The listed disk that a path names, also through symbolic links; or else the path itself. */
