@@ -94,7 +94,9 @@ export class CopyPlaces {
       // The copy on the emptier disk stays, so that a disk that is back gets its share again.
       const order = this.targets(undefined, 0);
       const rank = (disk: OpenDisk) => (order.includes(disk) ? order.indexOf(disk) : order.length);
-      const disks = holders().sort((a, b) => rank(a) - rank(b));
+      // But bytes win over a stub, whose bucket may have been given up while its disk was out.
+      const stubs = ({ store }: OpenDisk) => Number(store.entry(chunk)?.isStub === true);
+      const disks = holders().sort((a, b) => stubs(a) - stubs(b) || rank(a) - rank(b));
       for (const kept of disks) {
         const [found] = await kept.run((store) => store.check.of([chunk], true));
         if (found?.condition !== 'good') continue;

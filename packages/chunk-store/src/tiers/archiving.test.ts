@@ -113,6 +113,15 @@ describe('a stub', () => {
     await expectBack(samples);
   });
 
+  it('gives way to the bytes of its chunk on another disk', async () => {
+    const samples = await archived(1);
+    const { chunk, bytes } = samples[0]!;
+    await bench.add('smaller', 'ssd', 2 ** 22);
+    await bench.set.disks.all[1]!.store!.write(chunk, bytes);
+    await bench.set.mover.round();
+    await bench.checkHolds(samples);
+  });
+
   it('moves with a drain, and does not replace a sound copy when repair brings it', async () => {
     const samples = await archived(3);
     const other = await bench.add('other', 'hdd');
