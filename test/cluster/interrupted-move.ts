@@ -1,17 +1,21 @@
 /**
  * Runs the mover of a data directory, and dies after its n-th step: a write, a flush, an entry in an index, or the removal
  * of a segment. It exits with 0 if there are fewer. The disks that are named last lose their power at that moment.
- * usage: interrupted-move.ts DIRECTORY SECOND N [MOUNTPOINT...]
+ * KIND is a name of test/cluster/move-kinds.ts.
+ * usage: interrupted-move.ts DIRECTORY KIND N [MOUNTPOINT...]
  */
 import { open } from 'node:fs/promises';
 import { ChunkIndex } from '../../packages/chunk-store/src/chunk-index.ts';
 import { SegmentFiles } from '../../packages/chunk-store/src/segment-files.ts';
 import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench.ts';
 import { cutPower } from './loop-disk.ts';
+import { KINDS, move } from './move-kinds.ts';
 
-const [directory = '', second, last, ...mountPoints] = process.argv.slice(2);
+const [directory = '', name = '', last, ...mountPoints] = process.argv.slice(2);
+const kind = KINDS[name];
+if (kind === undefined) throw new Error(`there is no move '${name}'`);
 const set = await openTestDisks(directory, {
-  nowMs: () => Number(second) * 1000,
+  nowMs: () => kind.second * 1000,
   segmentBytes: 110_000,
   probes: {},
 });
@@ -34,7 +38,6 @@ countCalls(Object.getPrototypeOf(anyFile), 'sync', 'datasync');
 countCalls(SegmentFiles.prototype, 'write', 'remove');
 countCalls(ChunkIndex.prototype, 'enter', 'write');
 await anyFile.close();
-// The first round finds the work, and the second does it.
-for (let round = 0; round < 2; round++) await set.mover.round();
+await move(set, kind);
 for (const { store } of set.disks.members) while (await store.compact());
 process.exit(0);

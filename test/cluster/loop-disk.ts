@@ -41,6 +41,11 @@ export class LoopDisk {
     spawnSync('umount', ['-l', this.path]);
   }
 
+  /** See {@link cutPower}. */
+  cutPower(): void {
+    cutPower(this.path);
+  }
+
   /**
    * Mounts what has reached the image, as after a boot. It takes a copy: a mount namespace that was made meanwhile
    * keeps the old file system alive, and the same image would give that one again.
