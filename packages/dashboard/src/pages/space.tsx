@@ -231,7 +231,7 @@ function Volumes({ volumes }: Pick<Space, 'volumes'>) {
     },
     figure('Files', ({ parts }) => parts.files, 'md'),
     figure('Snapshots', ({ parts }) => parts.snapshots, 'md'),
-    figure('On all disks', ({ totalBytes }) => totalBytes),
+    figure('All copies, uncompressed', ({ totalBytes }) => totalBytes),
   ];
   return (
     <Panel title="By volume" isFlush>
@@ -240,7 +240,7 @@ function Volumes({ volumes }: Pick<Space, 'volumes'>) {
         rows={volumes}
         columns={columns}
         keyOf={({ number }) => number}
-        sortedBy="On all disks"
+        sortedBy="All copies, uncompressed"
         empty={<Empty icon={Database} title="No volumes yet" />}
       />
     </Panel>

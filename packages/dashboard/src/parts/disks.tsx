@@ -19,7 +19,8 @@ const TONES = {
 } as const;
 
 function figure(title: string, of: (disk: Row) => number): TableColumn<Row> {
-  return { title, from: 'md', isNumber: true, sortBy: of, cell: (disk) => bytesText(of(disk)) };
+  const cell = (disk: Row) => (disk.totalBytes === 0 ? '–' : bytesText(of(disk)));
+  return { title, from: 'md', isNumber: true, sortBy: of, cell };
 }
 
 const COLUMNS: TableColumn<Row>[] = [
