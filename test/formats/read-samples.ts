@@ -35,7 +35,11 @@ export async function readSamples(archive: string): Promise<SampleContents> {
   try {
     execFileSync('tar', ['-C', root, '--no-same-owner', '-xzf', archive]);
     const entries = await replayShards(root);
-    const host = [...(await readHostState(root)), ...(await readPeerNotes(root)), ...(await readAddedDisks(root))];
+    const host = [
+      ...(await readHostState(root)),
+      ...(await readPeerNotes(root)),
+      ...(await readAddedDisks(root)),
+    ];
     const port = await freePorts();
     const peer = await startSamplePeer(root, port);
     try {
