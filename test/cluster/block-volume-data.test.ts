@@ -7,6 +7,8 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { canGrowMounted } from '../../packages/attachment/src/image/grow.ts';
 import { listDirectory } from '../../packages/dashboard-server/src/snapshot-files.ts';
+import { hostMounts } from '../../packages/host/src/mounts/host-mounts.ts';
+import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
 import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { AttachingHost } from './attaching-host.ts';
@@ -250,6 +252,29 @@ describe('a block volume', () => {
     await into('imported', '64M');
     expect(await textIn('imported', 'link')).toBe('exported');
     await until('the end of its loop devices', async () => (await host.leftovers()).length === 0);
+  });
+
+  it('takes over the files of a local Docker volume', LONG, async () => {
+    await fs.mkdir(scratch('local/folder'), { recursive: true });
+    await fs.writeFile(scratch('local/folder/file'), 'local');
+    await fs.chown(scratch('local'), 999, 999);
+    const client = await connectToCluster(host.peer.dataDirectory);
+    onTestFinished(() => client.close());
+    const policy = { type: 'block', quotaBytes: 64 * MIB } as const;
+    await takeOverVolume(
+      client,
+      { name: 'taken', localVolume: 'old', policy },
+      {
+        localVolume: async () => scratch('local'),
+        mounts: hostMounts(host.peer.dataDirectory),
+        report: () => {},
+        signal: new AbortController().signal,
+      },
+    );
+    await using volume = await mounted('taken', other);
+    expect(await fs.statfs(volume.folder)).toMatchObject({ type: 0xef53 });
+    expect(await fs.stat(volume.folder)).toMatchObject({ uid: 999 });
+    expect(await fs.readFile(join(volume.folder, 'folder/file'), 'utf8')).toBe('local');
   });
 
   it(

@@ -28,6 +28,7 @@ interface ExportCommandOptions {
   readonly output?: string;
   readonly offline?: readonly string[];
   readonly keepDamaged?: boolean;
+  readonly type?: string;
   readonly sparse: boolean;
   readonly format?: ArchiveFormat;
 }
@@ -66,6 +67,12 @@ function addExport(volume: Command): void {
     .option('--no-sparse', 'write holes as zeros; needed for the tar of BusyBox and Alpine')
     .option('--offline <directory...>', 'read the data directories of stopped peers')
     .option('--keep-damaged', 'with --offline: include damaged files, with zeros for what is lost')
+    .addOption(
+      policyOption(
+        'type',
+        'with --offline: block exports the files in the image of a block volume',
+      ),
+    )
     .addHelpText('after', ABOUT_OFFLINE)
     .action(async (name: string | undefined, options: ExportCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
@@ -74,6 +81,7 @@ function addExport(volume: Command): void {
       if (options.output === undefined)
         command.error("required option '-o, --output <file>' not specified");
       if (options.keepDamaged) command.error("option '--keep-damaged' needs '--offline'");
+      if (options.type !== undefined) command.error("option '--type' needs '--offline'");
       const request = await exportRequest(name, options.output, options);
       const { exportVolume } = await import('@holdfast/volume-jobs/archive-volume');
       const counts = await transfer(dataDirectory, output, (client, report) =>
@@ -124,7 +132,8 @@ async function runOffline(
     const { output: file = STANDARD_STREAM, keepDamaged: keepsDamaged = false } = options;
     const defaults = file === STANDARD_STREAM ? ({ format: 'tar' } as const) : {};
     const request = await exportRequest(name, file, { ...defaults, ...options });
-    const result = await exportFromDirectories(reading, { ...request, keepsDamaged }, report);
+    const how = { keepsDamaged, isBlock: options.type === 'block' };
+    const result = await exportFromDirectories(reading, { ...request, ...how }, report);
     const losses = lossesOf(result);
     printExport(output, request, result.counts, losses);
     if (losses.lines.length > 0) process.exitCode = EXIT.failure;

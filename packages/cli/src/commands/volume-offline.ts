@@ -137,6 +137,10 @@ export function exportFromDirectories(
       report,
     );
     if (cluster.bucketFailure !== undefined) problems.push(cluster.bucketFailure);
+    if (result.mayBeImage)
+      reading.output.progress(
+        "the archive has only the file 'image'; if this is a block volume, --type block exports the files in it",
+      );
     if (result.wasBeingFilled)
       problems.push('an import, a restore or a receive had not finished filling the volume');
     return { ...result, problems };

@@ -33,8 +33,33 @@ export async function checkVolumes(
   });
   if (!isComplete)
     throw new HoldfastError('UNREACHABLE', 'the peer stopped during the check; run it again');
-  const damaged = volumes.filter(({ damagedFiles }) => damagedFiles.length > 0);
-  return reportOf(volumes, await searchBackups(context, damaged), request.readData);
+  const named: CheckedVolume[] = [];
+  for (const volume of volumes) named.push(await withFilesOfImage(context, volume));
+  const damaged = named.filter(({ damagedFiles }) => damagedFiles.length > 0);
+  return reportOf(named, await searchBackups(context, damaged), request.readData);
+}
+
+/** Never throws: without its files, the image itself is reported. */
+async function withFilesOfImage(
+  { dataDirectory, output }: CommandContext,
+  volume: CheckedVolume,
+): Promise<CheckedVolume> {
+  const { lostInImage, ...checked } = volume;
+  if (lostInImage === undefined) return volume;
+  output.progress(`looking for the damaged files in the image of ${volume.name}`);
+  const { damagedFilesIn } = await import('@holdfast/volume-jobs/block/damaged-image');
+  try {
+    const client = await connectToCluster(dataDirectory);
+    try {
+      const { signal } = new AbortController();
+      return { ...checked, damagedFiles: await damagedFilesIn(client, volume, signal) };
+    } finally {
+      await client.close();
+    }
+  } catch (error) {
+    output.progress(`warning: they cannot be named: ${describeFailure(error)}`);
+    return checked;
+  }
 }
 
 function progressText(progress: FsckProgress): string {

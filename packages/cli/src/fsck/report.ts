@@ -150,6 +150,11 @@ function fileLines(volume: ReportedVolume, file: ReportedFile, report: FsckRepor
   const snapshots = `${damagedSnapshots.length === 1 ? 'snapshot' : 'snapshots'} ${damagedSnapshots.join(', ')}`;
   const where =
     damagedSnapshots.length === 0 ? '' : `, ${isCurrent ? 'also' : 'only'} in ${snapshots}`;
+  const loss = `${bytesText(lostBytes)} of ${bytesText(size)} cannot be read${where}`;
+  if (file.isImage) {
+    const good = goodSnapshot && `    snapshot ${volume.name}@${goodSnapshot.name} is undamaged`;
+    return [`  the image of this block volume: ${loss}`, ...(good ? [good] : [])];
+  }
   const has = (other: OtherVersion): string => {
     const version = other.isSameVersion
       ? 'this version'
@@ -164,7 +169,7 @@ function fileLines(volume: ReportedVolume, file: ReportedFile, report: FsckRepor
   if (backup === undefined && lastBackup !== undefined && report.unsearchedRepositories.length > 0)
     sources.push(`backup ${lastBackup.id.slice(0, 8)} in ${lastBackup.repository} may have it`);
   return [
-    `  ${shown(path)}: ${bytesText(lostBytes)} of ${bytesText(size)} cannot be read${where}`,
+    `  ${shown(path)}: ${loss}`,
     ...(sources.length > 0 ? sources : ['no snapshot or backup has it']).map((one) => `    ${one}`),
   ];
 }
@@ -173,6 +178,7 @@ function conclusion({ result, readData, volumes }: FsckReport): string[] {
   const sum = (count: (volume: ReportedVolume) => number): number =>
     volumes.reduce((total, volume) => total + count(volume), 0);
   const files = sum(({ damagedFiles }) => damagedFiles.length);
+  const images = sum(({ damagedFiles }) => damagedFiles.filter(({ isImage }) => isImage).length);
   const silent = [...new Set(volumes.flatMap(({ silentPeers }) => silentPeers))];
   const lines = [
     result === 'ok' && 'Nothing is wrong.',
@@ -183,9 +189,12 @@ function conclusion({ result, readData, volumes }: FsckReport): string[] {
       "Not all volumes were checked; see 'holdfast status'.",
     sum(({ unrepairedCopies }) => unrepairedCopies) > 0 &&
       "Some copies could not be repaired; 'holdfast status' shows disks that are full or have failed.",
-    files > 0 &&
+    files > images &&
       silent.length === 0 &&
-      `${countText(files, 'file')} cannot be repaired. Replace or remove ${files === 1 ? 'it' : 'them'}: see docs/how-to/check.md.`,
+      `${countText(files - images, 'file')} cannot be repaired. Replace or remove ${files - images === 1 ? 'it' : 'them'}: see docs/how-to/check.md.`,
+    images > 0 &&
+      silent.length === 0 &&
+      "An image has lost bytes of which no file can be named: see 'Block volumes' in docs/how-to/check.md.",
     !readData && "The data itself was not read: 'holdfast fsck --read-data' does that.",
   ];
   return lines.filter((line) => line !== false);

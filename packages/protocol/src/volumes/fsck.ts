@@ -59,6 +59,15 @@ export interface DamagedFile extends FileVersion {
   readonly damagedSnapshots: readonly string[];
   /** The newest snapshot that has the file undamaged, often in an older version. */
   readonly goodSnapshot?: FileVersion & { readonly name: string };
+  /** It is the image of a block volume, and no file that a program would see. */
+  readonly isImage?: true;
+}
+
+/** What the image of a block volume has lost, in a snapshot or else as it is now. */
+export interface LostInImage {
+  readonly snapshot?: string;
+  /** In bytes, and in any order. */
+  readonly ranges: readonly { readonly offset: number; readonly length: number }[];
 }
 
 /** What the check of one volume found. */
@@ -68,6 +77,8 @@ export interface CheckedVolume extends Readonly<CheckedChunks> {
   /** Its metadata went with the hosts that a recovery left behind, so nothing was checked. */
   readonly isLost?: true;
   readonly damagedFiles: readonly DamagedFile[];
+  /** For a damaged block volume: its current state and all its snapshots, newest first. */
+  readonly lostInImage?: readonly LostInImage[];
   /** Names of peers that did not answer, and may have copies, also of the damaged files. */
   readonly silentPeers: readonly string[];
   /** Why its archived data was not checked. */

@@ -1,11 +1,14 @@
 /** Finds the files that show lost bytes, and the snapshots that still have them. */
 import {
   type Attributes,
+  type CheckedVolume,
   type DamagedFile,
   type Extent,
   type FileVersion,
+  IMAGE_NAME,
   type InodeNumber,
   LIMITS,
+  type LostInImage,
   type Snapshot,
   type ViewAnswers,
 } from '@holdfast/protocol';
@@ -28,8 +31,11 @@ interface Version {
 
 interface Damage {
   readonly attributes: Attributes;
-  readonly lostBytes: number;
+  readonly ranges: LostInImage['ranges'];
 }
+
+/** What a volume and its snapshots have lost. */
+export type VolumeDamage = Pick<CheckedVolume, 'damagedFiles' | 'lostInImage'>;
 
 type Found = DamagedFile & { readonly ino: InodeNumber };
 
@@ -42,10 +48,11 @@ export async function damagedFiles(
   volume: QueryVersion,
   origins: readonly QueryVersion[],
   lost: LostBlocks,
-): Promise<DamagedFile[]> {
+  { isBlock }: { readonly isBlock: boolean },
+): Promise<VolumeDamage> {
   const candidates: Candidates = new Map();
   for (const query of [volume, ...origins]) await addCandidates(query, lost, candidates);
-  if (candidates.size === 0) return [];
+  if (candidates.size === 0) return { damagedFiles: [] };
   const versions: Version[] = [
     { query: volume, damaged: await damageIn(volume, candidates, lost) },
   ];
@@ -55,13 +62,21 @@ export async function damagedFiles(
   }
   const files = await named(versions);
   const good = await goodSnapshots(files, versions);
-  return files
+  const sorted = files
     .map((found): DamagedFile => {
       const { ino: _, ...file } = found;
       const goodSnapshot = good.get(found);
       return goodSnapshot === undefined ? file : { ...file, goodSnapshot };
     })
     .sort((a, b) => Number(a.path > b.path) - Number(a.path < b.path));
+  if (!isBlock || sorted.length === 0) return { damagedFiles: sorted };
+  const lostInImage: LostInImage[] = [];
+  for (const { snapshot, query, damaged } of versions) {
+    const image = await fileAt(query, IMAGE_NAME);
+    const ranges = (image && damaged.get(image.ino)?.ranges) ?? [];
+    lostInImage.push({ ...(snapshot !== undefined && { snapshot }), ranges });
+  }
+  return { damagedFiles: sorted.map((file) => ({ ...file, isImage: true })), lostInImage };
 }
 
 async function addCandidates(
@@ -97,26 +112,28 @@ async function damageIn(
 ): Promise<Map<InodeNumber, Damage>> {
   const damaged = new Map<InodeNumber, Damage>();
   await inParallel([...candidates], async ([ino, ranges]) => {
-    let lostBytes = 0;
+    const lostRanges: Damage['ranges'][number][] = [];
     for (const [offset, length] of ranges) {
       const found = await unlessGone(query({ view: 'extents', ino, offset, length }));
       if (found === undefined || found.attributes.nlink === 0) return;
-      for (const extent of found.extents) lostBytes += lostBytesOf(extent, lost);
-      if (lostBytes > 0) damaged.set(ino, { attributes: found.attributes, lostBytes });
+      for (const extent of found.extents) lostRanges.push(...lostRangesOf(extent, lost));
+      if (lostRanges.length > 0)
+        damaged.set(ino, { attributes: found.attributes, ranges: lostRanges });
     }
   });
   return damaged;
 }
 
-function lostBytesOf({ source, length }: Extent, lost: LostBlocks): number {
-  if (source.kind !== 'chunk') return 0;
-  let bytes = 0;
+function* lostRangesOf(
+  { source, offset, length }: Extent,
+  lost: LostBlocks,
+): Generator<Damage['ranges'][number]> {
+  if (source.kind !== 'chunk') return;
   for (const block of lost.get(source.chunk) ?? []) {
     const from = Math.max(source.chunkOffset, block * LIMITS.checksumBlockBytes);
     const to = Math.min(source.chunkOffset + length, (block + 1) * LIMITS.checksumBlockBytes);
-    bytes += Math.max(0, to - from);
+    if (to > from) yield { offset: offset + from - source.chunkOffset, length: to - from };
   }
-  return bytes;
 }
 
 /** Names each damaged file as the newest version in which it is damaged does. */
@@ -129,7 +146,8 @@ async function named(versions: readonly Version[]): Promise<Found[]> {
       query,
       fresh.map(({ attributes }) => attributes),
     );
-    for (const { attributes, lostBytes } of fresh) {
+    for (const { attributes, ranges } of fresh) {
+      const lostBytes = ranges.reduce((sum, { length }) => sum + length, 0);
       const { ino } = attributes;
       if (!paths.has(ino) && (await linkedFile(query, ino)) === undefined) continue;
       seen.add(ino);

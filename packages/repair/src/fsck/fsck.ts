@@ -5,7 +5,6 @@ import {
   type ChunkId,
   type ClusterMap,
   codeOf,
-  type DamagedFile,
   type FsckProgress,
   type FsckRequest,
   HoldfastError,
@@ -24,7 +23,7 @@ import {
   noFindings,
   type SizedChunk,
 } from './chunk-checker.ts';
-import { damagedFiles } from './damaged-files.ts';
+import { damagedFiles, type VolumeDamage } from './damaged-files.ts';
 import type { QueryVersion } from './paths.ts';
 
 /** Bytes of chunks that a peer is asked to read or fetch in one call, and to look up in one. */
@@ -126,22 +125,22 @@ class FsckRun {
   async check(volume: VolumeRecord): Promise<CheckedVolume | undefined> {
     const { name, state, lastBackup } = volume;
     const lineage = this.#lineageOf(volume);
-    const result = (files: readonly DamagedFile[]): CheckedVolume => ({
+    const result = (damage: VolumeDamage = { damagedFiles: [] }): CheckedVolume => ({
       name,
       isTrashed: state === 'trashed',
       ...this.#totals(volume, lineage),
-      damagedFiles: files,
+      ...damage,
       ...(lastBackup !== undefined && { lastBackup }),
     });
-    if (volume.isLost) return { ...result([]), isLost: true };
+    if (volume.isLost) return { ...result(), isLost: true };
     try {
       return result(await this.#damagedFiles(volume, lineage));
     } catch (error) {
       this.#observer.signal.throwIfAborted();
       if (!(error instanceof HoldfastError)) throw error;
-      if (error.code !== 'ENOENT') return { ...result([]), failure: error.message };
+      if (error.code !== 'ENOENT') return { ...result(), failure: error.message };
       if (!hasContent((await allVolumes(this.#parts)).get(volume.number))) return undefined;
-      return { ...result([]), failure: `shard ${volume.shard} has no metadata of it` };
+      return { ...result(), failure: `shard ${volume.shard} has no metadata of it` };
     }
   }
 
@@ -177,7 +176,7 @@ class FsckRun {
   async #damagedFiles(
     volume: VolumeRecord,
     lineage: readonly VolumeRecord[],
-  ): Promise<DamagedFile[]> {
+  ): Promise<VolumeDamage> {
     const { wanted } = this.#scope;
     const place = { volume: volume.name, position: wanted.indexOf(volume) + 1 };
     const done = { bytes: 0, bytesExpected: 0 };
@@ -197,10 +196,12 @@ class FsckRun {
     const lost = new Map(
       lineage.flatMap(({ number }) => [...(this.#findings.get(number)?.lost ?? [])]),
     );
-    if (lost.size === 0) return [];
+    if (lost.size === 0) return { damagedFiles: [] };
     tell(true);
     const origins = lineage.slice(1).map((one) => this.#queryOf(one));
-    return damagedFiles(this.#queryOf(volume), origins, lost);
+    return damagedFiles(this.#queryOf(volume), origins, lost, {
+      isBlock: volume.policy.type === 'block',
+    });
   }
 
   async #checkChunks(volume: VolumeRecord, onChecked: (bytes: number) => void): Promise<void> {

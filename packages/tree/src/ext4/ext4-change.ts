@@ -1,7 +1,7 @@
 /** Tells which bytes of a file differ between two images of one file system. */
 import type { ByteRange } from '../entry.ts';
 import type { Ext4Image } from './ext4-image.ts';
-import { type Ext4Extent, overlapping } from './extents.ts';
+import { type Ext4Extent, merged, overlapping } from './extents.ts';
 import { BLOCK_BYTES, type Ext4Inode } from './format.ts';
 
 /**
@@ -56,15 +56,4 @@ function* notIn(
     }
     if (from < offset + length) yield { offset: from, length: offset + length - from };
   }
-}
-
-/** Sorts ranges, and joins those that touch. */
-export function merged(ranges: readonly ByteRange[]): ByteRange[] {
-  const result: { offset: number; length: number }[] = [];
-  for (const { offset, length } of ranges.toSorted((a, b) => a.offset - b.offset)) {
-    const last = result.at(-1);
-    if (last === undefined || last.offset + last.length < offset) result.push({ offset, length });
-    else last.length = Math.max(last.length, offset + length - last.offset);
-  }
-  return result;
 }

@@ -1,8 +1,8 @@
 /** Reads an image of ext4 that does not change, without mounting it. */
 import { LRUCache } from 'lru-cache';
-import type { Xattr } from '../entry.ts';
+import type { ByteRange, Xattr } from '../entry.ts';
 import type { SourceFile } from '../source.ts';
-import { type Ext4Extent, extentsOf, overlapping } from './extents.ts';
+import { type Ext4Extent, extentsOf, merged, overlapping } from './extents.ts';
 import {
   BLOCK_BYTES,
   damaged,
@@ -29,22 +29,36 @@ const SHORT_TARGET_BYTES = 60;
  */
 export class Ext4Image {
   readonly #file: Pick<SourceFile, 'read'>;
+  readonly #lost: readonly ByteRange[];
   readonly #blocks = new LRUCache<number, Promise<Buffer>>({ max: BLOCKS_MAX });
   /** Reads the newest content of each block that has it in the journal. */
   #journalled = new Map<number, () => Promise<Buffer>>();
   #superblock: Superblock;
 
-  /** Throws ENOTSUP for features that block volumes do not have. The caller closes `file`. */
-  static async open(file: Pick<SourceFile, 'read'>): Promise<Ext4Image> {
+  /**
+   * Throws ENOTSUP for features that block volumes do not have. The caller closes `file`. No record of the file system is taken from
+   * the ranges that are `lost`, whatever `file` gives for them.
+   */
+  static async open(
+    file: Pick<SourceFile, 'read'>,
+    lost: readonly ByteRange[] = [],
+  ): Promise<Ext4Image> {
     const first = Buffer.alloc(BLOCK_BYTES);
+    const sorted = merged(lost);
+    refuseLost(sorted, 0);
     await file.read(first, 0);
-    const image = new Ext4Image(file, decodeSuperblock(first));
+    const image = new Ext4Image(file, sorted, decodeSuperblock(first));
     await image.#replay();
     return image;
   }
 
-  private constructor(file: Pick<SourceFile, 'read'>, superblock: Superblock) {
+  private constructor(
+    file: Pick<SourceFile, 'read'>,
+    lost: readonly ByteRange[],
+    superblock: Superblock,
+  ) {
     this.#file = file;
+    this.#lost = lost;
     this.#superblock = superblock;
   }
 
@@ -55,7 +69,11 @@ export class Ext4Image {
     const read = async (index: number, isEscaped = false): Promise<Buffer> => {
       const [block, offset] = [Buffer.alloc(BLOCK_BYTES), index * BLOCK_BYTES];
       const [extent] = overlapping(extents, offset, offset + 1);
-      if (extent !== undefined) await this.#readStored(block, extent.at + offset - extent.offset);
+      if (extent !== undefined) {
+        const at = extent.at + offset - extent.offset;
+        refuseLost(this.#lost, at);
+        await this.#readStored(block, at);
+      }
       if (isEscaped) block.writeUInt32BE(JOURNAL_MAGIC);
       return block;
     };
@@ -110,6 +128,16 @@ export class Ext4Image {
     return extentsOf(inode, (block) => this.#block(block));
   }
 
+  /** How many bytes of a file lie in the ranges that are lost. */
+  async lostBytes(file: Ext4Inode): Promise<number> {
+    let bytes = 0;
+    for (const { at, length } of await this.extents(file)) {
+      for (const lost of overlapping(this.#lost, at, at + length))
+        bytes += Math.min(at + length, lost.offset + lost.length) - Math.max(at, lost.offset);
+    }
+    return bytes;
+  }
+
   /** The entries of a directory, in any order. */
   async *names(directory: Ext4Inode): AsyncGenerator<{ name: string; inode: number }> {
     for (const { at, length } of await this.extents(directory)) {
@@ -148,12 +176,19 @@ export class Ext4Image {
       throw damaged(`byte ${at + into.length} lies beyond its end`);
   }
 
-  #block(number: number): Promise<Buffer> {
+  async #block(number: number): Promise<Buffer> {
     const known = this.#blocks.get(number);
     if (known !== undefined) return known;
+    refuseLost(this.#lost, number * BLOCK_BYTES);
     const bytes = Buffer.alloc(BLOCK_BYTES);
     const block = this.read(bytes, number * BLOCK_BYTES).then(() => bytes);
     this.#blocks.set(number, block);
     return block;
   }
+}
+
+/** Throws CORRUPT unless the block at the byte `at` is whole. */
+function refuseLost(lost: readonly ByteRange[], at: number): void {
+  if (!overlapping(lost, at, at + BLOCK_BYTES).next().done)
+    throw damaged(`its records in block ${at / BLOCK_BYTES} are lost`);
 }

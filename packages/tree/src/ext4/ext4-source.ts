@@ -2,9 +2,9 @@
 import { HoldfastError, nameText } from '@holdfast/protocol';
 import { isSafeName, type Xattr } from '../entry.ts';
 import type { SearchableSource, SourceEntry, SourceFile } from '../source.ts';
-import { type Ext4Change, merged } from './ext4-change.ts';
+import type { Ext4Change } from './ext4-change.ts';
 import type { Ext4Image } from './ext4-image.ts';
-import { overlapping } from './extents.ts';
+import { merged, overlapping } from './extents.ts';
 import { damaged, type Ext4Inode } from './format.ts';
 
 const ROOT_INODE = 2;
@@ -93,6 +93,11 @@ export class Ext4Source implements SearchableSource {
       changedRanges: async () => this.#options.change?.of(inode),
       close: async () => {},
     };
+  }
+
+  /** How many bytes of a file lie in the ranges that the image has lost. */
+  async lostBytes(entry: SourceEntry): Promise<number> {
+    return this.#image.lostBytes(await this.#inodeOf(entry));
   }
 
   #inodeOf({ inode }: SourceEntry): Promise<Ext4Inode> {

@@ -1,4 +1,5 @@
 /** Finds where the bytes of an inode lie. */
+import type { ByteRange } from '../entry.ts';
 import { BLOCK_BYTES, damaged, type Ext4Inode, joined } from './format.ts';
 
 const EXTENT_MAGIC = 0xf30a;
@@ -94,4 +95,15 @@ export function* overlapping<Range extends { readonly offset: number; readonly l
   }
   for (let range = ranges[low]; range !== undefined && range.offset < end; range = ranges[++low])
     yield range;
+}
+
+/** Sorts ranges, and joins those that touch. */
+export function merged(ranges: readonly ByteRange[]): ByteRange[] {
+  const result: { offset: number; length: number }[] = [];
+  for (const { offset, length } of ranges.toSorted((a, b) => a.offset - b.offset)) {
+    const last = result.at(-1);
+    if (last === undefined || last.offset + last.length < offset) result.push({ offset, length });
+    else last.length = Math.max(last.length, offset + length - last.offset);
+  }
+  return result;
 }

@@ -96,6 +96,7 @@ async function search(
   for (const backup of backups.reverse()) {
     const at = timeText(backup.timeNs);
     const open = volume.damagedFiles.filter((file) => {
+      if (file.isImage) return false;
       const best = found.get(file);
       if (best === undefined) return true;
       return !isSameVersion(best, file) && (at > best.at || backup.timeNs >= BigInt(file.mtimeNs));

@@ -10,6 +10,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import {
+  type ByteRange,
   Ext4Change,
   Ext4Image,
   Ext4Source,
@@ -23,6 +24,8 @@ interface SnapshotToRead {
   readonly volume: VolumeRecord;
   readonly root: NodeReference;
   readonly signal: AbortSignal;
+  /** What the image of a block volume is known to have lost. Records in these ranges are not even asked for. */
+  readonly lost?: readonly ByteRange[];
 }
 
 /** The files of a snapshot. They can be read until this is disposed of. */
@@ -42,7 +45,7 @@ export async function openSnapshotFiles(
   client: ClusterClient,
   snapshot: SnapshotToRead,
 ): Promise<SnapshotFiles> {
-  const { volume, root, signal } = snapshot;
+  const { volume, root, signal, lost } = snapshot;
   const files: SourceFile[] = [];
   const close = async (): Promise<void> =>
     void (await Promise.all(files.map((one) => one.close())));
@@ -50,7 +53,7 @@ export async function openSnapshotFiles(
     new VolumeSource(client.fileSystem(), at, { signal, device: volume.number, isSnapshot: true });
   const stored = sourceAt(root);
   if (volume.policy.type !== 'block') return { source: stored, [Symbol.asyncDispose]: close };
-  const newer = await openImage(stored, files).catch(async (error: unknown) => {
+  const newer = await openImage(stored, files, lost).catch(async (error: unknown) => {
     await close();
     throw error;
   });
@@ -71,6 +74,7 @@ export async function openSnapshotFiles(
 async function openImage(
   stored: VolumeSource,
   files: SourceFile[],
+  lost?: readonly ByteRange[],
 ): Promise<{ readonly image: Ext4Image; readonly ino: InodeNumber } | undefined> {
   const entry = await stored.find(IMAGE_NAME).catch((error: unknown) => {
     if (codeOf(error) !== 'NOT_FOUND') throw error;
@@ -78,7 +82,7 @@ async function openImage(
   if (entry === undefined) return undefined;
   const file = await stored.open(IMAGE_NAME, entry);
   files.push(file);
-  const image = await Ext4Image.open(file);
+  const image = await Ext4Image.open(file, lost);
   const hasFiles = await Ext4Source.hasTop(image, IMAGE_FILES);
   return hasFiles ? { image, ino: Number(entry.inode) as InodeNumber } : undefined;
 }

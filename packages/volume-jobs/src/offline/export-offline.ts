@@ -5,11 +5,16 @@ import {
   codeOf,
   describeFailure,
   HoldfastError,
+  IMAGE_FILES,
+  IMAGE_NAME,
   type InodeNumber,
   ROOT_INODE,
   ROOT_VOLUME,
 } from '@holdfast/protocol';
 import {
+  type ByteRange,
+  Ext4Image,
+  Ext4Source,
   type SourceEntry,
   type SourceFile,
   type TreeSource,
@@ -20,7 +25,7 @@ import { writeArchive } from '../archive-files.ts';
 import type { ExportRequest, TransferReport } from '../archive-volume.ts';
 import { isIncomplete } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
-import { fileSystemOf, lostBytesOf, type OfflineVolume } from './offline-volume.ts';
+import { fileSystemOf, lostRangesOf, type OfflineVolume } from './offline-volume.ts';
 
 /** Something that is not in the archive, or not whole. */
 export interface UnreadableEntry {
@@ -34,6 +39,8 @@ export interface UnreadableEntry {
 export interface OfflineExportRequest extends Omit<ExportRequest, 'name'> {
   /** Whether a file that has lost bytes is archived with zeros in their place, or left out. */
   readonly keepsDamaged: boolean;
+  /** Whether the files in the volume's image are archived. Only the registry knows a volume's type, so the user has to tell. */
+  readonly isBlock: boolean;
 }
 
 /** What an offline export has written, and what it could not. */
@@ -43,19 +50,25 @@ export interface OfflineExport {
   readonly unreadable: readonly UnreadableEntry[];
   /** An import, a restore or a receive had not finished filling the volume. */
   readonly wasBeingFilled: boolean;
+  /** The archive has nothing but a file with the name of a block volume's image. */
+  readonly mayBeImage: boolean;
 }
 
 /**
  * Writes the same archive as `exportVolume`, except for what cannot be read. Each file is read
  * twice, because its header is written only once it is known to be whole. Throws CORRUPT if not
- * even the root can be read, and as `writeArchive`.
+ * even the root can be read, BAD_REQUEST if it has no image although it `isBlock`, and as `writeArchive`.
  */
 export async function exportOffline(
   volume: OfflineVolume,
-  { output, format, sparse, keepsDamaged }: OfflineExportRequest,
+  { output, format, sparse, keepsDamaged, isBlock }: OfflineExportRequest,
   { onProgress, onWarning, signal }: TransferReport,
 ): Promise<OfflineExport> {
-  const source = new ReadablePart(volume, keepsDamaged, signal);
+  const stored = new VolumeSource(fileSystemOf(volume), ROOT, { signal });
+  const lostIn: FindLost = ({ inode, size }) =>
+    lostRangesOf(volume, { ino: Number(inode) as InodeNumber, size }, signal);
+  const tree = isBlock ? await treeInImage(stored, lostIn) : storedTree(stored, lostIn);
+  const source = new ReadablePart(tree, keepsDamaged);
   const { bytes, counts } = exportTree(source, {
     format,
     sparse,
@@ -73,26 +86,71 @@ export async function exportOffline(
     .map(([path, reason]) => ({ path, reason }))
     .sort((a, b) => (a.path < b.path ? -1 : 1));
   const wasBeingFilled = await isIncomplete(fileSystemOf(volume), ROOT).catch(() => false);
-  return { counts, unreadable, wasBeingFilled };
+  const mayBeImage = !isBlock && (await hasOnlyImage(stored).catch(() => false));
+  return { counts, unreadable, wasBeingFilled, mayBeImage };
 }
 
 /** An archive does not show the volume's number. */
 const ROOT = { volume: ROOT_VOLUME, ino: ROOT_INODE };
 
+type FindLost = (file: SourceEntry) => Promise<ByteRange[]>;
+
+/** A tree whose files read as zeros where they have lost bytes. */
+interface DamagedTree {
+  readonly source: TreeSource;
+  readonly lostBytes: (file: SourceEntry) => Promise<number>;
+}
+
+function storedTree(source: VolumeSource, lostIn: FindLost): DamagedTree {
+  const lostBytes = async (file: SourceEntry): Promise<number> =>
+    (await lostIn(file)).reduce((sum, { length }) => sum + length, 0);
+  return { source, lostBytes };
+}
+
+/** An offline file needs no closing. */
+async function treeInImage(stored: VolumeSource, lostIn: FindLost): Promise<DamagedTree> {
+  const entry = await stored.find(IMAGE_NAME).catch((error: unknown) => {
+    if (codeOf(error) !== 'NOT_FOUND') throw error;
+  });
+  if (entry?.kind !== 'file')
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      'the volume has no image: it is a file volume, or has never been attached; leave out --type',
+    );
+  try {
+    const image = await Ext4Image.open(await stored.open(IMAGE_NAME, entry), await lostIn(entry));
+    const source = new Ext4Source(image, { top: IMAGE_FILES, deviceId: 0n });
+    await source.root();
+    return { source, lostBytes: (file) => source.lostBytes(file) };
+  } catch (cause) {
+    if (codeOf(cause) !== 'CORRUPT') throw cause;
+    const advice =
+      'export its image with --keep-damaged and without --type, and run e2fsck on that';
+    throw new HoldfastError('CORRUPT', `${describeFailure(cause)}; ${advice}`, { cause });
+  }
+}
+
+async function hasOnlyImage(stored: VolumeSource): Promise<boolean> {
+  let isFound = false;
+  for await (const { name, kind } of stored.list('', await stored.root())) {
+    if (name !== IMAGE_NAME || kind !== 'file') return false;
+    isFound = true;
+  }
+  return isFound;
+}
+
 /** The tree of a volume without what cannot be read, which it notes. */
 class ReadablePart implements TreeSource {
   /** Reasons by path. */
   readonly unreadable = new Map<string, string>();
-  readonly #volume: OfflineVolume;
-  readonly #all: VolumeSource;
+  readonly #all: TreeSource;
+  readonly #lostBytes: DamagedTree['lostBytes'];
   readonly #keepsDamaged: boolean;
-  readonly #signal: AbortSignal;
 
-  constructor(volume: OfflineVolume, keepsDamaged: boolean, signal: AbortSignal) {
-    this.#volume = volume;
-    this.#all = new VolumeSource(fileSystemOf(volume), ROOT, { signal });
+  constructor({ source, lostBytes }: DamagedTree, keepsDamaged: boolean) {
+    this.#all = source;
+    this.#lostBytes = lostBytes;
     this.#keepsDamaged = keepsDamaged;
-    this.#signal = signal;
   }
 
   root(): Promise<SourceEntry> {
@@ -115,8 +173,7 @@ class ReadablePart implements TreeSource {
   }
 
   async open(path: string, entry: SourceEntry): Promise<SourceFile> {
-    const file = { ino: Number(entry.inode) as InodeNumber, size: entry.size };
-    const lost = await lostBytesOf(this.#volume, file, this.#signal).catch((error: unknown) => {
+    const lost = await this.#lostBytes(entry).catch((error: unknown) => {
       this.#noteDamage(path, 'left out', error);
       throw new HoldfastError('NOT_FOUND');
     });

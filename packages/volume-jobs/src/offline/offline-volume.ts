@@ -10,7 +10,7 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import type { ReadableFileSystem } from '@holdfast/tree';
+import type { ByteRange, ReadableFileSystem } from '@holdfast/tree';
 
 /** One version of a volume: its current state, or a snapshot. */
 export interface OfflineVolume {
@@ -20,7 +20,7 @@ export interface OfflineVolume {
   readChunk(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array | undefined>;
 }
 
-/** Lost bytes read as zeros here. Ask {@link lostBytesOf} first. */
+/** Lost bytes read as zeros here. Ask {@link lostRangesOf} first. */
 export function fileSystemOf(volume: OfflineVolume): ReadableFileSystem {
   const answer = (near: NodeReference, attributes: Attributes): NodeAnswer => {
     return { node: { volume: near.volume, ino: attributes.ino }, attributes, validMs: 0 };
@@ -45,17 +45,17 @@ export function fileSystemOf(volume: OfflineVolume): ReadableFileSystem {
   };
 }
 
-/** Reads all data of a file, and returns how many bytes no directory has. Throws CORRUPT, and the signal's reason. */
-export async function lostBytesOf(
+/** Reads all data of a file, and returns the ranges that no directory has. Throws CORRUPT, and the signal's reason. */
+export async function lostRangesOf(
   volume: OfflineVolume,
   { ino, size }: Pick<Attributes, 'ino' | 'size'>,
   signal: AbortSignal,
-): Promise<number> {
-  let lost = 0;
+): Promise<ByteRange[]> {
+  const all: ByteRange[] = [];
   for (let offset = 0; offset < size; ) {
     signal.throwIfAborted();
-    const { lostBytes, hasData } = await read(volume, ino, offset, LIMITS.ioBytesMax);
-    lost += lostBytes;
+    const { lost, hasData } = await read(volume, ino, offset, LIMITS.ioBytesMax);
+    all.push(...lost);
     offset += LIMITS.ioBytesMax;
     if (hasData || offset >= size) continue;
     // A hole may be terabytes long.
@@ -67,7 +67,7 @@ export async function lostBytesOf(
     });
     offset = ranges[0]?.offset ?? next ?? size;
   }
-  return lost;
+  return all;
 }
 
 async function read(
@@ -75,17 +75,20 @@ async function read(
   ino: InodeNumber,
   offset: number,
   length: number,
-): Promise<{ pieces: Uint8Array[]; lostBytes: number; hasData: boolean }> {
+): Promise<{ pieces: Uint8Array[]; lost: ByteRange[]; hasData: boolean }> {
   const { extents } = await volume.query({ view: 'extents', ino, offset, length });
   const pieces: Uint8Array[] = [];
-  let lostBytes = 0;
+  const lost: ByteRange[] = [];
+  let at = offset;
   for (const extent of extents) {
     for await (const piece of piecesOf(volume, extent)) {
-      if (typeof piece === 'number') lostBytes += piece;
-      pieces.push(typeof piece === 'number' ? new Uint8Array(piece) : piece);
+      if (typeof piece === 'number') lost.push({ offset: at, length: piece });
+      const bytes = typeof piece === 'number' ? new Uint8Array(piece) : piece;
+      pieces.push(bytes);
+      at += bytes.length;
     }
   }
-  return { pieces, lostBytes, hasData: extents.some(({ source }) => source.kind !== 'zero') };
+  return { pieces, lost, hasData: extents.some(({ source }) => source.kind !== 'zero') };
 }
 
 /** The bytes of an extent in order, with a count in the place of lost ones. */
