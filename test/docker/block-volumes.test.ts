@@ -120,12 +120,20 @@ describe('block volumes', { timeout: 1_800_000 }, () => {
       }),
   );
 
-  it('take 4 GiB from a container of 256 MiB, and on a host of 1 GiB', () =>
+  it('take 4 GiB from a container of 256 MiB', () =>
+    onFreshHosts('systemd', 3, async (lab) => {
+      await install(lab, 'systemd');
+      await expectMuchWritten(lab.host(2), 'small-container', '--memory=256m');
+    }));
+
+  it('take 4 GiB on a host of 1 GiB', () =>
     onFreshHosts('systemd', 3, async (lab) => {
       const host = lab.host(2);
-      await install(lab, 'systemd');
-      await expectMuchWritten(host, 'small-container', '--memory=256m');
       host.limitMemory(2 ** 30);
+      // The default of such a host. One of the lab sees all memory of the machine.
+      await host.exec(['mkdir', '-p', '/etc/holdfast']);
+      await host.exec(['tee', '/etc/holdfast/holdfast.env'], { input: 'HOLDFAST_MEMORY=512M\n' });
+      await install(lab, 'systemd');
       await expectMuchWritten(host, 'small-host');
     }));
 });
