@@ -9,7 +9,7 @@ import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench
 import { LoopDisk } from './loop-disk.ts';
 import { BYTES, CHUNK, KINDS, MADE_AT, type MoveKind, move } from './move-kinds.ts';
 
-const MOVE = join(import.meta.dirname, 'interrupted-move.ts');
+const MOVE = join(import.meta.dirname, 'interrupted-move.main.ts');
 
 /** Whether the chunk reads as it was written. Only an exchange with the bucket may have left a stub. */
 function isWhole(set: DiskSet, { exchange }: MoveKind): Promise<boolean> {

@@ -40,10 +40,7 @@ it.for(Object.keys(WAYS) as (keyof typeof WAYS)[])(
       await says('holdfast status', 'no cluster');
       await shell('holdfast init');
       await says('docker volume create -d holdfast data && echo made', 'made');
-      if (way !== 'systemd')
-        expect((await tried('holdfast disk add /opt --class hdd')).stderr).toContain(
-          'not on the host',
-        );
+      if (way !== 'systemd') await says('holdfast disk add /opt --class hdd', 'not on the host');
       await shell(`truncate -s 1G ${image}; mkfs.ext4 -q ${image}; ${mount}`);
       await shell('holdfast disk add /mnt/hdd1 --class hdd');
       await shell('holdfast disk drain /var/lib/holdfast');

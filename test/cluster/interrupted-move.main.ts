@@ -2,7 +2,7 @@
  * Runs the mover of a data directory, and dies after its n-th step: a write, a flush, an entry in an index, or the removal
  * of a segment. It exits with 0 if there are fewer. The disks that are named last lose their power at that moment.
  * KIND is a name of test/cluster/move-kinds.ts.
- * usage: interrupted-move.ts DIRECTORY KIND N [MOUNTPOINT...]
+ * usage: interrupted-move.main.ts DIRECTORY KIND N [MOUNTPOINT...]
  */
 import { open } from 'node:fs/promises';
 import { ChunkIndex } from '../../packages/chunk-store/src/chunk-index.ts';
