@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { FsckReport } from '../../packages/cli/src/fsck/report.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { type Ended, holdfast } from './command-line.ts';
@@ -13,7 +13,9 @@ const KIB = 1024;
 describe('holdfast fsck', () => {
   let cluster: LocalCluster;
   beforeAll(async () => {
+    vi.stubEnv('HOLDFAST_CAPACITY', '1G'); // which gives segments of 16 MiB
     cluster = await startLocalCluster({ peers: 3, mounts: false });
+    vi.unstubAllEnvs();
     await cluster.peer(0).startMount();
     await cluster.untilThreeMembers();
     await cluster.untilSettled();
@@ -65,7 +67,11 @@ describe('holdfast fsck', () => {
 
   it('finds without reading that segment files were deleted, and copies their chunks again', async () => {
     const content = await store('deleted/file');
-    for (const file of segmentsOf(data(2))) rmSync(file);
+    // A peer notices by itself when the segment that it writes is gone, so it must have begun another.
+    await store('deleted/filler', 20 * KIB * KIB);
+    await until('a second segment', () => segmentsOf(data(2)).length > 1, 30_000);
+    for (const file of segmentsOf(data(2)).toSorted().slice(0, -1)) rmSync(file);
+    expect(placesOf(data(2), content)).toEqual([]);
     expect(await fsck()).toMatchObject({ status: 0, result: 'repaired' });
     expect(placesOf(data(2), content)).toHaveLength(1);
     expect(await fsck('--read-data')).toMatchObject({ status: 0, result: 'ok' });
