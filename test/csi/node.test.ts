@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
@@ -140,7 +140,7 @@ it("tells how full a volume is, and the pods that use it are in the cluster's lo
   await expect.poll(load).toContain('{"name":"shop/web-0","host":"h1"}');
 });
 
-it('restores a block volume into a larger one, and grows one that is in use', async () => {
+it('restores a block volume that has grown since, in its new size', async () => {
   const volume = await driver.create('disk', BLOCK);
   const target = await publish(volume, 'disk');
   await writeFile(join(target, 'file'), 'saved', { flush: true });
@@ -157,6 +157,19 @@ it('restores a block volume into a larger one, and grows one that is in use', as
   expect(restored.capacityBytes).toBe(128 * MIB);
   const other = await publish(restored, 'restored');
   expect(await readFile(join(other, 'file'), 'utf8')).toBe('saved');
+  const { blocks, bsize } = await statfs(other);
+  expect(blocks * bsize).toBeGreaterThan(64 * MIB);
+});
+
+it('copies a block volume where clones end', async () => {
+  let volume = await driver.create('deep-0', BLOCK);
+  await writeFile(join(await publish(volume, 'deep-0'), 'file'), 'saved');
+  for (let depth = 1; depth <= 9; depth++) {
+    const snapshot = await driver.snapshot(volume, `deep-${depth}`);
+    volume = await driver.restore(`deep-${depth}`, snapshot, BLOCK);
+  }
+  expect(driver.log).toContain('csi.copying');
+  expect(await readFile(join(await publish(volume, 'deep-9'), 'file'), 'utf8')).toBe('saved');
 });
 
 it('ends the containers of a mount that has died, and binds their targets anew', {

@@ -32,6 +32,8 @@ export interface FillRequest extends OnThisHost {
   readonly policy: Partial<VolumePolicy>;
   /** Further wishes for a volume that is made. */
   readonly policyIfNew?: Partial<VolumePolicy>;
+  /** What is written is what the cluster stores: for a block volume its image, and not the files in that. */
+  readonly isAsStored?: boolean;
 }
 
 /** What filling a volume tells. */
@@ -131,11 +133,13 @@ async function whenFree<T>({ signal }: FillReport, step: () => Promise<T>): Prom
 async function fillStage<T>(
   client: ClusterClient,
   stage: VolumeStage,
-  { signal, onWarning, mounts }: FillReport & OnThisHost,
+  { signal, onWarning, mounts, isAsStored }: FillReport & FillRequest,
   write: (sink: TreeSink) => Promise<T>,
 ): Promise<T> {
   const onAttributeProblem = attributeWarning(onWarning);
-  const result = await writeStage(client, stage, { mounts, onAttributeProblem }, write);
+  const result = isAsStored
+    ? await client.inBulk(stage.node.volume, () => write(stage.sink))
+    : await writeStage(client, stage, { mounts, onAttributeProblem }, write);
   signal.throwIfAborted();
   await stage.publish();
   return result;

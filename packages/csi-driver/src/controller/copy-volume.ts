@@ -70,7 +70,8 @@ async function fill(parts: CopyingParts, name: string, from: OwnedSnapshot): Pro
   try {
     await withSnapshot(client, { volume: from.volume, name: from.snapshot.name }, ({ root }) => {
       const source = new VolumeSource(client.fileSystem(), root, { signal, isSnapshot: true });
-      return fillVolume(client, { name, policy: {} }, { signal, onWarning }, (sink) =>
+      const request = { name, policy: {}, isAsStored: true };
+      return fillVolume(client, request, { signal, onWarning }, (sink) =>
         copyTree(sink, { source, signal }),
       );
     });
