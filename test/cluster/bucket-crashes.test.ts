@@ -1,5 +1,4 @@
 // @module-tag long
-import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -98,12 +97,7 @@ describe.each(['is killed', 'loses its power'])('the only peer, which %s at each
     if (crash === 'is killed') return peer.killNode();
     disk.cutPower();
     await peer.killNode();
-    disk.unmount();
-    await until(
-      'the end of the last mount',
-      () => execFileSync('losetup', ['-j', `${disk.path}.image`]).length === 0,
-    );
-    disk.mount();
+    disk.remount();
   }
 
   it.for(['archiving', 'bringing back'] as const)('of %s loses nothing', async (move) => {

@@ -59,7 +59,7 @@ class Site {
 
   async done(...args: string[]): Promise<string> {
     const { status, stdout, stderr } = await this.run(...args);
-    expect(status, `${stdout}${stderr}`).toBe(0);
+    if (status !== 0) throw new Error(`holdfast ${args.join(' ')}: ${stdout}${stderr}`);
     return stdout;
   }
 
@@ -192,7 +192,9 @@ describe('archived data', { tags: 'long' }, () => {
       'copy all objects',
     );
     for (const name of ['kept', 'removed']) rmSync(join(site.cluster.peer(0).mountPath, 'v', name));
-    await expect.poll(() => site.keys()).toEqual([keysOf['kept'], keysOf['lost']].flat().sort());
+    await expect
+      .poll(() => site.keys())
+      .toEqual(['kept', 'lost'].flatMap((name) => keysOf[name] ?? []).sort());
     expect(await site.done('fsck', '--read-data')).toContain('Nothing is wrong');
   });
 

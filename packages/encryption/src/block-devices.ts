@@ -13,7 +13,7 @@ export interface DiskBeneath {
 }
 
 /** The disks beneath the `st_dev` of a file. None for a file system without a device of its own, such as tmpfs, Btrfs or ZFS. */
-export function disksBeneath(device: bigint, sysfs = '/sys'): DiskBeneath[] {
+function disksBeneath(device: bigint, sysfs = '/sys'): DiskBeneath[] {
   // As major(3) and minor(3) of glibc.
   const major = ((device >> 8n) & 0xfffn) | ((device >> 32n) & 0xfffff000n);
   const minor = (device & 0xffn) | ((device >> 12n) & 0xffffff00n);

@@ -14,7 +14,7 @@ export interface ArchiveChore {
 }
 
 /** Undefined if the copy is as it should be, or nothing is known of its volume yet. `now`: seconds since the epoch. */
-export function archiveChoreOf(
+function archiveChoreOf(
   chunk: ChunkId,
   { notes = {}, length, isStub }: Pick<ChunkPlace, 'notes' | 'length' | 'isStub'>,
   { now, hasSpace }: { readonly now: number; readonly hasSpace: boolean },
