@@ -29,7 +29,8 @@ export interface MoveKind {
   readonly end: readonly [DiskClass, 'plain' | 'compressed' | 'stub'];
 }
 
-const pin = ({ set }: Scene, wanted: DiskClass) => set.tiering.wish([CHUNK], { class: wanted });
+const pin = ({ set }: Scene, wanted: DiskClass) =>
+  set.tiering.setPolicy([CHUNK], { class: wanted });
 
 /** By their names. */
 export const KINDS: Readonly<Record<string, MoveKind>> = {

@@ -18,7 +18,7 @@ export async function writeAddedDisks(root: string): Promise<void> {
   await set.disks.add({ path, class: 'hdd', capacityBytes: 2 ** 30 });
   await set.write(CHUNK, BYTES);
   await set.tiering.used([CHUNK]);
-  await set.tiering.wish([CHUNK], { class: 'hdd' });
+  await set.tiering.setPolicy([CHUNK], { class: 'hdd' });
   await set.mover.round();
   await set.close();
 }

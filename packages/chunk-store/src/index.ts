@@ -20,4 +20,4 @@ export { type StoppedDisk, StoppedStore, type StoppedStoreOptions } from './stop
 export { ChunkStore, type ListedChunk } from './store.ts';
 export { stubIn } from './stubs.ts';
 export type { ArchiveChore } from './tiers/archiving.ts';
-export type { VolumeWish } from './tiers/heat.ts';
+export type { TierPolicy } from './tiers/heat.ts';

@@ -59,7 +59,7 @@ import { SystemShard } from './shards/system-shard.ts';
 import { VolumeShards } from './shards/volume-shards.ts';
 import { reaches } from './status/call-backs.ts';
 import { ask } from './status/peer-answer.ts';
-import { FreezeWishes, freezer } from './volumes/freezes.ts';
+import { FreezeRequests, freezer } from './volumes/freezes.ts';
 import { VolumeSnapshots } from './volumes/snapshots.ts';
 import { VolumeLifecycle } from './volumes/volumes.ts';
 
@@ -100,7 +100,7 @@ export interface Core extends CoreInput {
   readonly leaderDiskSpace: () => Promise<LeaderDiskSpace>;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
-  readonly freezes: FreezeWishes;
+  readonly freezes: FreezeRequests;
   readonly shardCalls: ShardCalls;
   /** What the cluster itself does in volume shards, wherever they are led. */
   readonly runInShard: RunInShard;
@@ -261,7 +261,7 @@ function ownWork(
   const options = { ...caller, here: shardCalls };
   const run = shardRunner(options);
   const look = shardLooker(options);
-  const freezes = new FreezeWishes();
+  const freezes = new FreezeRequests();
   const whileFrozen = freezer(options, { registry, freezes }, ({ name }) =>
     log.warn({ event: 'snapshot.not-frozen', volume: name }),
   );

@@ -304,7 +304,7 @@ async function serve(
   await openShards(core);
   await listenWire(core);
   repair.start();
-  startAll(teardown, { wishes: chunks.wishes, bucket: chunks.bucketWork });
+  startAll(teardown, { tierPolicies: chunks.tierPolicies, bucket: chunks.bucketWork });
   const discovery = beginDiscovery(core);
   heartbeat = beginHeartbeat(core, { liveness, discovery, store });
   void watchOwnReach(core, core.leadership.reach);

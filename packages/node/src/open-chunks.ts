@@ -42,7 +42,7 @@ import type { Teardown } from './process/teardown.ts';
 import { ChunkCollector } from './shards/gc/chunk-collector.ts';
 import { type AskReplica, askReplicas, knownToAny } from './shards/gc/replica-answers.ts';
 import { HostEncryption } from './space/host-encryption.ts';
-import { VolumeWishes } from './space/volume-wishes.ts';
+import { TierPolicies } from './space/tier-policies.ts';
 
 /** What of a peer its chunks need. */
 export interface ChunkParts {
@@ -80,7 +80,7 @@ interface OpenChunks {
   readonly repair: Repair;
   readonly orphans: Orphans;
   readonly copies: ChangedCopies;
-  readonly wishes: VolumeWishes;
+  readonly tierPolicies: TierPolicies;
   readonly findAbsent: FindAbsentData;
   readonly fsckParts: FsckParts;
   readonly encryption: HostEncryption;
@@ -102,29 +102,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   );
   const directory = join(config.dataDirectory, DATA_NAMES.chunks);
   const encryption = new HostEncryption(config.dataDirectory);
-  const store = await DiskSet.open(config.dataDirectory, {
-    unlock: (_disk, segments) => encryption.open(segments),
-    owner: { clusterId: parts.identity.clusterId, peer: self },
-    registry: metrics,
-    ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
-    warmAfterMs: config.warmAfterMs,
-    compressAfterMs: config.compressAfterMs,
-    isAllowed: () => levelOf(map.current) >= 2,
-    beforeLoss: (chunks) => freedChunkReview.beforeLoss(chunks),
-    onFreedRead: (chunk) => freedChunkReview.wasRead(chunk),
-    // The next start makes it anew from the segments.
-    onIndexDamage: parts.onFatal,
-    onDamage: (fields) => {
-      log.error({ event: 'chunk.damaged', ...fields });
-      holder.repair?.wake();
-    },
-    onFailure: (error) => log.error({ event: 'disk.failed', error }),
-    onDiskChange: (disk) => {
-      logDisk(log, disk);
-      holder.repair?.wake();
-    },
-    onMoveError: (error) => log.debug({ event: 'chunks.unmoved', error }),
-  });
+  const store = await openDisks(parts, encryption, freedChunkReview, () => holder.repair?.wake());
   holder.store = store;
   store.mover.start();
   teardown.add('chunks', () => store.close());
@@ -173,7 +151,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     bucket,
     bucketWork: openBucketWork({ ...parts, known: bucket, store, orphans, call: peers.call }),
     copies: followCopies(parts, store, repair),
-    wishes: new VolumeWishes({
+    tierPolicies: new TierPolicies({
       ...parts,
       tiering: store.tiering,
       hasBucket: () => bucket.current !== undefined,
@@ -279,5 +257,37 @@ function searchOrphans(parts: ChunkParts, store: DiskSet): Orphans {
     ageMs: config.orphanAgeMs,
     registry: metrics,
     log,
+  });
+}
+
+function openDisks(
+  parts: ChunkParts,
+  encryption: HostEncryption,
+  freedChunkReview: FreedChunkReview,
+  wakeRepair: () => void,
+): Promise<DiskSet> {
+  const { self, map, config, metrics, log } = parts;
+  return DiskSet.open(config.dataDirectory, {
+    unlock: (_disk, segments) => encryption.open(segments),
+    owner: { clusterId: parts.identity.clusterId, peer: self },
+    registry: metrics,
+    ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
+    warmAfterMs: config.warmAfterMs,
+    compressAfterMs: config.compressAfterMs,
+    isAllowed: () => levelOf(map.current) >= 2,
+    beforeLoss: (chunks) => freedChunkReview.beforeLoss(chunks),
+    onFreedRead: (chunk) => freedChunkReview.wasRead(chunk),
+    // The next start makes it anew from the segments.
+    onIndexDamage: parts.onFatal,
+    onDamage: (fields) => {
+      log.error({ event: 'chunk.damaged', ...fields });
+      wakeRepair();
+    },
+    onFailure: (error) => log.error({ event: 'disk.failed', error }),
+    onDiskChange: (disk) => {
+      logDisk(log, disk);
+      wakeRepair();
+    },
+    onMoveError: (error) => log.debug({ event: 'chunks.unmoved', error }),
   });
 }

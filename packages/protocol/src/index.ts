@@ -60,7 +60,7 @@ export * from './volumes/databases.ts';
 export type * from './volumes/fsck.ts';
 export {
   FREEZE_MS_MAX,
-  type FreezeWish,
+  type FreezeRequest,
   type ImageNews,
   type ImageReport,
 } from './volumes/image-upkeep.ts';

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import {
   bytesText,
   FREEZE_MS_MAX,
-  type FreezeWish,
+  type FreezeRequest,
   HoldfastError,
   type ImageNews,
   type ImageReport,
@@ -55,7 +55,7 @@ interface ImageState {
   readonly trim: TrimTrigger;
 }
 
-/** The freeze of one volume, for all who wish it. */
+/** The freeze of one volume, for all who ask for it. */
 interface Freeze {
   readonly over: AbortController;
   readonly done: Promise<void>;
@@ -68,7 +68,7 @@ export class ImageUpkeep {
   readonly #rounds: readonly Rounds[];
   readonly #closed = new AbortController();
   readonly #freezes = new Map<VolumeNumber, Freeze>();
-  #wishes: readonly FreezeWish[] = [];
+  #requests: readonly FreezeRequest[] = [];
   /** By the use of the loop device. */
   #states = new Map<string, ImageState>();
   /** Ends the present poll, because there is something to report. */
@@ -101,17 +101,17 @@ export class ImageUpkeep {
     try {
       const images = this.#parts.images();
       if (images.length === 0) return this.#rest();
-      const met = this.#wishes.filter(({ volume }) => this.#freezes.get(volume)?.isFrozen);
+      const met = this.#requests.filter(({ volume }) => this.#freezes.get(volume)?.isFrozen);
       const report = {
         host,
         volumes: images.map(({ number }) => number),
-        known: this.#wishes.map(({ id }) => id),
+        known: this.#requests.map(({ id }) => id),
         met: met.map(({ id }) => id),
       };
       const signal = AbortSignal.any([news, this.#closed.signal, AbortSignal.timeout(ANSWER_MS)]);
-      const { wishes, sizes } = await poll(report, signal);
+      const { requests, sizes } = await poll(report, signal);
       signal.throwIfAborted();
-      this.#follow(wishes, this.#parts.images());
+      this.#follow(requests, this.#parts.images());
       for (const [index, image] of images.entries()) this.#grow(image, sizes[index] ?? 0);
       return 0;
     } catch {
@@ -126,17 +126,18 @@ export class ImageUpkeep {
     return AGAIN_MS;
   }
 
-  /** Freezes what is wished for, and thaws all else. */
-  #follow(wishes: readonly FreezeWish[], images: readonly MountedImage[]): void {
-    this.#wishes = wishes;
-    const isWished = (number: VolumeNumber): boolean => wishes.some((one) => one.volume === number);
+  /** Freezes what is requested, and thaws all else. */
+  #follow(requests: readonly FreezeRequest[], images: readonly MountedImage[]): void {
+    this.#requests = requests;
+    const isRequested = (number: VolumeNumber): boolean =>
+      requests.some((one) => one.volume === number);
     for (const [number, { over }] of this.#freezes) {
-      if (isWished(number)) continue;
+      if (isRequested(number)) continue;
       over.abort();
       this.#freezes.delete(number);
     }
     for (const image of images.filter(
-      ({ number }) => isWished(number) && !this.#freezes.has(number),
+      ({ number }) => isRequested(number) && !this.#freezes.has(number),
     )) {
       const over = new AbortController();
       const onFrozen = (isFrozen: boolean): void => {

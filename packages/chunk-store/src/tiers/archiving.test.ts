@@ -48,7 +48,9 @@ describe('what is due', () => {
       SampleChunk,
     ];
     const small = await bench.write(1, () => randomBytes(1_000));
-    await bench.set.tiering.wish(idsOf([unused, read, ...small]), { archiveAfterMs: 30_000 * DAY });
+    await bench.set.tiering.setPolicy(idsOf([unused, read, ...small]), {
+      archiveAfterMs: 30_000 * DAY,
+    });
     bench.second += 29 * DAY;
     await bench.set.tiering.used([read.chunk]);
     expect(await due()).toEqual({});
@@ -59,8 +61,8 @@ describe('what is due', () => {
 
   it('is a stub that was read twice or whose volume wants it back, but none of which nothing is known', async () => {
     const [once, twice, wanted] = (await archived(4)) as [SampleChunk, SampleChunk, SampleChunk];
-    await bench.set.tiering.wish(idsOf([once, twice]), { archiveAfterMs: 30_000 * DAY });
-    await bench.set.tiering.wish([wanted.chunk], { archiveAfterMs: 0 });
+    await bench.set.tiering.setPolicy(idsOf([once, twice]), { archiveAfterMs: 30_000 * DAY });
+    await bench.set.tiering.setPolicy([wanted.chunk], { archiveAfterMs: 0 });
     bench.second += 40 * DAY;
     await bench.set.tiering.used([twice.chunk]);
     bench.second += 3_600;

@@ -5,7 +5,7 @@
 import { type ChunkId, type DiskClass, madeAtOf } from '@holdfast/protocol';
 
 /** What a volume's options ask for its chunks. */
-export interface VolumeWish {
+export interface TierPolicy {
   /** Absent: wherever its warmth puts it. */
   readonly class?: DiskClass | undefined;
   /** Milliseconds without use after which it is archived. 0: it comes back. Absent: it stays as it is. */
@@ -13,7 +13,7 @@ export interface VolumeWish {
 }
 
 /** What only the index knows of a copy. Losing it costs some moves. */
-export interface CopyNotes extends VolumeWish {
+export interface CopyNotes extends TierPolicy {
   /** When a mount last read it. */
   readonly readAt?: number;
   /** When one read it before that. */

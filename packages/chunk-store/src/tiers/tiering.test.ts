@@ -98,13 +98,13 @@ describe('a small SSD beside a large HDD', () => {
   it('keeps pinned chunks where their volume wants them, until it does no more', async () => {
     const samples = await writeSlowly(20);
     const [fast, slow] = [samples.slice(0, 3), samples.slice(-3)];
-    await bench.set.tiering.wish(idsOf(fast), { class: 'ssd' });
-    await bench.set.tiering.wish(idsOf(slow), { class: 'hdd' });
+    await bench.set.tiering.setPolicy(idsOf(fast), { class: 'ssd' });
+    await bench.set.tiering.setPolicy(idsOf(slow), { class: 'hdd' });
     await read(slow);
     await read(slow);
     await writeSlowly(16);
     expect(idsOf(onSsd(samples))).toEqual(idsOf(fast));
-    await bench.set.tiering.wish(idsOf(samples), { class: undefined });
+    await bench.set.tiering.setPolicy(idsOf(samples), { class: undefined });
     await read(slow);
     await read(slow);
     expect(idsOf(onSsd(samples))).toEqual(idsOf(slow));
@@ -122,7 +122,7 @@ describe('a small SSD beside a large HDD', () => {
       await resumed;
       return this.write(...what);
     });
-    await bench.set.tiering.wish(idsOf(samples), { class: 'hdd' });
+    await bench.set.tiering.setPolicy(idsOf(samples), { class: 'hdd' });
     const moved = settle();
     await begun;
     await bench.checkHolds(samples);
@@ -133,7 +133,7 @@ describe('a small SSD beside a large HDD', () => {
 
   it('compresses on the way down, and not on the way up', async () => {
     const samples = await bench.write(2, text);
-    await bench.set.tiering.wish(idsOf(samples), { class: 'hdd' });
+    await bench.set.tiering.setPolicy(idsOf(samples), { class: 'hdd' });
     await settle();
     const { ssd, hdd, saved } = bench.set.tiering.bytesOf(idsOf(samples));
     expect([ssd, hdd + saved, saved]).toEqual([0, 2 * 100_864, savedBytes()]);
@@ -145,7 +145,7 @@ describe('a small SSD beside a large HDD', () => {
     );
     for (const { chunk, bytes } of samples)
       expect(bytes.subarray(5, 70_005).equals((await stopped.read(chunk, 5, 70_000))!)).toBe(true);
-    await bench.set.tiering.wish(idsOf(samples), { class: 'ssd' });
+    await bench.set.tiering.setPolicy(idsOf(samples), { class: 'ssd' });
     await settle();
     expect(bench.set.tiering.bytesOf(idsOf(samples))).toEqual({
       ssd: 2 * 100_864,

@@ -5,7 +5,7 @@ import type { CopyPlaces } from '../disks/copy-places.ts';
 import { type OpenDisk, reportOf } from '../disks/disk.ts';
 import type { Disks } from '../disks/disks.ts';
 import { archivedBytes, recordSize, savedBytes } from '../record.ts';
-import { afterRead, type CopyNotes, type VolumeWish } from './heat.ts';
+import { afterRead, type CopyNotes, type TierPolicy } from './heat.ts';
 import { TIER_LIMITS } from './limits.ts';
 import type { Pace } from './pace.ts';
 import {
@@ -32,7 +32,7 @@ interface DiskCopy extends PlacedCopy {
   readonly disk: OpenDisk;
 }
 
-/** Finds its work in three ways: reads and wishes name chunks, full SSDs are searched, and all copies are surveyed slowly. */
+/** Finds its work in three ways: reads and policies name chunks, full SSDs are searched, and all copies are surveyed slowly. */
 export class Tiering {
   readonly #disks: Disks;
   readonly #places: CopyPlaces;
@@ -63,11 +63,11 @@ export class Tiering {
     return this.#note(chunks, (notes) => afterRead(notes, now, warmAfterMs / 1000));
   }
 
-  /** The volume of these chunks asks for this, and no longer for what it asked before. Fields that `wish` lacks stay. */
-  wish(chunks: readonly ChunkId[], wish: VolumeWish): Promise<void> {
-    const fields = Object.keys(wish) as (keyof VolumeWish)[];
+  /** The volume of these chunks asks for this, and no longer for what it asked before. Fields that `policy` lacks stay. */
+  setPolicy(chunks: readonly ChunkId[], policy: TierPolicy): Promise<void> {
+    const fields = Object.keys(policy) as (keyof TierPolicy)[];
     return this.#note(chunks, (notes) =>
-      fields.every((field) => notes[field] === wish[field]) ? notes : { ...notes, ...wish },
+      fields.every((field) => notes[field] === policy[field]) ? notes : { ...notes, ...policy },
     );
   }
 

@@ -1,28 +1,28 @@
 import type { VolumeNumber } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { FreezeWishes } from './freezes.ts';
+import { FreezeRequests } from './freezes.ts';
 
 const volume = 7 as VolumeNumber;
-const WISH = { id: 'wish', volume };
+const REQUEST = { id: 'request', volume };
 const HOST = { host: 'h1', volumes: [volume], known: [], met: [] };
 
-it('tells the waiting host of a wish, the asker of the freeze, and the host of its end', async () => {
-  const wishes = new FreezeWishes();
-  const waiting = wishes.poll(HOST);
-  const asking = wishes.ask(WISH, ['h1']);
-  expect(await waiting).toEqual([WISH]);
-  const frozen = wishes.poll({ ...HOST, known: ['wish'], met: ['wish'] });
+it('tells the waiting host of a request, the asker of the freeze, and the host of its end', async () => {
+  const requests = new FreezeRequests();
+  const waiting = requests.poll(HOST);
+  const asking = requests.ask(REQUEST, ['h1']);
+  expect(await waiting).toEqual([REQUEST]);
+  const frozen = requests.poll({ ...HOST, known: ['request'], met: ['request'] });
   expect(await asking).toBe(true);
-  wishes.end('wish');
+  requests.end('request');
   expect(await frozen).toEqual([]);
 });
 
-it('takes no word of another host, or of one without the volume, and gives the wish up', async () => {
-  const wishes = new FreezeWishes();
-  const asking = wishes.ask(WISH, ['h1']);
-  const claim = { known: ['wish'], met: ['wish'] };
-  expect(await wishes.poll({ ...HOST, ...claim, host: 'h2' })).toEqual([]);
-  expect(await wishes.poll({ ...HOST, ...claim, volumes: [] })).toEqual([]);
+it('takes no word of another host, or of one without the volume, and gives the request up', async () => {
+  const requests = new FreezeRequests();
+  const asking = requests.ask(REQUEST, ['h1']);
+  const claim = { known: ['request'], met: ['request'] };
+  expect(await requests.poll({ ...HOST, ...claim, host: 'h2' })).toEqual([]);
+  expect(await requests.poll({ ...HOST, ...claim, volumes: [] })).toEqual([]);
   expect(await asking).toBe(false);
-  expect(await wishes.poll({ ...HOST, ...claim })).toEqual([]);
+  expect(await requests.poll({ ...HOST, ...claim })).toEqual([]);
 });

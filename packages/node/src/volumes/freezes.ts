@@ -1,12 +1,12 @@
 /**
  * Has the host of a block volume freeze its file system for a snapshot. Peers cannot call a host, so the host keeps asking the
- * leader of the system shard, which has the wishes in its memory. A wish that is lost costs only the freeze.
+ * leader of the system shard, which has the requests in its memory. A request that is lost costs only the freeze.
  */
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import {
   FREEZE_MS_MAX,
-  type FreezeWish,
+  type FreezeRequest,
   type ImageReport,
   SYSTEM_SHARD,
   type VolumeNumber,
@@ -20,14 +20,14 @@ import type { Registry } from '../membership/registry.ts';
 
 /** Milliseconds that a host's question waits for news. */
 const POLL_MS = 4_000;
-/** Milliseconds for a host to learn of a wish. After them it counts as away. */
+/** Milliseconds for a host to learn of a request. After them it counts as away. */
 const HEARD_MS = 3_000;
 /** Milliseconds for it to write back its page cache and freeze. A caller's patience of 30 s must cover this and the snapshot. */
 const FROZEN_MS = 15_000;
 /** Milliseconds to find the leader, and for a call beyond what it waits for. */
 const CALL_MS = 2_000;
 
-interface Wish extends FreezeWish {
+interface PendingFreeze extends FreezeRequest {
   readonly hosts: readonly string[];
   readonly timer: NodeJS.Timeout;
   isHeard: boolean;
@@ -35,39 +35,39 @@ interface Wish extends FreezeWish {
 }
 
 /** The freezes that are wanted now, on the leader of the system shard. */
-export class FreezeWishes {
-  readonly #wishes = new Map<string, Wish>();
+export class FreezeRequests {
+  readonly #requests = new Map<string, PendingFreeze>();
   readonly #changes = new EventEmitter().setMaxListeners(0);
 
   /** Asks the hosts that use a volume. Resolves to true when one has frozen it, and to false when none does so in time. */
-  async ask({ id, volume }: FreezeWish, hosts: readonly string[]): Promise<boolean> {
+  async ask({ id, volume }: FreezeRequest, hosts: readonly string[]): Promise<boolean> {
     this.end(id);
     const timer = setTimeout(() => this.end(id), FROZEN_MS + FREEZE_MS_MAX).unref();
-    const wish = { id, volume, hosts, timer, isHeard: false, isFrozen: false };
-    this.#wishes.set(id, wish);
+    const request = { id, volume, hosts, timer, isHeard: false, isFrozen: false };
+    this.#requests.set(id, request);
     this.#changes.emit('change');
     const [heard, frozen] = [AbortSignal.timeout(HEARD_MS), AbortSignal.timeout(FROZEN_MS)];
-    await this.#until(() => wish.isHeard, heard);
-    if (wish.isHeard) await this.#until(() => wish.isFrozen, frozen);
-    if (!wish.isFrozen) this.end(id);
-    return wish.isFrozen;
+    await this.#until(() => request.isHeard, heard);
+    if (request.isHeard) await this.#until(() => request.isFrozen, frozen);
+    if (!request.isFrozen) this.end(id);
+    return request.isFrozen;
   }
 
   /** Lets the host thaw. */
   end(id: string): void {
-    clearTimeout(this.#wishes.get(id)?.timer);
-    if (this.#wishes.delete(id)) this.#changes.emit('change');
+    clearTimeout(this.#requests.get(id)?.timer);
+    if (this.#requests.delete(id)) this.#changes.emit('change');
   }
 
-  /** A host tells which wishes it knows of and which it has met. Resolves to all that are for it, when they differ or after 4 s. */
-  async poll({ host, volumes, known, met }: ImageReport): Promise<FreezeWish[]> {
-    const wanted = (): Wish[] =>
-      [...this.#wishes.values()].filter(
+  /** A host tells which requests it knows of and which it has met. Resolves to all that are for it, when they differ or after 4 s. */
+  async poll({ host, volumes, known, met }: ImageReport): Promise<FreezeRequest[]> {
+    const wanted = (): PendingFreeze[] =>
+      [...this.#requests.values()].filter(
         (one) => one.hosts.includes(host) && volumes.includes(one.volume),
       );
-    for (const wish of wanted()) {
-      wish.isHeard ||= known.includes(wish.id);
-      wish.isFrozen ||= met.includes(wish.id);
+    for (const request of wanted()) {
+      request.isHeard ||= known.includes(request.id);
+      request.isFrozen ||= met.includes(request.id);
     }
     if (known.length > 0) this.#changes.emit('change');
     const differs = (): boolean =>
@@ -86,19 +86,19 @@ const REQUEST = z.strictObject({
   shard: z.literal(SYSTEM_SHARD),
   id: z.uuid(),
   volume: z.custom<VolumeNumber>(Number.isSafeInteger),
-  /** None: the wish is over. */
+  /** None: the request is over. */
   hosts: z.array(z.string()).readonly(),
 });
-type FreezeRequest = z.infer<typeof REQUEST>;
+type FreezeCall = z.infer<typeof REQUEST>;
 
 interface FreezeLeader {
   readonly registry: Pick<Registry, 'assertLeader'>;
-  readonly freezes: FreezeWishes;
+  readonly freezes: FreezeRequests;
 }
 
 async function answer(
   { registry, freezes }: FreezeLeader,
-  request: FreezeRequest,
+  request: FreezeCall,
 ): Promise<{ isFrozen: boolean }> {
   registry.assertLeader();
   if (request.hosts.length > 0) return { isFrozen: await freezes.ask(request, request.hosts) };
@@ -120,7 +120,7 @@ export function freezer(
   leader: FreezeLeader,
   onUnfrozen: (volume: VolumeRecord) => void,
 ): WhileFrozen {
-  const call = (request: FreezeRequest): Promise<boolean> =>
+  const call = (request: FreezeCall): Promise<boolean> =>
     withLeader(caller, request, {
       here: () => answer(leader, request),
       path: RPC.freeze,
@@ -134,12 +134,12 @@ export function freezer(
   return async (record, step) => {
     const { number: volume, policy, attachedTo: hosts } = record;
     if (policy.type !== 'block' || hosts.length === 0) return step();
-    const wish = { shard: SYSTEM_SHARD, id: randomUUID(), volume };
-    if (!(await call({ ...wish, hosts }))) onUnfrozen(record);
+    const request = { shard: SYSTEM_SHARD, id: randomUUID(), volume };
+    if (!(await call({ ...request, hosts }))) onUnfrozen(record);
     try {
       return await step();
     } finally {
-      await call({ ...wish, hosts: [] });
+      await call({ ...request, hosts: [] });
     }
   };
 }

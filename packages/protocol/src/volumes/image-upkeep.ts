@@ -5,7 +5,7 @@ import type { VolumeNumber } from '../ids.ts';
 export const FREEZE_MS_MAX = 10_000;
 
 /** Somebody wants a block volume frozen, to take a snapshot. */
-export interface FreezeWish {
+export interface FreezeRequest {
   readonly id: string;
   readonly volume: VolumeNumber;
 }
@@ -15,15 +15,15 @@ export interface ImageReport {
   readonly host: string;
   /** The block volumes that it has mounted. */
   readonly volumes: readonly VolumeNumber[];
-  /** The ids of the wishes that it knows of, and of those whose volumes are frozen now. */
+  /** The ids of the requests that it knows of, and of those whose volumes are frozen now. */
   readonly known: readonly string[];
   readonly met: readonly string[];
 }
 
-/** What the leader answers, as soon as the wishes differ from those that are known, or after 4 s. */
+/** What the leader answers, as soon as the requests differ from those that are known, or after 4 s. */
 export interface ImageNews {
   /** All other volumes are to be thawed. */
-  readonly wishes: readonly FreezeWish[];
+  readonly requests: readonly FreezeRequest[];
   /** The size that each of the reported volumes is to have, in bytes; 0 for one that is gone. */
   readonly sizes: readonly number[];
 }

@@ -20,7 +20,7 @@ import type { BackupJobs } from '../../jobs/backup-jobs.ts';
 import type { MapCache } from '../../membership/map-cache.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { ClusterStatus } from '../../status/status.ts';
-import type { FreezeWishes } from '../../volumes/freezes.ts';
+import type { FreezeRequests } from '../../volumes/freezes.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeBeginning, VolumeLifecycle } from '../../volumes/volumes.ts';
 import { ASKED_POLICY } from '../policy-schema.ts';
@@ -33,7 +33,7 @@ export interface RegistryServiceOptions {
   readonly map: MapCache;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
-  readonly freezes: FreezeWishes;
+  readonly freezes: FreezeRequests;
   readonly jobs: BackupJobs;
   readonly status: () => Promise<ClusterStatus>;
 }
@@ -247,12 +247,12 @@ function serveSnapshots(
   on('registry.images-poll', IMAGES, async (report, peer): Promise<ImageNews> => {
     checkActsFor(peer, report.host);
     registry.assertLeader();
-    const wishes = await freezes.poll(report);
+    const requests = await freezes.poll(report);
     const sizeOf = (number: VolumeNumber): number => {
       const volume = registry.applied().volume(number);
       return volume?.attachedTo.includes(report.host) ? volume.policy.quotaBytes : 0;
     };
-    return { wishes, sizes: report.volumes.map(sizeOf) };
+    return { requests, sizes: report.volumes.map(sizeOf) };
   });
   onChange('registry.snapshot-create', NEW_SNAPSHOT, async ({ volume, number, name, ...how }) => {
     return { snapshot: await snapshots.create({ name: volume, number }, name, how) };

@@ -1,6 +1,6 @@
 import type { VolumePolicy, VolumeRecord } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { wishesOf } from './volume-wishes.ts';
+import { tierPoliciesOf } from './tier-policies.ts';
 
 type Class = VolumePolicy['class'];
 
@@ -11,7 +11,10 @@ function classesInChain(asked: readonly Class[]): Class[] {
     policy: { class: one },
     from: { volume: at },
   }));
-  return Array.from(wishesOf(volumes as unknown as VolumeRecord[]).values(), (wish) => wish.class);
+  return Array.from(
+    tierPoliciesOf(volumes as unknown as VolumeRecord[]).values(),
+    (policy) => policy.class,
+  );
 }
 
 it('gives shared chunks the fastest class of the volumes that show them', () => {
@@ -28,8 +31,8 @@ it('archives shared chunks only when all volumes that show them would', () => {
       from: { volume: at },
     }));
     return Array.from(
-      wishesOf(volumes as unknown as VolumeRecord[]).values(),
-      (wish) => wish.archiveAfterMs,
+      tierPoliciesOf(volumes as unknown as VolumeRecord[]).values(),
+      (policy) => policy.archiveAfterMs,
     );
   };
   expect(periodsInChain([5, 9, 7])).toEqual([9, 9, 7]);

@@ -1,38 +1,38 @@
 /** Brings the options `class` and `archive-after` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
-import type { DiskSet, VolumeWish } from '@holdfast/chunk-store';
+import type { DiskSet, TierPolicy } from '@holdfast/chunk-store';
 import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
 import { type Log, Rounds } from '@holdfast/waiting';
 import type { QueryShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
 import { chunksOfVolume } from './volume-chunks.ts';
 
-/** What {@link VolumeWishes} works with. */
-export interface VolumeWishesParts {
+/** What {@link TierPolicies} works with. */
+export interface TierPoliciesParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly queryShard: QueryShard;
-  readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'wish'>;
+  readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'setPolicy'>;
   readonly hasBucket: () => boolean;
   readonly log: Pick<Log, 'debug'>;
 }
 
 /** Milliseconds between two looks at the volumes. */
 const LOOK_MS = 5_000;
-/** Milliseconds between two walks through a volume whose wish is old. */
+/** Milliseconds between two walks through a volume whose policy is old. */
 const AGAIN_MS_MAX = 600_000;
 /** The rest after a walk is at least so many times as long as it took: shards have clients. */
 const REST_FACTOR = 10;
 
 interface Walk {
   /** As JSON. */
-  readonly wish: string;
+  readonly policy: string;
   readonly firstMs: number;
   readonly nextMs: number;
 }
 
 /** What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins, and the latest archiving. */
-export function wishesOf(
+export function tierPoliciesOf(
   volumes: readonly VolumeRecord[],
-): Map<VolumeRecord, Required<VolumeWish>> {
+): Map<VolumeRecord, Required<TierPolicy>> {
   const clones = Map.groupBy(volumes, ({ from }) => from?.volume);
   const familyOf = (volume: VolumeRecord): VolumeRecord[] => [
     volume,
@@ -51,15 +51,15 @@ export function wishesOf(
 }
 
 /**
- * Walks through each volume once, and when its wish changes. One that has a wish is walked again and again: writers
+ * Walks through each volume once, and when its policy changes. One that has a policy is walked again and again: writers
  * name the class, but repair does not. Nothing is recorded, and a peer with one class of disks and no bucket does nothing.
  */
-export class VolumeWishes {
-  readonly #parts: VolumeWishesParts;
+export class TierPolicies {
+  readonly #parts: TierPoliciesParts;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
   #walks = new Map<VolumeNumber, Walk>();
 
-  constructor(parts: VolumeWishesParts) {
+  constructor(parts: TierPoliciesParts) {
     this.#parts = parts;
   }
 
@@ -84,32 +84,32 @@ export class VolumeWishes {
     const { volumes } = await this.#parts.registry.view({ view: 'volumes' });
     const numbers = new Set(volumes.map(({ number }) => number));
     this.#walks = new Map([...this.#walks].filter(([number]) => numbers.has(number)));
-    for (const [volume, wish] of wishesOf(volumes)) {
+    for (const [volume, policy] of tierPoliciesOf(volumes)) {
       if (signal.aborted) return;
-      if (volume.state === 'ready') await this.#walk(volume, wish, signal).catch(failed);
+      if (volume.state === 'ready') await this.#walk(volume, policy, signal).catch(failed);
     }
   }
 
   async #walk(
     volume: VolumeRecord,
-    wish: Required<VolumeWish>,
+    policy: Required<TierPolicy>,
     signal: AbortSignal,
   ): Promise<void> {
     const { queryShard, tiering } = this.#parts;
-    const [beganMs, text] = [performance.now(), JSON.stringify(wish)];
+    const [beganMs, text] = [performance.now(), JSON.stringify(policy)];
     const last = this.#walks.get(volume.number);
-    if (last?.wish === text && beganMs < last.nextMs) return;
+    if (last?.policy === text && beganMs < last.nextMs) return;
     for await (const chunks of chunksOfVolume(queryShard, volume, signal))
-      await tiering.wish(chunks, wish);
+      await tiering.setPolicy(chunks, policy);
     const nowMs = performance.now();
-    const firstMs = last?.wish === text ? last.firstMs : beganMs;
+    const firstMs = last?.policy === text ? last.firstMs : beganMs;
     const restMs = Math.max(
       Math.min(nowMs - firstMs, AGAIN_MS_MAX),
       REST_FACTOR * (nowMs - beganMs),
     );
-    // Writers go on with an old class for a while, so the end of a wish is also walked more than once.
+    // Writers go on with an old class for a while, so the end of a policy is also walked more than once.
     const isSettled = text === '{}' && (last === undefined || nowMs - firstMs > AGAIN_MS_MAX);
     const nextMs = isSettled ? Number.POSITIVE_INFINITY : nowMs + restMs;
-    this.#walks.set(volume.number, { wish: text, firstMs, nextMs });
+    this.#walks.set(volume.number, { policy: text, firstMs, nextMs });
   }
 }
