@@ -120,7 +120,7 @@ class LoggingObserver implements MountObserver {
 }
 
 async function run(options: DaemonOptions): Promise<number> {
-  const { stateDirectory } = options;
+  const { stateDirectory, mountpoint } = options;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const isSuccessor = inherited(() => loadInit(stateDirectory)) !== undefined;
   if (!isSuccessor) clearState(stateDirectory);
@@ -151,7 +151,7 @@ async function run(options: DaemonOptions): Promise<number> {
   });
   if (!isSuccessor) await refuseOldBuild(client);
   watchCertificate(client, options);
-  const reports = startReports(client, options.mountpoint, log);
+  const reports = startReports(client, mountpoint, log);
   const metrics = new MountMetrics(() => ({
     openFiles: server.openFiles,
     inFlight: server.inFlight,
@@ -164,7 +164,7 @@ async function run(options: DaemonOptions): Promise<number> {
   const server: MountServer = inherited(() =>
     MountServer.start({
       descriptor: options.descriptor,
-      mountpoint: options.mountpoint,
+      mountpoint,
       ...namespaceOf(client, images, () => server),
       stateDirectory,
       backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
@@ -185,7 +185,6 @@ async function run(options: DaemonOptions): Promise<number> {
   const failed = (error: Error): void => log.error({ event: 'metrics.failed', error });
   if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
   await serveMetrics(stateDirectory, metrics).catch(failed);
-  const { mountpoint } = options;
   reports.log.info({ event: 'mount.served', mountpoint, openFiles: server.openFiles });
   const status = await end(server, client, images);
   if (status === 0) noteSent(stateDirectory);

@@ -162,7 +162,7 @@ describe('repair', () => {
     await expect(app.call('chunk.write', forged, { deadlineMs: 60_000 })).rejects.toMatchObject({
       code: 'FORBIDDEN',
     });
-    app.close();
+    await app.close();
   });
 
   it('heals a chunk that rotted, from a good copy', async () => {
