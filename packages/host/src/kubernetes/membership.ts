@@ -1,6 +1,6 @@
 /**
- * Makes a node of Kubernetes a member of the cluster. The first storage node that writes its name into a Secret begins the
- * cluster, and puts the join tokens there. Nobody else ever begins one, so no race or lost disk makes two.
+ * Makes a node of Kubernetes a member of the cluster. Once all storage nodes have said in a Secret that they are new, the first that
+ * writes its name there begins the cluster, and puts the join tokens there. So no race, lost disk or lost Secret makes two.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,6 +17,8 @@ const STORAGE_NODES = 'holdfast/storage=true';
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 /** The chart makes them, empty. They are two because whoever has the token of a peer gets the cluster's key. */
 const SECRETS = { node: 'holdfast-peer-token', client: 'holdfast-client-token' } as const;
+/** The way out when a cluster exists and the Secrets lack its tokens. */
+const TOKEN_ADVICE = `put what 'holdfast token create --expires never' prints on a peer into the Secret ${SECRETS.node}, as 'token', and one with '--role client' into ${SECRETS.client}`;
 /** Milliseconds between two looks whether the cluster has begun. */
 const LOOK_MS = 2_000;
 
@@ -75,9 +77,17 @@ async function tryOnce(membership: NodeMembership): Promise<string | undefined> 
     log.info({ event: 'host.joined', clusterId, name });
     return undefined;
   }
-  if (role === 'client') return `no cluster has begun; give nodes the label ${STORAGE_NODES}`;
+  if (role === 'client')
+    return `no cluster has begun; give nodes the label ${STORAGE_NODES}. If one has, ${TOKEN_ADVICE}`;
   if (founder !== undefined && founder !== host.name)
-    return `node ${founder} begins the cluster; if it has, put what 'holdfast token create --expires never' prints there into the Secret ${SECRETS.node}, as 'token'`;
+    return `node ${founder} begins the cluster; if it has, ${TOKEN_ADVICE}`;
+  const unknown = nodes
+    .map(({ name }) => name)
+    .filter((name) => name !== host.name && !(newKeyOf(name) in secret.values));
+  if (founder === undefined && unknown.length > 0) {
+    await api.setInSecret(SECRETS.node, { [newKeyOf(host.name)]: 'true' });
+    return `a cluster begins when all nodes with the label ${STORAGE_NODES} have started without data, and ${unknown.join(', ')} have not; if they have a cluster, ${TOKEN_ADVICE}`;
+  }
   try {
     await api.setInSecret(SECRETS.node, { founder: host.name }, secret.version);
   } catch (error) {
@@ -86,6 +96,11 @@ async function tryOnce(membership: NodeMembership): Promise<string | undefined> 
   }
   await begin({ ...membership, host });
   return undefined;
+}
+
+/** Under this key a node says that it is in no cluster. A member never does, also when the chart was installed anew. */
+function newKeyOf(node: string): string {
+  return `new.${node}`;
 }
 
 async function begin({ api, host, log }: NodeMembership): Promise<void> {
