@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync } from 'node:fs';
-import { readFile, statfs, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { closeTarget } from '../../packages/attachment/src/targets.ts';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
 import type { CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
@@ -107,6 +108,29 @@ it('refuses what a volume cannot do, and a volume that is not there', async () =
   const unknownFlag = { volumeCapability: capability('SINGLE_NODE_WRITER', ['nobarrier']) };
   for (const wrong of [unknownFlag, { volumeCapability: null }, { targetPath: 'relative' }])
     await expect(publish(volume, 'a', wrong)).rejects.toMatchObject(REFUSED.invalidArgument);
+});
+
+it('publishes and unpublishes a target that was closed before the host was booted', async () => {
+  const volume = await driver.create('rebooted');
+  // A boot ends the records of use, and leaves what is on the disk.
+  for (const pod of ['stays', 'leaves']) {
+    mkdirSync(targetOf(pod), { recursive: true });
+    await closeTarget(targetOf(pod), undefined);
+  }
+  await unpublish(volume, targetOf('leaves'));
+  expect(await readdir(dirname(targetOf('leaves')))).toEqual([]);
+  await writeFile(join(await publish(volume, 'stays'), 'file'), 'written');
+});
+
+it("finds its targets again where the kubelet's directory is a symbolic link", async () => {
+  const volume = await driver.create('linked');
+  mkdirSync(join(driver.kubelet, 'other-disk'));
+  mkdirSync(join(driver.kubelet, 'pods'), { recursive: true });
+  symlinkSync('../other-disk', join(driver.kubelet, 'pods', 'link'));
+  const volumePath = await publish(volume, 'link/pod');
+  await driver.call('NodeGetVolumeStats', { ...volume, volumePath });
+  await unpublish(volume, volumePath);
+  expect(await readdir(dirname(volumePath))).toEqual([]);
 });
 
 it('mounts with the flags that are asked for', async () => {

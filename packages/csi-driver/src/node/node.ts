@@ -1,9 +1,9 @@
 /** The Node service. A target is a bind mount of the host's one mount, so it outlives this process. */
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { resolve } from 'node:path';
 import type { Attachments, LocalUse } from '@holdfast/attachment';
 import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { reopenTarget } from '@holdfast/attachment/targets';
 import type { Volumes } from '@holdfast/client';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { pause, Semaphore } from '@holdfast/waiting';
@@ -13,7 +13,7 @@ import { parseVolumeId } from '../names.ts';
 import type { PublishRequest, VolumeCapability } from '../protocol/messages.ts';
 import type { CallAnswers } from '../protocol/serve.ts';
 import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
-import { isAlike, targetOf, type WantedTarget, wantedUse } from './wanted-use.ts';
+import { isAlike, mountPointOf, targetOf, type WantedTarget, wantedUse } from './wanted-use.ts';
 
 /** The name under which the host's attachments know this driver. */
 export const CSI_USER = 'csi';
@@ -86,7 +86,7 @@ class Targets {
       const { name, policy } = await requireVolume(this.#parts.volumes, volumeId);
       const reason = whyUnsupported(capability, policy);
       if (reason !== undefined) throw new CsiRefusal('FAILED_PRECONDITION', reason);
-      if (known === undefined) mkdirSync(wanted.target, { recursive: true, mode: 0o750 });
+      if (known === undefined) makeTarget(wanted.target);
       await this.#attach(name, wanted).catch((error: unknown) => {
         if (known === undefined) removeTarget(wanted.target);
         throw error;
@@ -126,7 +126,7 @@ class Targets {
 
   async stats({ volumeId, volumePath }: { volumeId: string; volumePath: string }) {
     requireFields({ volume_id: volumeId, volume_path: volumePath });
-    const target = resolve(volumePath);
+    const target = mountPointOf(volumePath);
     const use = this.#useAt(target);
     if (use === undefined || use.volume !== parseVolumeId(volumeId)?.name)
       throw new CsiRefusal('NOT_FOUND', `volume '${volumeId}' is not published at ${volumePath}`);
@@ -151,8 +151,15 @@ class Targets {
   }
 }
 
+/** A target that was closed stays so through a boot, which ends the record of its use. */
+function makeTarget(target: string): void {
+  reopenTarget(target);
+  mkdirSync(target, { recursive: true, mode: 0o750 });
+}
+
 /** Never recursively: if something is still mounted there, that would delete its files. */
 function removeTarget(target: string): void {
+  reopenTarget(target);
   try {
     rmdirSync(target);
   } catch (error) {

@@ -1,5 +1,6 @@
 /** Turns a NodePublishVolume into a use of the host's attachments. */
-import { isAbsolute, resolve } from 'node:path';
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Attachments, LocalUse } from '@holdfast/attachment';
 import { meaningOf } from '../capabilities.ts';
 import type { PublishRequest, VolumeCapability } from '../protocol/messages.ts';
@@ -47,6 +48,13 @@ export function isAlike(known: LocalUse, wanted: WantedTarget): boolean {
 
 /** The path as a table of mounts spells it. Throws INVALID_ARGUMENT. */
 export function targetOf(path: string): string {
-  if (isAbsolute(path)) return resolve(path);
+  if (isAbsolute(path)) return mountPointOf(path);
   throw new CsiRefusal('INVALID_ARGUMENT', `the target path '${path}' is not absolute`);
+}
+
+/** Follows the symbolic links above a path, as to a kubelet's directory on another disk. The path itself may be a dead mount. */
+export function mountPointOf(path: string): string {
+  const whole = resolve(path);
+  const parent = dirname(whole);
+  return join(existsSync(parent) ? realpathSync(parent) : mountPointOf(parent), basename(whole));
 }
