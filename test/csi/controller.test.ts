@@ -1,8 +1,11 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VolumeRecord } from '@holdfast/protocol';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
+import { ClusterVolumes } from '../../packages/csi-driver/src/controller/cluster-volumes.ts';
+import { deleteVolume } from '../../packages/csi-driver/src/controller/delete-volume.ts';
+import { parseVolumeId, type VolumeId } from '../../packages/csi-driver/src/names.ts';
 import { callDriver } from '../../packages/csi-driver/src/protocol/call.ts';
 import type { CsiSnapshot, CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
 import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
@@ -23,7 +26,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-const admin = <T>(method: string, path: string, body?: object): Promise<T> =>
+const admin = <T>(method: string, path: string, body?: unknown): Promise<T> =>
   callAdmin(cluster.peer(0), method, path, body);
 const nameOf = ({ volumeId }: CsiVolume): string => volumeId.split(':')[0] ?? '';
 const fileIn = (volume: CsiVolume, name = 'file'): string =>
@@ -42,6 +45,22 @@ async function snapshotIds(request: object): Promise<string[]> {
   type Listed = { entries: { snapshot: CsiSnapshot }[] };
   const { entries } = await driver.call<Listed>('ListSnapshots', request);
   return entries.map(({ snapshot }) => snapshot.snapshotId);
+}
+
+/** Deletes a volume as the driver of another node does, and lets something happen before one of its steps. */
+async function deleteElsewhere(
+  { volumeId }: CsiVolume,
+  step: 'trash' | 'untrash',
+  before: () => Promise<unknown>,
+): Promise<void> {
+  const client = await connectToCluster(cluster.peer(0).dataDirectory);
+  onTestFinished(() => client.close());
+  const other = new ClusterVolumes(client, admin);
+  vi.spyOn(other, step).mockImplementationOnce(async (...args: unknown[]) => {
+    await before();
+    return Reflect.apply(ClusterVolumes.prototype[step], other, args);
+  });
+  await deleteVolume(other, parseVolumeId(volumeId) as VolumeId);
 }
 
 it('tells a kubelet where the driver is', async () => {
@@ -242,6 +261,29 @@ describe('a snapshot', () => {
     await driver.call('DeleteVolume', volume);
     expect(await snapshotIds(snapshot)).toEqual([snapshot.snapshotId]);
   });
+
+  it('does not depend on a short time in the trash while its volume is renamed', async () => {
+    const volume = await driver.create('brief', { parameters: { trash: 'none' } });
+    await driver.snapshot(volume, 'b');
+    await deleteElsewhere(volume, 'untrash', async () => {
+      type Trash = { volumes: { name: string; until: string }[] };
+      const { volumes } = await admin<Trash>('GET', '/v1/trash');
+      const { until = '' } = volumes.find(({ name }) => name === 'brief') ?? {};
+      expect(Date.parse(until) - Date.now()).toBeGreaterThan(86_400_000);
+    });
+    const [volumeId = ''] = await namesIn('volumes', 'brief');
+    expect((await recordOf({ ...volume, volumeId })).policy.trashMs).toBe(60_000);
+  });
+
+  it.each(['trash', 'untrash'] as const)(
+    "leaves nothing when it is deleted in the middle of its volume's deletion, before '%s'",
+    async (step) => {
+      const volume = await driver.create(`both-${step}`);
+      const snapshot = await driver.snapshot(volume, `both-${step}`);
+      await deleteElsewhere(volume, step, () => driver.call('DeleteSnapshot', snapshot));
+      expect(await namesIn('volumes', `both-${step}`)).toEqual([]);
+    },
+  );
 
   it('of a restore is restored, twelve deep', async () => {
     let volume = await driver.create('deep-0');

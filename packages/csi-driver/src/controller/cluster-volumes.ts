@@ -88,14 +88,15 @@ export class ClusterVolumes {
     }
   }
 
-  /** Moves the volume to the trash. CONFLICT while a host uses it. */
-  async trash(volume: VolumeRecord): Promise<void> {
-    if (volume.policy.trashMs === 0) await this.update(volume, { trashMs: TRASH_MS_MIN });
+  /** Moves the volume to the trash, for at least `leastMs`, which is at most the default. CONFLICT while a host uses it. */
+  async trash(volume: VolumeRecord, leastMs: number = TRASH_MS_MIN): Promise<void> {
+    const { trashMs = leastMs } = volume.policy;
+    if (trashMs < leastMs) await this.update(volume, { trashMs: leastMs });
     await this.client.volumes.remove(volume, { force: true });
   }
 
   /** Brings a volume back from the trash under a name. That is the only way in which a volume gets another one. */
-  async untrash({ number }: VolumeRecord, name: string): Promise<VolumeRecord> {
+  async untrash({ number }: Pick<VolumeRecord, 'number'>, name: string): Promise<VolumeRecord> {
     const path = `/v1/trash/${number}/restore${await this.#now()}`;
     return (await this.#admin<{ volume: VolumeRecord }>('POST', path, { name })).volume;
   }

@@ -15,7 +15,7 @@ import {
 import type { CsiParameters, CsiSnapshot, ListRequest } from '../protocol/messages.ts';
 import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
 import type { ClusterVolumes, OwnedSnapshot } from './cluster-volumes.ts';
-import { dropIfUnneeded } from './delete-volume.ts';
+import { dropIfUnneeded, finishKeeping } from './delete-volume.ts';
 import { pageOf } from './pages.ts';
 import { ownParameters } from './wanted-volume.ts';
 
@@ -79,7 +79,9 @@ export class SnapshotCalls {
     const meant = parseSnapshotId(snapshotId);
     if (meant === undefined) return {};
     await this.#queue.run(meant.volume.name, async () => {
-      const volume = await this.#cluster.findOwner(meant.volume);
+      const volume =
+        (await this.#cluster.findOwner(meant.volume)) ??
+        (await finishKeeping(this.#cluster, meant.volume));
       if (volume === undefined) return;
       await this.#cluster.removeSnapshot(volume, meant.name);
       await dropIfUnneeded(this.#cluster, volume);
