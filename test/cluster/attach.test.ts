@@ -43,7 +43,10 @@ describe('attaching', () => {
     one.docker('Create', { Name, Opts: { type: 'block', size: '1G', ...more } });
 
   /** The attachments of a second orchestrator on a host, with their watch. */
-  async function orchestratorOn({ peer }: AttachingHost): Promise<Attachments> {
+  async function orchestratorOn(
+    { peer }: AttachingHost,
+    { isWatched = true } = {},
+  ): Promise<Attachments> {
     const client = await connectToCluster(peer.dataDirectory, { triesAgain: true });
     const attachments = hostAttachments({
       client,
@@ -51,9 +54,9 @@ describe('attaching', () => {
       user: 'csi',
       log: QUIET,
     });
-    const watch = attachments.watch();
+    const watch = isWatched ? attachments.watch() : undefined;
     onTestFinished(async () => {
-      await watch.close();
+      await watch?.close();
       for (const { volume, id } of attachments.uses()) await attachments.detach(volume, id);
       await client.close();
     });
@@ -215,6 +218,55 @@ describe('attaching', () => {
       await appendFile(join(target, 'log'), ' again', { flush: true });
     },
   );
+
+  it('thaws an image that a killed driver has left frozen', { tags: 'long' }, async () => {
+    await create('frozen');
+    const attachFrozen = async (): Promise<void> => {
+      await two.peer.holdfast('volume', 'attach', 'frozen');
+      expect(await runProgram('fsfreeze', ['-f', two.path('frozen')])).toMatchObject({ status: 0 });
+    };
+    const isGone = async (): Promise<boolean> => (await two.leftovers()).length === 0;
+    await two.stopDriver('SIGKILL');
+    await attachFrozen();
+    await two.peer.holdfast('volume', 'detach', 'frozen');
+    expect(await two.leftovers()).toEqual([]);
+
+    await attachFrozen();
+    await two.peer.stopMount();
+    await until('the end of its loop device', isGone);
+    await two.start();
+
+    // A container that waits for the thaw cannot be killed, and only then would the lost image be unmounted.
+    const pods = await orchestratorOn(two, { isWatched: false });
+    const target = join(cluster.root, 'frozen');
+    await mkdir(target);
+    await pods.attach('frozen', { id: target, target });
+    await runProgram('fsfreeze', ['-f', target]);
+    const writing = writeFile(join(target, 'file'), '').catch(() => {});
+    await two.stopDriver('SIGKILL');
+    await two.peer.loseMount();
+    await two.startMount();
+    await two.startDriver();
+    await writing;
+  });
+
+  it('mounts no image that another mount of the host still has', { tags: 'long' }, async () => {
+    await create('twice');
+    const mountPath = join(cluster.root, 'second');
+    await one.peer.holdfast('mount', mountPath);
+    onTestFinished(async () => void (await one.peer.holdfast('umount', mountPath)));
+    const client = await connectToCluster(one.peer.dataDirectory);
+    onTestFinished(() => client.close());
+    const on = (path: string): Attachments =>
+      hostAttachments({ client, mountPath: path, user: 'command', log: QUIET });
+    await one.stopDriver('SIGTERM');
+    {
+      await using _file = await open(await on(mountPath).attach('twice', { id: 'first' }));
+      await expect(on(one.path()).attach('twice', { id: 'next' })).rejects.toThrow(/still has it/);
+    }
+    await one.startDriver();
+    await until('no loop device', async () => (await one.leftovers()).length === 0);
+  });
 
   it('stores what was not synced when the cluster is unmounted', async () => {
     await create('stopped');

@@ -6,6 +6,7 @@ import { VolumeFences } from '@holdfast/fuse-mount/fences';
 import { codeOf, HoldfastError, IMAGE_FILES, isRefusal, type MountEntry } from '@holdfast/protocol';
 import { interruptible, type Log } from '@holdfast/waiting';
 import type { AttachedVolume, UsesInCluster } from './cluster-uses.ts';
+import { thaw } from './image/freeze.ts';
 import { hasFailed, imagePath, mountImage, unmountImage } from './image/image.ts';
 import { hasEnded } from './image/loop-device.ts';
 import { ImageUpkeep, type MountedImage } from './image/upkeep.ts';
@@ -163,9 +164,11 @@ export class Attachments {
     this.#change(name, () => ({ imageOn: device }));
     try {
       if (mountAt(directory) === undefined) await refuseIncomplete(name, dirname(image));
-      await mountImage(image, directory, policy, (use) =>
-        this.#change(name, () => ({ loop: { ...use, on: device } })),
-      );
+      await mountImage(image, directory, policy, {
+        onDevice: (use) => this.#change(name, () => ({ loop: { ...use, on: device } })),
+        onNotGrown: (error) =>
+          this.#options.log.warn({ event: 'image.not-grown', volume: name, reason: String(error) }),
+      });
     } catch (error) {
       if (imageOn === undefined && mountAt(directory) === undefined)
         this.#change(name, () => ({ imageOn: undefined }));
@@ -263,7 +266,8 @@ export class Attachments {
     const record = this.#records.read(name);
     const { loop } = record ?? {};
     if (loop === undefined || hasEnded(loop) || this.#isFenced(record)) return;
-    if (mountAt(this.mountRoot.path)?.device !== loop.on) return;
+    // At any path, since a host may have several mounts of the cluster.
+    if (!mountTable().some(({ device, root }) => device === loop.on && root === '/')) return;
     const message = `volume '${name}' is unmounted here, but a program or container still has it; end that, and it is free`;
     throw new HoldfastError('EBUSY', message, { detail: { isPassing: true } });
   }
@@ -333,6 +337,7 @@ export class Attachments {
    */
   watch(containers?: OwnContainers): { close(): Promise<void> } {
     const records = this.#records;
+    for (const name of records.names()) void this.#thaw(name);
     const watch = new AttachmentWatch({
       ...this.#options,
       containers,
@@ -353,6 +358,17 @@ export class Attachments {
       locked: (name, work) => this.locked(name, work),
     });
     return { close: async () => void (await Promise.all([upkeep.close(), watch.close()])) };
+  }
+
+  /** A process that was killed may have left the image frozen. The containers of one that is lost could not be ended then. */
+  async #thaw(volume: string): Promise<void> {
+    const directory = this.#records.imageDirectory(volume);
+    if (!existsSync(directory)) return;
+    await this.locked(volume, async () => {
+      if (mountAt(directory) !== undefined) await thaw(directory);
+    }).catch((error: unknown) =>
+      this.#options.log.warn({ event: 'image.not-thawed', volume, reason: String(error) }),
+    );
   }
 
   #is(use: LocalUse, id: string): boolean {

@@ -1,4 +1,4 @@
-/** Grows the file system of a block volume to the volume's size. A process may be killed at any step. */
+/** Grows the file system of a block volume to the volume's size. */
 import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { HoldfastError } from '@holdfast/protocol';
@@ -40,7 +40,7 @@ export async function growMounted(
   check(await ioctl(root.fd, EXT4_IOC_RESIZE_FS, blocks));
 }
 
-/** Grows an image that is not mounted. It must just have passed a full check. Throws as `runProgram`. */
+/** Grows an image that is not mounted. It must just have passed a full check, and needs a repair if this does not end well. Throws as `runProgram`. */
 export async function growUnmounted(image: string, device: string, bytes: number): Promise<void> {
   await growDevice(image, device, bytes);
   // -f: it would compare the times of the last check and mount, which are by the clocks of two hosts.

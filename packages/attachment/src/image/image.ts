@@ -1,10 +1,22 @@
 /** Makes, checks, mounts and unmounts the ext4 file system of a block volume. A process may be killed at any step. */
 
 import { mkdirSync, rmdirSync } from 'node:fs';
-import { chmod, chown, lstat, mkdir, open, rename, rm, utimes } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import {
+  chmod,
+  chown,
+  lstat,
+  mkdir,
+  open,
+  readdir,
+  rename,
+  rm,
+  utimes,
+  writeFile,
+} from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  codeOf,
   FILE_SYSTEM_TYPE,
   HoldfastError,
   IMAGE_FILES,
@@ -16,6 +28,7 @@ import {
 } from '@holdfast/protocol';
 import { mountAt, mountTable, unmountAll } from '../mount-table.ts';
 import { runProgram, tryProgram } from '../system-calls.ts';
+import { thaw } from './freeze.ts';
 import { canGrowMounted, growMounted, growUnmounted, isSmallerThan } from './grow.ts';
 import { BLOCK_BYTES, hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from './loop-device.ts';
 
@@ -33,6 +46,8 @@ const WITHOUT_SEARCH = { EXT2FS_PRETEND_RO_MOUNT: '1' };
 const LAZILY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
 /** As mount(8) takes them. The journal is ext4's usual one: docs/decisions/0040-files-out-of-images.md. */
 export const MOUNT_OPTIONS = 'errors=remount-ro,noinit_itable';
+/** The options of e2fsck(8). The last repairs without asking whether that is safe. */
+const CHECKS = { usual: '-p', full: '-fp', afterGrowth: '-fy' } as const;
 /** Of e2fsck(8): the highest status that means that all is well now. */
 const REPAIRED = 3;
 /** Milliseconds for a loop device to end after its last unmount, and between two looks. */
@@ -49,7 +64,7 @@ export function imagePath(mountPath: string, volume: VolumeNumber): string {
 
 /** Makes an image with an empty file system, unless there is one. It gets its name only when it is complete and durable. */
 export async function makeImage(path: string, bytes: number): Promise<void> {
-  if (await exists(path)) return;
+  if (await isListed(path)) return;
   const unfinished = `${path}.new`;
   // The mkfs of a killed process may still be writing into it.
   await rm(unfinished, { force: true });
@@ -63,8 +78,8 @@ export async function makeImage(path: string, bytes: number): Promise<void> {
 }
 
 /** Replays the journal, and repairs what is safe to repair. Throws CORRUPT when more is wrong. */
-export async function checkFileSystem(device: string, { isFull = false } = {}): Promise<void> {
-  const { status, output } = await tryProgram(['e2fsck', isFull ? '-fp' : '-p', device]);
+async function checkFileSystem(device: string, how: keyof typeof CHECKS): Promise<void> {
+  const { status, output } = await tryProgram(['e2fsck', CHECKS[how], device]);
   if (status <= REPAIRED) return;
   throw new HoldfastError(
     'CORRUPT',
@@ -72,29 +87,35 @@ export async function checkFileSystem(device: string, { isFull = false } = {}): 
   );
 }
 
+/** What {@link mountImage} tells. */
+interface MountReport {
+  /** Called before anything is written. */
+  readonly onDevice: (use: LoopUse) => void;
+  /** The image is mounted at the size that it had. */
+  readonly onNotGrown: (error: unknown) => void;
+}
+
 /**
  * Mounts an image at a directory, which is made, and resolves to the folder with its files. `policy` gives the image its size,
  * and that folder its owner and mode. Throws as {@link checkFileSystem} and `LoopDevice.open`, and the errors of system calls.
- * The caller sees to it that the image has no other loop device, and `onDevice` tells it of this one before anything is written.
+ * The caller sees to it that the image has no other loop device.
  */
 export async function mountImage(
   path: string,
   directory: string,
   policy: ImagePolicy,
-  onDevice?: (use: LoopUse) => void,
+  { onDevice, onNotGrown }: MountReport,
 ): Promise<string> {
   if (mountAt(directory) === undefined) {
     await makeImage(path, policy.quotaBytes);
     await using device = await LoopDevice.open(path);
-    onDevice?.(device.use);
-    await checkFileSystem(device.path);
+    onDevice(device.use);
+    if (await isListed(growthMark(path))) await repairGrowth(path, device.path);
+    await checkFileSystem(device.path, 'usual');
     const isToGrow = await isSmallerThan(device.path, policy.quotaBytes);
     // A mounted file system grows through its journal, which is the safer way.
     const growsNow = isToGrow && !canGrowMounted();
-    if (growsNow) {
-      await checkFileSystem(device.path, { isFull: true });
-      await growUnmounted(path, device.path, policy.quotaBytes);
-    }
+    if (growsNow) await growMarked(path, device.path, policy.quotaBytes, onNotGrown);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     await runProgram(['mount', '-t', 'ext4', '-o', MOUNT_OPTIONS, device.path, directory]);
     // If this fails, the watch tries again and tells why.
@@ -106,10 +127,50 @@ export async function mountImage(
   return makeFolder(directory, policy);
 }
 
-/** Makes the folder for the files in a mounted image, unless it has one, and resolves to its path. */
+/** An empty file beside an image, for as long as resize2fs may have left it half grown. */
+function growthMark(path: string): string {
+  return `${path}.growing`;
+}
+
+/** resize2fs has no journal. What it leaves when it is cut off fails the usual check, and the mark tells that from other damage. */
+async function growMarked(
+  path: string,
+  device: string,
+  bytes: number,
+  onNotGrown: MountReport['onNotGrown'],
+): Promise<void> {
+  await checkFileSystem(device, 'full');
+  await writeFile(growthMark(path), '', { flush: true });
+  await syncDirectory(dirname(path));
+  try {
+    await growUnmounted(path, device, bytes);
+  } catch (error) {
+    if (codeOf(error) !== 'CONFLICT') throw error;
+    // A size cannot be taken back, so one that ext4 cannot have must not lock the files away.
+    await repairGrowth(path, device);
+    return onNotGrown(error);
+  }
+  await removeGrowthMark(path);
+}
+
+async function repairGrowth(path: string, device: string): Promise<void> {
+  await checkFileSystem(device, 'afterGrowth');
+  await removeGrowthMark(path);
+}
+
+async function removeGrowthMark(path: string): Promise<void> {
+  await rm(growthMark(path));
+  await syncDirectory(dirname(path));
+}
+
+/** Makes the folder for the files in a mounted image, unless it has one, and resolves to its path. Throws CORRUPT. */
 export async function makeFolder(directory: string, policy: ImagePolicy): Promise<string> {
   const files = join(directory, IMAGE_FILES);
-  if (await exists(files)) return files;
+  if (await isListed(files)) {
+    // With a link in an image from elsewhere, a container would get a directory of the host.
+    if ((await lstat(files)).isDirectory()) return files;
+    throw new HoldfastError('CORRUPT', `'${IMAGE_FILES}' in its file system is not a directory`);
+  }
   const unfinished = `${files}.new`;
   await mkdir(unfinished, { recursive: true });
   await chown(unfinished, policy.uid, policy.gid);
@@ -133,6 +194,7 @@ export async function unmountImage(directory: string, { isLazy = false } = {}): 
   const table = mountTable();
   const device = mountAt(directory, table)?.device;
   const use = device === undefined ? undefined : useOfLoopDevice(device);
+  if (device !== undefined) await thaw(directory).catch(() => {});
   const others = table.filter((one) => one.device === device && one.mountPoint !== directory);
   for (const { mountPoint } of others.reverse()) await unmountAll(mountPoint, { isLazy });
   await unmountAll(directory, { isLazy });
@@ -162,12 +224,9 @@ function removeDirectory(path: string): void {
   }
 }
 
-/** Only ENOENT means that it is not there. */
-function exists(path: string): Promise<boolean> {
-  return lstat(path).then(
-    () => true,
-    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? false : Promise.reject(error)),
-  );
+/** ENOENT would be no proof that an image is missing: the mount also answers so when it does not show the directory. */
+async function isListed(path: string): Promise<boolean> {
+  return (await readdir(dirname(path))).includes(basename(path));
 }
 
 async function syncDirectory(path: string): Promise<void> {

@@ -12,14 +12,12 @@ import {
 } from '@holdfast/protocol';
 import { type Log, Rounds } from '@holdfast/waiting';
 import { ioctl, syncFileSystem } from '../system-calls.ts';
+import { FIFREEZE, FITHAW } from './freeze.ts';
 import { canGrowMounted, growMounted, isSmallerThan } from './grow.ts';
 import { imagePath } from './image.ts';
 import { nodeOfLoopDevice, useOfLoopDevice } from './loop-device.ts';
 import { measureImage, TRIM_STEP_BYTES, TrimTrigger, trimStep } from './trim.ts';
 
-/** linux/fs.h */
-const FIFREEZE = 0xc004_5877;
-const FITHAW = 0xc004_5878;
 /** Milliseconds until the next look while no image is mounted, or after a failure. */
 const AGAIN_MS = 500;
 /** For an answer of the leader, which may wait 4 s for news. */
@@ -76,8 +74,6 @@ export class ImageUpkeep {
 
   constructor(parts: UpkeepParts) {
     this.#parts = parts;
-    // A process that was killed may have left them frozen.
-    for (const image of parts.images()) void this.#with(image, 'image.not-thawed', thaw);
     this.#rounds = [new Rounds(() => this.#poll()), new Rounds(() => this.#trimAll())];
     for (const rounds of this.#rounds) rounds.start();
   }
@@ -201,15 +197,11 @@ export class ImageUpkeep {
   }
 
   /** Runs work under the volume's lock if the image is still mounted then. A failure is logged as `event`. */
-  async #with(
-    image: MountedImage,
-    event: string,
-    work: (image: MountedImage) => Promise<void>,
-  ): Promise<void> {
+  async #with(image: MountedImage, event: string, work: () => Promise<void>): Promise<void> {
     const { locked, images, log } = this.#parts;
     const { volume, number, device } = image;
     await locked(volume, async () => {
-      if (images().some((one) => one.number === number && one.device === device)) await work(image);
+      if (images().some((one) => one.number === number && one.device === device)) await work();
     }).catch((error: unknown) => log.warn({ event, volume, reason: String(error) }));
   }
 }
@@ -239,10 +231,4 @@ async function keepFrozen(
     onFrozen(false);
     await ioctl(root.fd, FITHAW);
   }
-}
-
-/** It fails with EINVAL for a file system that is not frozen. */
-async function thaw({ directory }: MountedImage): Promise<void> {
-  await using root = await open(directory);
-  await ioctl(root.fd, FITHAW);
 }

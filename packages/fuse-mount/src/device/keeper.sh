@@ -172,6 +172,15 @@ places_of() {
   printf '%s' "$places"
 }
 
+# A driver that has ended during a snapshot leaves its image frozen, and after the unmount nobody could thaw it.
+# This may wait for the cluster, so it goes on in the background, with a descriptor of the image's first mount.
+thaw_image() {
+  first=
+  for place in $(places_of "$1"); do first=$(printf '%b' "$place"); done
+  [ -d "$first" ] || return 0
+  { PATH="$PATH:/usr/sbin:/sbin" fsfreeze --unfreeze /proc/self/fd/6 >/dev/null 2>&1 & } 6<"$first"
+}
+
 # Unmounts the block volumes, whose files show below the mountpoint. Their images keep this file system until all is written.
 # Containers that have one keep it. The last unmount waits for the cluster, so only its beginning is waited for.
 unmount_images() {
@@ -181,6 +190,7 @@ unmount_images() {
     case "$source $where" in "/dev/loop"*" $escaped/"*) devices="$devices $source" ;; esac
   done </proc/mounts
   for device in $devices; do
+    thaw_image "$device"
     for place in $(places_of "$device"); do
       umount -l "$(printf '%b' "$place")" 2>/dev/null &
       while kill -0 $! 2>/dev/null && places_of "$device" | grep -qF -- "$place "; do sleep 0.05; done

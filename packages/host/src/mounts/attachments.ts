@@ -4,7 +4,13 @@ import { Attachments, ClusterUses } from '@holdfast/attachment';
 import type { ClientIdentity, ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
 import type { Log } from '@holdfast/waiting';
-import { mountPoint, mountsOf, stateName, volumesDirectory, volumesPathOf } from './mount-point.ts';
+import {
+  mainMountOf,
+  mountPoint,
+  stateName,
+  volumesDirectory,
+  volumesPathOf,
+} from './mount-point.ts';
 import { canonicalPath } from './mount-target.ts';
 
 /** Where all users of a host keep their records, and mount images. It is the host's, as the cluster's record of use is. */
@@ -15,10 +21,9 @@ export function attachmentsDirectory({
   return join(canonicalPath(volumesDirectory()), `${stateName(`/${clusterId}/${name}`)}.attached`);
 }
 
-/** The mount of this host on which volumes are attached: the one that serves containers, if it has several. CONFLICT without any. */
+/** The mount of this host on which volumes are attached. CONFLICT without any. */
 export function attachingMount(dataDirectory: string): string {
-  const mounts = mountsOf(dataDirectory);
-  const mount = mounts.find((one) => volumesPathOf(one) !== undefined) ?? mounts[0];
+  const mount = mainMountOf(dataDirectory);
   if (mount !== undefined) return mount.path;
   throw new HoldfastError(
     'CONFLICT',

@@ -1,14 +1,14 @@
 /** This host's mount and attachments, for work that writes files into a block volume. */
 import { randomUUID } from 'node:crypto';
 import type { HostMounts } from '@holdfast/volume-jobs/block/image-files';
-import { mountsOf } from './mount-point.ts';
+import { mainMountOf } from './mount-point.ts';
 
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Nothing is looked at or loaded before it is needed. */
 export function hostMounts(dataDirectory: string): HostMounts {
   return {
-    mountPath: () => mountsOf(dataDirectory)[0]?.path,
+    mountPath: () => mainMountOf(dataDirectory)?.path,
     async whileAttached({ client, mountPath, name }, work) {
       const [{ COMMAND_USER: user }, { hostAttachments }] = await Promise.all([
         import('@holdfast/attachment'),

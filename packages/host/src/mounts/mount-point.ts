@@ -150,6 +150,12 @@ export function mountsOf(dataDirectory: string): MountPoint[] {
     });
 }
 
+/** The one of {@link mountsOf} on which volumes are attached: that which serves containers, if there are several. */
+export function mainMountOf(dataDirectory: string): MountPoint | undefined {
+  const mounts = mountsOf(dataDirectory);
+  return mounts.find((one) => volumesPathOf(one) !== undefined) ?? mounts[0];
+}
+
 /** The mount's daemon, if it lives. It does when only its keeper was killed. */
 export function daemonPid(mount: Pick<MountPoint, 'stateDirectory'>): number | undefined {
   return processIn(mount, 'daemon.pid')?.pid;
