@@ -6,7 +6,8 @@ import { POSTGRES, POSTGRES_IMAGE, POSTGRES_UID } from './images.ts';
 const SERVE = `
 if [ ! -e /data/pg ]; then
   rm -rf /data/new; initdb -D /data/new -A trust --locale C
-  echo 'host all all all trust' >>/data/new/pg_hba.conf; mv /data/new /data/pg
+  echo 'host all all all trust' >>/data/new/pg_hba.conf; sync /data/new/pg_hba.conf
+  mv /data/new /data/pg; sync /data
 fi
 exec postgres -D /data/pg -h 0.0.0.0 -k /tmp`;
 
