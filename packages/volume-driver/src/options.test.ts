@@ -102,8 +102,8 @@ describe('parseVolumeOptions', () => {
     expect(() => parseVolumeOptions(both)).toThrow(/one of 'from', 'from-backup'/);
   });
 
-  it.each(['class', 'encrypt'])('says that %s is not available yet', (key) => {
-    expect(() => parseVolumeOptions({ [key]: 'x' })).toThrow('not available yet');
+  it('tells somebody who asks for an encrypted volume how to encrypt hosts', () => {
+    expect(() => parseVolumeOptions({ encrypted: 'true' })).toThrow('--key-file');
   });
 
   it.each([

@@ -22,8 +22,11 @@ const OTHERS: readonly OtherOption[] = [
   FROM,
   FROM_BACKUP,
   IMPORT,
-  { name: 'class', aliases: ['tier', 'io_priority', 'priority_io', 'diskSelector'] },
-  { name: 'encrypt', aliases: ['encrypted', 'secure', 'secret_key'] },
+  {
+    name: 'encrypt',
+    aliases: ['encrypted', 'secure', 'secret_key'],
+    check: "Holdfast encrypts whole hosts: give 'holdfast init' and 'holdfast join' a --key-file",
+  },
 ];
 
 type Options = Readonly<Record<string, string>>;

@@ -14,8 +14,8 @@ export interface OtherOption {
   readonly name: string;
   /** Names under which users of other drivers know it. */
   readonly aliases: readonly string[];
-  /** Throws BAD_REQUEST when the value is not understood. Absent: the option is not available yet. */
-  readonly check?: (value: string) => unknown;
+  /** Throws BAD_REQUEST when the value is not understood. For an option that only other drivers have, it is the advice that the user gets. */
+  readonly check: ((value: string) => unknown) | string;
 }
 
 interface KnownOption extends OtherOption {
@@ -31,7 +31,7 @@ const OF_POLICY = POLICY_KEYS.map((key): KnownOption => {
 /**
  * The policy that options ask for; what they do not name is left out. Names are matched without regard to case.
  * `others` are allowed too. BAD_REQUEST for an unknown option (with the nearest known one), one given twice, one that
- * is not available yet, or a value outside its range.
+ * only other drivers have, or a value outside its range.
  */
 export function parseOptions(
   given: readonly (readonly [name: string, value: string])[],
@@ -45,7 +45,8 @@ export function parseOptions(
     if (option === undefined) throw unknownOption(name, options);
     const twin = names.get(option);
     if (twin !== undefined) throw refuse(`options '${twin}' and '${name}' mean the same: give one`);
-    if (option.check === undefined) throw refuse(`option '${name}' is not available yet`);
+    if (typeof option.check === 'string')
+      throw refuse(`there is no option '${name}'. ${option.check}`);
     names.set(option, name);
     const parsed = option.check(value);
     if (option.key !== undefined) policy.push([option.key, parsed]);
@@ -66,7 +67,9 @@ function unknownOption(name: string, options: readonly OtherOption[]): HoldfastE
     .flatMap(namesOf)
     .map((known) => ({ known, distance: editDistance(name, known) }));
   const nearest = distances.reduce((best, next) => (next.distance < best.distance ? next : best));
-  const usable = options.filter(({ check }) => check !== undefined).map((option) => option.name);
+  const usable = options
+    .filter(({ check }) => typeof check !== 'string')
+    .map((option) => option.name);
   return refuse(
     `unknown option '${name}': did you mean '${nearest.known}'? Options are ${usable.join(', ')}`,
   );

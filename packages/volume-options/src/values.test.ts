@@ -63,7 +63,7 @@ describe('an option of a volume', () => {
   it('is shown to people as they would write it', () => {
     const shown = POLICY_KEYS.map((key) => valueText(key, DEFAULT_POLICY[key])).join(' ');
     expect(shown).toBe(
-      'file none none 3 2 many strict auto 1w 0 0 0755 none none none none none all',
+      'file none none 3 2 many strict auto 1w none 0 0 0755 none none none none none all',
     );
     expect(valueText('backupSchedule', '0 0 * * *')).toBe("'0 0 * * *'");
     expect(valueText('backupPeriodMs', 86_400_000)).toBe('1d');

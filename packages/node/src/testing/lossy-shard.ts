@@ -2,6 +2,7 @@
 import { apply, MemoryState, planReclaim, view } from '@holdfast/metadata';
 import {
   type Command,
+  DEFAULT_POLICY,
   type ErrorCode,
   HoldfastError,
   INTERNAL_SESSION,
@@ -41,6 +42,7 @@ export class LossyShard {
     const { attachedTo, restore, snapshotRuns } = this;
     return {
       ...RECORD,
+      policy: DEFAULT_POLICY,
       attachedTo,
       ...(restore && { restore }),
       ...(snapshotRuns && { snapshotRuns }),

@@ -149,7 +149,7 @@ export const POLICY_FIELDS = {
   /** The disks on which its data lies, where a host has both classes. Absent: auto. Since feature level 2. */
   class: {
     option: 'class',
-    aliases: [],
+    aliases: ['tier', 'io_priority', 'diskSelector'],
     kind: 'choice',
     value: 'class',
     help: 'which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs',
