@@ -69,6 +69,18 @@ describe('what is due', () => {
     await bench.set.tiering.used(idsOf([once, twice]));
     expect(await due()).toEqual({ [twice.chunk]: 'bring-back', [wanted.chunk]: 'bring-back' });
   });
+
+  it('is no more stubs than leave space for writers', async () => {
+    const samples = await archived(10);
+    await bench.set.tiering.setPolicy(idsOf(samples), { archiveAfterMs: 0 });
+    const { usedBytes } = await bench.set.space();
+    await bench.open({ capacityBytes: usedBytes + 430_000 });
+    const back = Object.keys(await due());
+    expect(back).toHaveLength(3);
+    for (const { chunk, bytes } of samples)
+      if (back.includes(chunk)) await bench.set.archiving.takeBytes(chunk, bytes);
+    expect(await due()).toEqual({});
+  });
 });
 
 describe('a stub', () => {

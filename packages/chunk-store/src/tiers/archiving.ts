@@ -49,13 +49,29 @@ export class Archiving {
           ({ store: { lastSpace } }) =>
             lastSpace.freeBytes >= lastSpace.totalBytes * TIER_LIMITS.returnFreeShare,
         );
+        let spareBytes = this.#spareBytes();
         yield page.flatMap(([chunk, place]) => {
           const chore = archiveChoreOf(chunk, place, { now, hasSpace });
+          if (chore === 'bring-back') {
+            if (place.length > spareBytes) return [];
+            spareBytes -= place.length;
+          }
           return chore === undefined ? [] : { chunk, length: place.length, chore };
         });
         if (!this.#disks.members.includes(disk)) break;
       }
     }
+  }
+
+  /** What may come back. An archive is often larger than the disks, and must not stop the writes of all volumes. */
+  #spareBytes(): number {
+    return this.#places
+      .targets(undefined, 0)
+      .reduce(
+        (sum, { store: { lastSpace } }) =>
+          sum + lastSpace.freeBytes - lastSpace.totalBytes * TIER_LIMITS.spareShare,
+        0,
+      );
   }
 
   /** Replaces a copy by a stub, durably. **The bucket must have the chunk.** Does nothing if it is gone. Throws as ChunkStore.write. */

@@ -30,4 +30,6 @@ export const TIER_LIMITS = {
   archivedBytesMin: 64 * 1024,
   /** An archived chunk that has become hot comes back only while this share of the disks is free. */
   returnFreeShare: 0.2,
+  /** Compression in place and the return of a volume leave this share to writers. It is less than that at which compaction hurries. */
+  spareShare: 0.05,
 } as const;

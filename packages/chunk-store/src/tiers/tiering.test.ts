@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Compaction } from '../compaction.ts';
 import { markerPath } from '../disks/disk-marker.ts';
 import { SegmentFiles } from '../segment-files.ts';
 import { StoppedStore } from '../stopped-store.ts';
@@ -188,6 +189,16 @@ describe('one disk', () => {
     await read([cold]);
     expect(savedBytes()).toBe(0);
     await bench.checkHolds(samples);
+  });
+
+  it('leaves space for writers while compaction is behind', async () => {
+    await bench.open({ capacityBytes: 40_000_000 });
+    await bench.write(340, text);
+    vi.spyOn(Compaction.prototype, 'soon').mockReturnValue();
+    bench.second += 7 * DAY;
+    await bench.set.mover.round();
+    expect(savedBytes()).toBeGreaterThan(0);
+    await bench.write(5);
   });
 
   it('leaves alone what does not shrink, and does not try again', async () => {

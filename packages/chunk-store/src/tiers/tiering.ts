@@ -118,9 +118,12 @@ export class Tiering {
     const chores = Map.groupBy(copies, this.#choreNow());
     for (const [chore, some] of chores)
       if (chore !== undefined && chore !== 'compress') this.#remember(some);
-    await this.#pace.each(chores.get('compress') ?? [], async ({ chunk, disk }) =>
-      disk.settings.isDraining ? 0 : this.#places.move(chunk, disk, disk, 'compressed'),
-    );
+    await this.#pace.each(chores.get('compress') ?? [], async ({ chunk, disk }) => {
+      // The old record takes its space until compaction comes, which is slower. What is passed over waits for the next survey.
+      const { freeBytes, totalBytes } = disk.store.lastSpace;
+      const mayGrow = !disk.settings.isDraining && freeBytes >= totalBytes * TIER_LIMITS.spareShare;
+      return mayGrow ? this.#places.move(chunk, disk, disk, 'compressed') : 0;
+    });
     await pause(TIER_LIMITS.surveyRestMs, this.#pace.signal);
   }
 
