@@ -126,6 +126,7 @@ export function serveChunks(
       chunks: chunks.filter(
         (chunk) => store.length(chunk) !== undefined && !store.damaged.has(chunk),
       ),
+      ...(store.hasDiskOut && { hasDiskOut: true }),
     },
   }));
   server.handle('chunk.delete', ['node'], CHUNKS, async ({ header: { chunks } }) => {

@@ -1,5 +1,5 @@
 import { type ChunkId, HoldfastError, type PeerNumber, type View } from '@holdfast/protocol';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { TestChunkPeers } from '../testing/chunk-cluster.ts';
 import { type AbsentDataParts, absentDataFinder, absentText } from './absent-data.ts';
 
@@ -67,6 +67,13 @@ it('counts only what the leaving peer has, if it says so', async () => {
   const listed = [await on(3), await on(1)];
   expect(await lostWith(3, listed)).toMatch(/^1 KiB/);
   expect(await lostWith(3, listed, { silent: 3 })).toMatch(/^2 KiB/);
+});
+
+it('counts what may lie on a disk of the leaving peer that is out', async () => {
+  const listed = [await on(), await on(4)];
+  Object.assign(cluster.peer(3).store, { hasDiskOut: true });
+  onTestFinished(() => void Object.assign(cluster.peer(3).store, { hasDiskOut: false }));
+  expect(await lostWith(3, listed)).toMatch(/^1 KiB/);
 });
 
 it('does not guess when an answer that matters is missing, or the search was ended', async () => {

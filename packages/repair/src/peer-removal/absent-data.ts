@@ -46,7 +46,7 @@ export interface AbsentDataParts {
 
 /**
  * Returns the volumes with data that no running peer has, most data first. With `leaving`, it
- * counts the data that no other peer has, unless the leaving peer says that it lacks it too. It
+ * counts the data that no other peer has, unless the leaving peer says that all its disks lack it too. It
  * pages through all chunk records, and reads no data. Throws an outage if a shard or a needed peer
  * does not reply, and the signal's reason.
  */
@@ -60,6 +60,13 @@ interface Search extends AbsentDataParts {
   readonly leaving: PeerNumber | undefined;
   /** Peers that did not reply. They are not asked again, or each page would wait for them. */
   readonly silent: Set<PeerNumber>;
+}
+
+/** Answer of `chunk.kept`. */
+interface Kept {
+  readonly chunks: readonly ChunkId[];
+  /** The other chunks may lie on that disk. */
+  readonly hasDiskOut?: true;
 }
 
 /** Volumes that a message names. */
@@ -146,13 +153,14 @@ async function absentAmong(
     Promise.all(
       others.map(async (peer) => {
         const asked = [...left].filter((chunk) => isAsked(peer.number, chunk));
-        for (const chunk of (await keptBy(search, peer, asked)) ?? []) left.delete(chunk);
+        for (const chunk of (await keptBy(search, peer, asked))?.chunks ?? []) left.delete(chunk);
       }),
     );
   await askOthers((peer, chunk) => isNamed(map, partitionOf(chunk), peer));
   // The rest may wait elsewhere to be handed over, or have moved between two answers.
   await askOthers(() => true);
-  const chunks = (leaving && (await keptBy(search, leaving, [...left]))) ?? [...left];
+  const kept = leaving && (await keptBy(search, leaving, [...left]));
+  const chunks = kept === undefined || kept.hasDiskOut ? [...left] : kept.chunks;
   if (chunks.length === 0) return new Set();
   // Ask the shard last: it frees a chunk before any peer deletes it.
   const { inUse } = await search.queryShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks });
@@ -167,13 +175,12 @@ async function keptBy(
   { call, signal, silent }: Search,
   { number }: PeerRecord,
   chunks: readonly ChunkId[],
-): Promise<readonly ChunkId[] | undefined> {
-  if (chunks.length === 0) return [];
+): Promise<Kept | undefined> {
+  if (chunks.length === 0) return { chunks };
   if (silent.has(number)) return undefined;
   const options = { signal, deadlineMs: REPAIR_LIMITS.answerMsMax };
   try {
-    return (await call<{ chunks: ChunkId[] }>(number, 'chunk.kept', { chunks }, options)).header
-      .chunks;
+    return (await call<Kept>(number, 'chunk.kept', { chunks }, options)).header;
   } catch {
     silent.add(number);
     return undefined;

@@ -151,7 +151,7 @@ async function refuseLastCopies(
     );
   });
   if (absent.length === 0) return;
-  const first = state === 'draining' ? 'keep it running' : 'start it';
+  const first = state === 'draining' ? 'keep it running with all its disks' : 'start it';
   throw new HoldfastError(
     'CONFLICT',
     `'${name}' may have the only copy of ${absentText(absent)}, which no other running peer has: ${first} and wait until 'holdfast status' shows no missing copies, or give that data up (--force)`,
