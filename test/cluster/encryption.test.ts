@@ -12,6 +12,10 @@ import {
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
+import {
+  noteMembership,
+  refuseLostMember,
+} from '../../packages/node/src/membership/empty-disk-guard.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import { LocalPeer, until } from '../demo/local-cluster.ts';
 import { holdfast, LAUNCHER } from './command-line.ts';
@@ -210,6 +214,25 @@ describe('a disk that is added to an encrypted host', { tags: 'long' }, () => {
     await peer.startMount();
     expect(readFileSync(file).equals(LARGE)).toBe(true);
     expect(await peer.holdfast('status')).toContain('encryption at rest: h4 fscrypt');
+  });
+});
+
+describe('an encrypted host that has lost its data', { tags: 'long' }, () => {
+  it('is told to join with a key, and takes no data that it could not unlock again', async () => {
+    const { peer, place } = await newPeer(5);
+    const [key, notes] = [newKey('former'), join(root, 'notes')];
+    const empty = (): void => {
+      for (const name of readdirSync(peer.dataDirectory))
+        rmSync(join(peer.dataDirectory, name), { recursive: true });
+    };
+    await peer.holdfast('init', ...place, '--key-file', key);
+    await noteMembership(peer.dataDirectory, notes);
+    empty();
+    await expect(refuseLostMember(peer.dataDirectory, notes)).rejects.toThrow('--key-file KEYFILE');
+    renameSync(key, `${key}.away`);
+    await expect(peer.holdfast('init', ...place)).rejects.toThrow('locked after the next boot');
+    renameSync(`${key}.away`, key);
+    await peer.holdfast('init', ...place);
   });
 });
 

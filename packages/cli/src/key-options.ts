@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import type { KeySource } from '@holdfast/encryption';
 import { HoldfastError } from '@holdfast/protocol';
 import { unseenNote } from '@holdfast/volume-jobs/container-files';
+import { isMember } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 
 /** What {@link withKeyOptions} adds. */
@@ -31,10 +32,12 @@ export async function keySourceOf({
 
 /** Encrypts a new directory if the options, HOLDFAST_KEY_FILE or HOLDFAST_KEY_COMMAND name a key. Else it unlocks one that is encrypted. */
 export async function encryptIfAsked(path: string, options: KeyOptions): Promise<void> {
-  const { keySourceIn, unlockDirectory } = await import('@holdfast/encryption');
+  const { keySourceIn, refuseForgottenKey, unlockDirectory } = await import('@holdfast/encryption');
   const { HOLDFAST_KEY_FILE: file, HOLDFAST_KEY_COMMAND: command } = process.env;
   const source = (await keySourceOf(options)) ?? keySourceIn(file, command);
-  return source === undefined ? unlockDirectory(path) : encrypt(path, source);
+  if (source !== undefined) return encrypt(path, source);
+  await unlockDirectory(path);
+  if (!isMember(path)) await refuseForgottenKey(path);
 }
 
 /**

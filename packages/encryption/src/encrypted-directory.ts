@@ -193,6 +193,23 @@ export async function unlockDirectory(path: string, given?: KeySource): Promise<
   addKey(directory.fd, key);
 }
 
+/**
+ * Throws CONFLICT for a directory that Holdfast has encrypted, and that this host could not unlock again by itself. One that was
+ * emptied stays encrypted, and open until the next boot, so nothing else would show that its key is gone.
+ */
+export async function refuseForgottenKey(path: string): Promise<void> {
+  const identifier = keyStateOf(path)?.identifier;
+  if (identifier === undefined) return;
+  await using directory = await open(path, constants.O_DIRECTORY);
+  if (readWrappedKey(directory.fd, identifier) === undefined) return;
+  const key = await directoryKeyOf({ path, directory, identifier });
+  if (typeof key !== 'string') return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `${path} is encrypted, and would be locked after the next boot: ${key}; give its key with --key-file or --key-command, or remove the directory itself and make it anew`,
+  );
+}
+
 /** Resolves when a directory is not locked, whoever has unlocked it. Meanwhile it tries to, and tells each new reason why it cannot. */
 export async function untilUnlocked(path: string, tell: (reason: string) => void): Promise<void> {
   let told = '';

@@ -4,6 +4,7 @@ export {
   encryptDirectory,
   encryptionOf,
   keySourceFor,
+  refuseForgottenKey,
   unlockDirectory,
   untilUnlocked,
 } from './encrypted-directory.ts';

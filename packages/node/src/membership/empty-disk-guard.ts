@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { makeDirectory, readIfPresent, writeDurably } from '@holdfast/durable';
-import { refuseLocked } from '@holdfast/encryption/locked';
+import { keyStateOf, refuseLocked } from '@holdfast/encryption/locked';
 import { HoldfastError, hostPortForShell } from '@holdfast/protocol';
 import { DEFAULT_PORT } from '@holdfast/rpc';
 import { z } from 'zod';
@@ -41,9 +41,11 @@ export async function noteMembership(
   const identity = await readIdentity(dataDirectory);
   if (identity === undefined) return;
   const map = await readMap(dataDirectory);
+  // Without it, a host that follows the advice would keep its data and the cluster's keys in the clear from then on.
+  const key = keyStateOf(dataDirectory) === undefined ? [] : ['--key-file', 'KEYFILE'];
   const note: z.infer<typeof NOTE> = {
     clusterId: identity.clusterId,
-    options: joinOptions(identity),
+    options: [...joinOptions(identity), ...key],
     peers: (map?.peers ?? [])
       .filter(({ number, state }) => number !== identity.number && state !== 'out')
       .map(({ grpcAddress }) => grpcAddress),
