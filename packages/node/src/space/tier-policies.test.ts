@@ -39,3 +39,13 @@ it('archives shared chunks only when all volumes that show them would', () => {
   expect(periodsInChain([undefined, 5, 0, 7])).toEqual([undefined, 0, 0, 7]);
   expect(periodsInChain([5, undefined])).toEqual([0, undefined]);
 });
+
+it('lets a clone decide for what it shares with a volume in the trash', () => {
+  const volumes = [
+    { number: 1, state: 'trashed', policy: { archiveAfterMs: 5, class: 'ssd' } },
+    { number: 2, state: 'ready', policy: { archiveAfterMs: 0, class: 'hdd' }, from: { volume: 1 } },
+    { number: 3, state: 'trashed', policy: { archiveAfterMs: 5 } },
+  ] as unknown as VolumeRecord[];
+  const policy = { archiveAfterMs: 0, class: 'hdd' };
+  expect([...tierPoliciesOf(volumes).values()]).toEqual([policy, policy]);
+});

@@ -29,22 +29,27 @@ interface Walk {
   readonly nextMs: number;
 }
 
-/** What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins, and the latest archiving. */
+/**
+ * What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins, and the latest archiving.
+ * For a volume in the trash, only its clones ask.
+ */
 export function tierPoliciesOf(
   volumes: readonly VolumeRecord[],
 ): Map<VolumeRecord, Required<TierPolicy>> {
   const clones = Map.groupBy(volumes, ({ from }) => from?.volume);
   const familyOf = (volume: VolumeRecord): VolumeRecord[] => [
-    volume,
+    ...(volume.state === 'trashed' ? [] : [volume]),
     ...(clones.get(volume.number) ?? []).flatMap(familyOf),
   ];
+  const shown = volumes.filter((volume) => familyOf(volume).length > 0);
   return new Map(
-    volumes.map((volume) => {
+    shown.map((volume) => {
       const classes = familyOf(volume).map(({ policy }) => policy.class);
       const slowest = classes.every((one) => one === 'hdd') ? 'hdd' : undefined;
       const periods = familyOf(volume).map(({ policy }) => policy.archiveAfterMs ?? 0);
       const latest = periods.includes(0) ? 0 : Math.max(...periods);
-      const archiveAfterMs = volume.policy.archiveAfterMs && latest;
+      const archiveAfterMs =
+        volume.state === 'trashed' ? latest : volume.policy.archiveAfterMs && latest;
       return [volume, { class: classes.includes('ssd') ? 'ssd' : slowest, archiveAfterMs }];
     }),
   );
@@ -81,12 +86,15 @@ export class TierPolicies {
   }
 
   async #walkAll(signal: AbortSignal, failed: (error: unknown) => void): Promise<void> {
-    const { volumes } = await this.#parts.registry.view({ view: 'volumes' });
-    const numbers = new Set(volumes.map(({ number }) => number));
-    this.#walks = new Map([...this.#walks].filter(([number]) => numbers.has(number)));
-    for (const [volume, policy] of tierPoliciesOf(volumes)) {
+    const volumes = new Map<VolumeNumber, VolumeRecord>();
+    for (const view of ['trash', 'volumes'] as const)
+      for (const volume of (await this.#parts.registry.view({ view })).volumes)
+        volumes.set(volume.number, volume);
+    this.#walks = new Map([...this.#walks].filter(([number]) => volumes.has(number)));
+    for (const [volume, policy] of tierPoliciesOf([...volumes.values()])) {
       if (signal.aborted) return;
-      if (volume.state === 'ready') await this.#walk(volume, policy, signal).catch(failed);
+      if (volume.state === 'ready' || volume.state === 'trashed')
+        await this.#walk(volume, policy, signal).catch(failed);
     }
   }
 
