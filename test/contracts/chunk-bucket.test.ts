@@ -162,6 +162,20 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
       },
     );
 
+    it('stay once a copy of the cluster has run beside it, but not after a restart', async () => {
+      const peer = 1 as PeerNumber;
+      await opened().sign(peer, 'before');
+      await bucket.sign(peer, 'now');
+      await bucket.sign(peer, 'now');
+      await sweep.run(bucket);
+      await opened().sign(peer, 'copy');
+      await bucket.sign(peer, 'now');
+      await expect(sweep.run(bucket)).rejects.toMatchObject({ code: 'CONFLICT' });
+      await bucket.claim('1-5');
+      await bucket.sign(peer, 'now');
+      expect([await sweep.run(bucket), await sweep.run(bucket)]).toEqual([0, 1]);
+    });
+
     it('stay when another mark comes during the sweep', async () => {
       await sweep.run(bucket);
       let requests = 0;

@@ -9,6 +9,7 @@ import {
   describeFailure,
   HoldfastError,
   isChunkId,
+  type PeerNumber,
 } from '@holdfast/protocol';
 import { RecentChunks } from './recent-chunks.ts';
 import { sealChunk, unsealChunk } from './sealed-chunk.ts';
@@ -57,6 +58,7 @@ export class ChunkBucket {
   readonly #folder: string;
   readonly #marks: string;
   readonly #recent = new RecentChunks(RECENT_BYTES_MAX);
+  #hasSigned = false;
 
   constructor(options: ChunkBucketOptions) {
     this.#options = options;
@@ -129,6 +131,23 @@ export class ChunkBucket {
   async mark(name: string): Promise<void> {
     const { signal } = this.#options;
     await this.#ask((store) => store.put(this.#marks + name, Buffer.from('\n'), { signal }));
+  }
+
+  /**
+   * Notes which process runs a peer. If another has done so since the last call, a copy of the cluster runs too, such as one of its
+   * virtual machines. Both have the same mark, and each would delete what only the other needs, so a further mark is left.
+   */
+  async sign(peer: PeerNumber, run: string): Promise<void> {
+    const { clusterId, signal } = this.#options;
+    const key = `${clusterId}/peers/${peer}`;
+    const last = await this.#ask((store) =>
+      store.get(key, undefined, signal).catch(unlessNoObject),
+    );
+    if (last === undefined || Buffer.from(last).toString() !== run) {
+      if (last !== undefined && this.#hasSigned) await this.mark('copy');
+      await this.#ask((store) => store.put(key, Buffer.from(run), { signal, overwrite: true }));
+    }
+    this.#hasSigned = true;
   }
 
   /** All marks but this one. */

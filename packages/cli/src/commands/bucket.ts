@@ -16,6 +16,7 @@ The bucket is no backup: it has the only copy of what is archived, and only this
 
 const ABOUT_CLAIM = `
 After 'holdfast cluster recover', no object is deleted, because the lost hosts may know files that this cluster does not.
+The same holds once a copy of this cluster, such as of its virtual machines, has used the bucket at the same time.
 Run this when you need nothing more from their disks. Objects that no file here shows are then deleted within days.`;
 
 interface SetOptions extends Omit<PlaceOptions, 'repo'> {

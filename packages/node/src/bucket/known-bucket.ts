@@ -1,4 +1,5 @@
 /** The cluster's bucket, as this peer knows it. */
+import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { ChunkBucket } from '@holdfast/chunk-bucket';
 import {
@@ -9,6 +10,7 @@ import {
   describeFailure,
   HoldfastError,
   levelOf,
+  type PeerNumber,
 } from '@holdfast/protocol';
 import { type Log, Rounds, sharingRuns } from '@holdfast/waiting';
 import type { Registry } from '../membership/registry.ts';
@@ -23,6 +25,7 @@ const SLOW_MS = 3_000;
 
 /** What {@link KnownBucket} works with. */
 export interface KnownBucketParts {
+  readonly self: PeerNumber;
   readonly config: { readonly dataDirectory: string };
   readonly identity: BucketOwner;
   readonly map: { readonly current: ClusterMap | undefined };
@@ -37,6 +40,8 @@ export interface KnownBucketParts {
 export class KnownBucket {
   readonly #parts: KnownBucketParts;
   readonly #rounds = new Rounds(() => this.#round());
+  /** Tells this process from that of a copy of this host. */
+  readonly #run = randomUUID();
   #known: { readonly access: BucketAccess; readonly bucket: ChunkBucket } | undefined;
   /** Whether the registry named a bucket when it last answered. */
   #isNamed = false;
@@ -158,10 +163,11 @@ export class KnownBucket {
 
   /** A bucket that has failed must take an object again: one that is full still answers a question. */
   async #probe(): Promise<void> {
-    const { map, log } = this.#parts;
+    const { self, map, log } = this.#parts;
     try {
       if (this.#failure !== undefined) await this.current?.prove();
       await this.current?.mark(markOf(map.current));
+      await this.current?.sign(self, this.#run);
       if (this.#failure !== undefined) log.info({ event: 'bucket.back' });
       this.#failure = undefined;
       this.#probeAtMs = performance.now() + PROBE_MS;

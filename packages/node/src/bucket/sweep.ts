@@ -55,7 +55,7 @@ export class BucketSweep {
     if ((await bucket.marksBesides(this.#parts.mark())).length === 0) return;
     throw new HoldfastError(
       'CONFLICT',
-      "hosts on the other side of a recovery may need objects of the bucket, so none is deleted; see 'holdfast bucket claim --help'",
+      "hosts on the other side of a recovery, or a copy of this cluster, may need objects of the bucket, so none is deleted; see 'holdfast bucket claim --help'",
     );
   }
 }
