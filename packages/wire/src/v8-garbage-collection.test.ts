@@ -1,38 +1,28 @@
-import { constants, PerformanceObserver } from 'node:perf_hooks';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { bodyPassed, garbagePercent } from './v8-garbage-collection.ts';
 
-/** Of a collection, as the type of all entries does not tell. */
-function kindOf(entry: unknown): number {
-  return (entry as { readonly detail: { readonly kind: number } }).detail.kind;
-}
-
-/** The kinds of collections that V8 does until `count` of them were told. */
-function collections(count: number): Promise<number[]> {
-  return new Promise((resolve) => {
-    const kinds: number[] = [];
-    const observer = new PerformanceObserver((list) => {
-      for (const entry of list.getEntries()) kinds.push(kindOf(entry));
-      if (kinds.length < count) return;
-      observer.disconnect();
-      resolve(kinds);
-    });
-    observer.observe({ entryTypes: ['gc'] });
-  });
-}
+/** Passes three times 8 MiB of bodies, and collects nothing by itself. */
+const PROGRAM = `
+  const { bodyPassed } = await import(process.argv[1]);
+  for (let i = 0; i < 3; i++) {
+    const bytes = new Uint8Array(7 * 2 ** 20);
+    bodyPassed(bytes);
+    bodyPassed(bytes); // to another peer
+    bodyPassed(new Uint8Array(2 ** 20));
+    await new Promise(setImmediate);
+  }`;
 
 describe('bodies that passed', () => {
-  it('have young objects collected once in 8 MiB, not the whole heap', async () => {
-    const collected = collections(3);
-    for (let i = 0; i < 3; i++) {
-      const bytes = new Uint8Array(7 * 2 ** 20);
-      bodyPassed(bytes);
-      bodyPassed(bytes); // to another peer
-      bodyPassed(new Uint8Array(2 ** 20));
-      await new Promise(setImmediate);
-    }
-    const kinds = await collected;
-    expect(kinds.filter((kind) => kind === constants.NODE_PERFORMANCE_GC_MINOR).length).toBe(3);
+  it('have young objects collected once in 8 MiB, not the whole heap', () => {
+    // In a heap that is near its limit, as that of a test may be, V8 turns any collection into a whole one.
+    const flags = ['--initial-old-space-size=512', '--trace-gc', '--input-type=module'];
+    const module = join(import.meta.dirname, 'v8-garbage-collection.ts');
+    const trace = execFileSync(process.execPath, [...flags, '-e', PROGRAM, module]).toString();
+    // 'testing' is V8's reason for a collection that a program has asked for.
+    const asked = trace.split('\n').filter((line) => line.includes('testing'));
+    expect(asked).toEqual(Array.from({ length: 3 }, () => expect.stringContaining('Scavenge')));
   });
 
   it('count once when their memory is used again', () => {
@@ -44,11 +34,12 @@ describe('bodies that passed', () => {
   });
 
   it('leave no function to collect with behind', () => {
+    bodyPassed(new Uint8Array(8 * 2 ** 20));
     expect('gc' in globalThis).toBe(false);
   });
 });
 
-describe('room for garbage', () => {
+describe('space for garbage', () => {
   it.each([
     [8, 300],
     [24, 200],
