@@ -13,7 +13,7 @@ const KIB = 1024;
 describe('holdfast fsck', () => {
   let cluster: LocalCluster;
   beforeAll(async () => {
-    vi.stubEnv('HOLDFAST_CAPACITY', '1G'); // which gives segments of 16 MiB
+    vi.stubEnv('HOLDFAST_CAPACITY', '2G'); // which gives segments of 32 MiB
     cluster = await startLocalCluster({ peers: 3, mounts: false });
     vi.unstubAllEnvs();
     await cluster.peer(0).startMount();
@@ -68,7 +68,7 @@ describe('holdfast fsck', () => {
   it('finds without reading that segment files were deleted, and copies their chunks again', async () => {
     const content = await store('deleted/file');
     // A peer notices by itself when the segment that it writes is gone, so it must have begun another.
-    await store('deleted/filler', 20 * KIB * KIB);
+    await writeFile(mounted('deleted/filler'), randomBytes(40 * KIB * KIB), { flush: true });
     await until('a second segment', () => segmentsOf(data(2)).length > 1, 30_000);
     for (const file of segmentsOf(data(2)).toSorted().slice(0, -1)) rmSync(file);
     expect(placesOf(data(2), content)).toEqual([]);

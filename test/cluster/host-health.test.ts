@@ -151,7 +151,7 @@ it('lets tokens for peers expire, and a service with such a token wait for a new
   expect([usual.expiresAt === '', lasting.expiresAt]).toEqual([false, '']);
   const listed = await member.holdfast('token', 'ls');
   expect(listed).toMatch(new RegExp(`${cluster.token.split('-')[3]} +node +\\S+Z +\\S+Z +valid`));
-  expect(listed).toMatch(/ expired$/m);
+  expect(listed).toMatch(/ expired +all$/m);
 
   const data = ['--data', join(cluster.root, 'late')];
   const variables = [
