@@ -68,12 +68,12 @@ async function orphan() {
   const { root, mountpoint } = place();
   const stateDirectory = join(root, 'state');
   const script = `trap 'echo >"$0/sent"; exit' USR2
-    until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; cat <&5 3>&- & wait`;
+    until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; cat <&7 3>&- & wait`;
   const args = [KEEPER, mountpoint, stateDirectory, 'sh', '-c', script, stateDirectory];
   const keeper = spawn('sh', args, {
-    stdio: ['ignore', 'ignore', 'ignore', 'ignore', 'ignore', 'pipe'],
+    stdio: [...Array<'ignore'>(7).fill('ignore'), 'pipe'],
   });
-  const endDaemon = (): void => void keeper.stdio.at(5)?.destroy();
+  const endDaemon = (): void => void keeper.stdio.at(7)?.destroy();
   onTestFinished(endDaemon);
   await once(keeper, 'exit');
   return { mount: { path: mountpoint, stateDirectory }, endDaemon };
