@@ -93,6 +93,7 @@ describe('attaching', () => {
     expect(await readFile(two.path('moved', 'ATTACHED-ON-h1.txt'), 'utf8')).toMatch(/on h1/);
     await expect(writeFile(two.path('moved', 'file'), '')).rejects.toThrow('EROFS');
     await expect(two.peer.holdfast('volume', 'attach', 'moved')).rejects.toThrow(/in use on h1/);
+    expect(await two.peer.holdfast('volume', 'detach', 'moved')).toContain('but on h1');
 
     // One that binds the whole mount, as a file browser does, must not keep the volume on this host.
     await containerWith(one.path(), 'rbind');

@@ -193,9 +193,20 @@ export class ChunkBucket {
   }
 
   #failure(why: string, cause?: unknown): HoldfastError {
-    const message = `the bucket ${this.#options.place} cannot be used: ${why}`;
+    const message = `the bucket ${this.#options.place} cannot be used: ${why}${adviceOn(cause)}`;
     return new HoldfastError('BUCKET_FAILED', message, { cause });
   }
+}
+
+/** The way out of the usual mistakes, to append to a store's refusal. */
+function adviceOn(error: unknown): string {
+  if (!(error instanceof HoldfastError)) return '';
+  const { reason } = error.detail;
+  if (reason === 'NoSuchBucket' || reason === 'ContainerNotFound')
+    return '; correct its name, or make it with the tools of the store';
+  return error.code === 'FORBIDDEN'
+    ? '; check the credentials, and that they may list, read, write and delete there'
+    : '';
 }
 
 function unlessNoObject(error: unknown): undefined {

@@ -53,6 +53,17 @@ it('says why a peer was refused beside its twin, and does not wait for it', asyn
   }
 });
 
+it('tells a client to name a peer, and does not wait for one of its own', async () => {
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-admin-'));
+  onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
+  mkdirSync(join(dataDirectory, 'identity'));
+  writeFileSync(join(dataDirectory, 'identity', 'identity.json'), '{"role":"client"}');
+  await expect(callStartingAdmin({ dataDirectory }, 'GET', '/v1/status')).rejects.toMatchObject({
+    code: 'UNREACHABLE',
+    message: expect.stringMatching(/is a client.*--host/),
+  });
+});
+
 it('does not take the end of an IPv6 address for a port', async () => {
   const target = { dataDirectory: '/nonexistent', host: 'fd00::1' };
   await expect(callAdmin(target, 'GET', '/v1/status')).rejects.toThrow(/IPv6 host in brackets/);

@@ -115,6 +115,7 @@ async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Pr
   if (!(error instanceof NoPeer) || host !== undefined) throw error;
   if (isMember(dataDirectory))
     throw (
+      (await refusalOnClient(dataDirectory)) ??
       (await refusalBesideTwin(dataDirectory)) ??
       (await refusalAfterRecovery(dataDirectory)) ??
       error
@@ -122,6 +123,18 @@ async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Pr
   return refuseNonMember(dataDirectory).catch(({ message }: Error) => {
     throw new NoPeer('UNREACHABLE', message, { cause: error });
   });
+}
+
+/** A client has no peer to start or to wait for. Undefined on any other host. */
+async function refusalOnClient(dataDirectory: string): Promise<HoldfastError | undefined> {
+  const role = await readFile(join(dataDirectory, 'identity', 'identity.json'), 'utf8')
+    .then((text) => (JSON.parse(text) as { role?: unknown }).role)
+    .catch(() => undefined);
+  if (role !== 'client') return undefined;
+  return new HoldfastError(
+    'UNREACHABLE',
+    'this host is a client, and has no peer to ask; name one with --host HOST:7402 (the third of its ports) or HOLDFAST_HOST',
+  );
 }
 
 /** What the note says that a peer leaves when it is refused, see docs/decisions/0027-duplicate-identities.md. Undefined without one. */

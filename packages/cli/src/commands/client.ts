@@ -26,7 +26,7 @@ export function addClient(program: Command): void {
       const { admin, output } = contextOf(command);
       await admin('DELETE', `/v1/clients/${encodeURIComponent(name)}`);
       output.result({ removed: name }, () => [
-        `client '${name}' removed; it can join again while its token is valid`,
+        `client '${name}' removed; with an empty data directory, it can join again while its token is valid`,
       ]);
     });
 }

@@ -69,7 +69,10 @@ export function addRun(program: Command): void {
       'at a stop, cut programs off after 2 s instead of 10; for where Holdfast is killed after 10 s',
     )
     .option('--no-mount', 'do not mount the volumes')
-    .option('--no-driver', 'do not start the Docker volume driver')
+    .option(
+      '--no-driver',
+      'do not start the Docker volume driver; without it or --csi, nothing freezes, grows or trims attached block volumes',
+    )
     .option('--csi', 'start the CSI driver too, for Kubernetes')
     .addOption(kubeletOption())
     .option('--no-backups', 'make no scheduled backups on this host; other hosts make them')

@@ -80,7 +80,7 @@ export function statusLines(status: ShownStatus): string[] {
       status.nodes.map((node) => [
         String(node.number),
         node.name,
-        node.state,
+        node.isWitness ? `${node.state}, witness` : node.state,
         ...(node.space === undefined
           ? ['-', '-']
           : [bytesText(node.space.freeBytes), bytesText(node.space.totalBytes)]),

@@ -35,14 +35,18 @@ export function addVolumeAttach(volume: Command): void {
     .action((name: string, _options: unknown, command: Command) =>
       withAttachments(
         command,
-        async (attachments) => {
+        async (attachments, _mountPath, elsewhere) => {
           // Also those that a killed restore has left.
           const ids = attachments.uses(name).map(({ id }) => id);
           for (const id of new Set([USE, ...ids])) await attachments.detach(name, id);
           const users = [...new Set(attachments.uses(name).map(({ user }) => user))];
+          const gone =
+            elsewhere.length === 0
+              ? `volume ${name} is detached`
+              : `volume ${name} is not attached here, but on ${elsewhere.join(', ')}; detach it there`;
           contextOf(command).output.result({ detached: name, stillUsedBy: users }, () => [
             users.length === 0
-              ? `volume ${name} is detached`
+              ? gone
               : `volume ${name} stays on this host while its containers use it (${users.join(', ')})`,
           ]);
         },
@@ -51,10 +55,10 @@ export function addVolumeAttach(volume: Command): void {
     );
 }
 
-/** `existing` is the name of a volume that has to exist. */
+/** `existing` is the name of a volume that has to exist. If nobody uses it here, `elsewhere` has the hosts that do. */
 async function withAttachments(
   command: Command,
-  work: (attachments: Attachments, mountPath: string) => Promise<void>,
+  work: (attachments: Attachments, mountPath: string, elsewhere: string[]) => Promise<void>,
   existing?: string,
 ): Promise<void> {
   const { dataDirectory, output } = contextOf(command);
@@ -72,9 +76,11 @@ async function withAttachments(
     const log = { debug() {}, info() {}, warn: tell, error: tell };
     const attachments = hostAttachments({ client, mountPath, user, log });
     const isUnknown = existing !== undefined && attachments.uses(existing).length === 0;
-    if (isUnknown && (await client.volumes.get(existing)) === undefined)
+    const record = isUnknown ? await client.volumes.get(existing) : undefined;
+    if (isUnknown && record === undefined)
       throw new HoldfastError('NOT_FOUND', `there is no volume '${existing}'`);
-    await work(attachments, mountPath);
+    const elsewhere = record?.attachedTo.filter((host) => host !== client.cluster.identity.name);
+    await work(attachments, mountPath, elsewhere ?? []);
   } finally {
     await client.close();
     endSoon();

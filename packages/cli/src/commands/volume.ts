@@ -148,7 +148,7 @@ function addInspect(volume: Command): void {
         ...sharedMemory.map(
           (use) => `${'shared memory:'.padEnd(FACT_COLUMNS)}${sharedMemoryText(use)}`,
         ),
-        `${snapshots.length || 'no'} snapshots`,
+        snapshots.length === 0 ? 'no snapshots' : countText(snapshots.length, 'snapshot'),
         ...snapshotLines(snapshots),
       ]);
     });

@@ -34,8 +34,10 @@ export async function waitUntilLeft(
     new HoldfastError('EBUSY', `${refusal.message}, ${why}`, { detail: { usedBy, isSilent } });
   const leave = async (session: SessionId): Promise<void> => {
     if (!(await questions.ask(session, about, until))) return;
-    const what = isAttached ? 'stop the containers' : 'close the files';
-    const why = `and one host at a time may use it (access=single): ${what} that use it there`;
+    const what = isAttached
+      ? "stop the containers that use it there, or run 'holdfast volume detach' there"
+      : 'close the files that use it there';
+    const why = `and one host at a time may use it (access=single): ${what}`;
     throw busy(why, false);
   };
   try {
