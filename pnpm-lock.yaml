@@ -127,6 +127,9 @@ importers:
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol

@@ -1,5 +1,4 @@
 // @module-tag long
-import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BASE, nextRelease } from '../guides/prepare.ts';
 import { install, onFreshHosts, type Way } from '../guides/ways.ts';
@@ -127,9 +126,7 @@ describe('block volumes', { timeout: 1_800_000 }, () => {
       await expectMuchWritten(lab.host(2), 'small-container', '--memory=256m');
     }));
 
-  // At a limit of version 1, the mount daemon waits for its own write-back for ever: docs/reference/limits.md.
-  const hasVersion2 = existsSync('/sys/fs/cgroup/cgroup.controllers');
-  it.runIf(hasVersion2)('take 4 GiB on a host of 1 GiB', () =>
+  it('take 4 GiB on a host of 1 GiB', () =>
     onFreshHosts('systemd', 3, async (lab) => {
       const host = lab.host(2);
       host.limitMemory(2 ** 30);
@@ -138,6 +135,5 @@ describe('block volumes', { timeout: 1_800_000 }, () => {
       await host.exec(['tee', '/etc/holdfast/holdfast.env'], { input: 'HOLDFAST_MEMORY=512M\n' });
       await install(lab, 'systemd');
       await expectMuchWritten(host, 'small-host');
-    }),
-  );
+    }));
 });

@@ -24,7 +24,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'state-store': ['chunk-store', 'durable', 'memory', 'metadata', 'protocol', 'waiting'],
   client: ['chunks', 'durable', 'memory', 'metadata', 'protocol', 'waiting', 'wire'],
   'fuse-mount': ['client', 'history', 'memory', 'protocol', 'waiting', 'wire'],
-  attachment: ['client', 'fuse-mount', 'protocol', 'waiting'],
+  attachment: ['client', 'fuse-mount', 'memory', 'protocol', 'waiting'],
   'volume-driver': [
     'attachment',
     'client',

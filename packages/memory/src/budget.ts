@@ -32,6 +32,11 @@ export function memoryBudget(text = process.env[MEMORY_VARIABLE] ?? ''): number 
   return Math.max(BYTES_MIN, parseSize(text) ?? Math.min(USUAL_BYTES, Math.floor(available / 2)));
 }
 
+/** Whether a budget, in bytes, is below the usual one, as that of a host with less than 2 GiB is. */
+export function isSmallBudget(budget: number): boolean {
+  return budget < USUAL_BYTES;
+}
+
 /** The size of a cache that has `usual` bytes or entries under a budget of 1 GiB. All caches grow and shrink in proportion. */
 export function budgeted(usual: number, budget = memoryBudget()): number {
   return Math.ceil((usual * (budget - FIXED_BYTES)) / (USUAL_BYTES - FIXED_BYTES));

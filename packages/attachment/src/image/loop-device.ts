@@ -5,6 +5,7 @@ import { constants as system } from 'node:os';
 import { basename } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { ioctl, tryProgram } from '../system-calls.ts';
+import { limitDirtyPages } from './dirty-limit.ts';
 
 const LOOP_CONFIGURE = 0x4c0a;
 const LOOP_CTL_GET_FREE = 0x4c82;
@@ -53,7 +54,10 @@ export class LoopDevice {
       const device = sysfs(`/sys/block/loop${number}/dev`) ?? `7:${number}`;
       const handle = await openNode(path, ['b', ...device.split(':')]);
       result = await ioctl(handle.fd, LOOP_CONFIGURE, config);
-      if (result === 0) return new LoopDevice(path, device, handle);
+      if (result === 0) {
+        await limitDirtyPages(device);
+        return new LoopDevice(path, device, handle);
+      }
       await handle.close();
     }
     throw unsupported(`the kernel refuses one (errno ${-result}); Linux 5.8 or later is needed`);
