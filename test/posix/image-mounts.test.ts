@@ -3,8 +3,13 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { canGrowMounted } from '../../packages/attachment/src/image/grow.ts';
 import { mountImage, unmountImage } from '../../packages/attachment/src/image/image.ts';
+
+// As in Holdfast's container, whatever rights this machine gives root.
+vi.mock(import('../../packages/attachment/src/image/grow.ts'), async (original) => ({
+  ...(await original()),
+  canGrowMounted: () => false,
+}));
 
 const MIB = 2 ** 20;
 /** What resize2fs leaves when it is cut off: the mark of errors, and an invalid inode for the descriptors to come. */
@@ -40,7 +45,7 @@ it('refuses an image whose folder is a link', async () => {
   await expect(mount(64)).rejects.toThrow(/not a directory/);
 });
 
-describe.skipIf(canGrowMounted())('an image that grows while it is not mounted', () => {
+describe('an image that grows while it is not mounted', () => {
   beforeEach(() => unmountImage(at('mounted')).then(() => {}));
 
   async function resizeEndsWith(command: string): Promise<void> {
