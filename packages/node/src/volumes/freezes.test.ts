@@ -26,3 +26,15 @@ it('takes no word of another host, or of one without the volume, and gives the r
   expect(await asking).toBe(false);
   expect(await requests.poll({ ...HOST, ...claim })).toEqual([]);
 });
+
+it('freezes a volume that the host has mounted while its question waited', async () => {
+  const requests = new FreezeRequests();
+  const waiting = requests.poll({ ...HOST, volumes: [] });
+  const asking = requests.ask(REQUEST, ['h1']);
+  expect(await waiting).toEqual([]);
+  expect(await requests.poll(HOST)).toEqual([REQUEST]);
+  const frozen = requests.poll({ ...HOST, known: ['request'], met: ['request'] });
+  expect(await asking).toBe(true);
+  requests.end('request');
+  await frozen;
+});

@@ -61,10 +61,9 @@ export class FreezeRequests {
 
   /** A host tells which requests it knows of and which it has met. Resolves to all that are for it, when they differ or after 4 s. */
   async poll({ host, volumes, known, met }: ImageReport): Promise<FreezeRequest[]> {
-    const wanted = (): PendingFreeze[] =>
-      [...this.#requests.values()].filter(
-        (one) => one.hosts.includes(host) && volumes.includes(one.volume),
-      );
+    const ofHost = (): PendingFreeze[] =>
+      [...this.#requests.values()].filter(({ hosts }) => hosts.includes(host));
+    const wanted = (): PendingFreeze[] => ofHost().filter(({ volume }) => volumes.includes(volume));
     for (const request of wanted()) {
       request.isHeard ||= known.includes(request.id);
       request.isFrozen ||= met.includes(request.id);
@@ -72,7 +71,10 @@ export class FreezeRequests {
     if (known.length > 0) this.#changes.emit('change');
     const differs = (): boolean =>
       wanted().length !== known.length || wanted().some(({ id }) => !known.includes(id));
-    await this.#until(differs, AbortSignal.timeout(POLL_MS));
+    // The host may have mounted a volume since its report, so any new request makes it report again.
+    const earlier = new Set(ofHost());
+    const hasNew = (): boolean => ofHost().some((request) => !earlier.has(request));
+    await this.#until(() => differs() || hasNew(), AbortSignal.timeout(POLL_MS));
     return wanted().map(({ id, volume }) => ({ id, volume }));
   }
 
