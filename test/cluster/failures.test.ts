@@ -142,7 +142,9 @@ describe('failures under a writer that notes what was acknowledged', () => {
     for (const peer of [0, 1, 2]) expectComplete(peer);
   });
 
-  it('shows nothing wrong on any host when bits of a disk flip and ends of files are gone', async () => {
+  it('shows nothing wrong on any host when bits of a disk flip and ends of files are gone', {
+    tags: 'long',
+  }, async () => {
     await writer.kill();
     const damaged = await DamagedCluster.of(cluster, 'v', SEED);
     const parts = ['index', 'segments', 'map', 'state', 'system'] as const;

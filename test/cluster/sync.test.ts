@@ -165,7 +165,7 @@ describe('the end of a mount', () => {
     expect(fs.readFileSync('/proc/mounts', 'utf8')).not.toContain(volumes);
   });
 
-  it("does so for a container too, when 'holdfast run' is stopped", async () => {
+  it("does so for a container too, when 'holdfast run' is stopped", { tags: 'long' }, async () => {
     // Another address of the loopback, so that the port is free.
     const metrics = `127.0.0.2:${cluster.peer(2).port + 4}`;
     const { run, mountPath } = await startRun('--mount-metrics', metrics);

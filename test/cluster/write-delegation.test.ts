@@ -284,7 +284,9 @@ describe('a volume that one host holds', () => {
     expect(fs.readFileSync(join(there, 'log'), 'utf8')).toBe('line');
   });
 
-  it('keeps what was synced, and tells its programs, when the next mount daemon finds the change log damaged', async () => {
+  it('keeps what was synced, and tells its programs, when the next mount daemon finds the change log damaged', {
+    tags: 'long',
+  }, async () => {
     const { here, there } = await held('damaged');
     const peer = cluster.peer(0);
     const daemon = await peer.mountDaemonPid();
