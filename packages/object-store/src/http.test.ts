@@ -10,10 +10,10 @@ const MIB = 2 ** 20;
 const BODY = randomBytes(8 * MIB + 1);
 
 /** Puts the body to a server, over one connection at most. */
-async function putter(listener: RequestListener) {
+async function putter(listener: RequestListener, scheme = 'http') {
   const server = createServer(listener).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+  const url = new URL(`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}/`);
   const client = new HttpClient({ idleMs: 3_600_000, connectionsMax: 1 });
   onTestFinished(() => {
     client.close();
@@ -48,5 +48,12 @@ describe('a request with a large body', () => {
     const put = await putter((_, response) => response.writeHead(503).end());
     expect((await put()).status).toBe(503);
     expect((await put()).status).toBe(503);
+  });
+});
+
+describe('a request by HTTPS to a server without TLS', () => {
+  it('says how to write the address', async () => {
+    const put = await putter((_, response) => response.end(), 'https');
+    await expect(put()).rejects.toThrow(/does not speak HTTPS.*http:\/\/$/);
   });
 });

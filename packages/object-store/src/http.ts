@@ -83,7 +83,7 @@ export class HttpClient {
       request.signal?.throwIfAborted();
       if (cause instanceof HoldfastError) throw cause;
       const { host } = request.url;
-      throw new HoldfastError('UNREACHABLE', `no answer from ${host}: ${String(cause)}`, {
+      throw new HoldfastError('UNREACHABLE', `no answer from ${host}: ${whyNoAnswer(cause)}`, {
         cause,
         detail: { store: host },
       });
@@ -160,6 +160,14 @@ function limitTunnel(
     signal?.removeEventListener('abort', giveUp);
   };
   request.once('socket', over).once('close', over);
+}
+
+/** OpenSSL's own words for a server without TLS are a line of its source code. */
+function whyNoAnswer(cause: unknown): string {
+  const text = String(cause);
+  return /wrong version number|packet length too long/.test(text)
+    ? 'it does not speak HTTPS; if it has no certificate, begin its address with http://'
+    : text;
 }
 
 /**
