@@ -67,6 +67,9 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
   it('goes on with one copy, makes the second one later, and then outlives the other host', async () => {
     await writesOn();
     expect(await first.holdfast('node', 'ls')).toMatch(/h3 +up, witness/);
+    await expect(witness.holdfast('disk', 'add', cluster.root, '--class', 'ssd')).rejects.toThrow(
+      /h3 is a witness/,
+    );
     await second.killNode();
     await writesOn();
     expect(await reasons()).toContain('copies.single');

@@ -27,12 +27,13 @@ const DISKS = z.object({ disks: z.array(DISK).readonly() });
 /** What the routes call. */
 export interface DiskOperations {
   readonly store: Pick<DiskSet, 'disks' | 'report'>;
+  readonly hostName: string;
   readonly map: () => ClusterMap;
   readonly encryption: Pick<HostEncryption, 'refusePlain'>;
 }
 
 /** Adds them. All work without a quorum. */
-export function addDisks(api: Api, { store, map, encryption }: DiskOperations): void {
+export function addDisks(api: Api, { store, hostName, map, encryption }: DiskOperations): void {
   const common = { tags: ['disks'], querystring: NO_QUERY };
   const config = { roles: ['node', 'admin'] } as const;
   const list = { ...common, summary: 'The disks of this host', response: answers(DISKS) };
@@ -48,6 +49,12 @@ export function addDisks(api: Api, { store, map, encryption }: DiskOperations): 
       throw new HoldfastError(
         'CONFLICT',
         "several disks need feature level 2; finish the upgrade with 'holdfast cluster upgrade'",
+      );
+    }
+    if (map().peers.some(({ name, isWitness }) => name === hostName && isWitness === true)) {
+      throw new HoldfastError(
+        'CONFLICT',
+        `${hostName} is a witness and keeps no file data; add the disk to one of the other hosts`,
       );
     }
     const path = await pathForDisk(body.path, store.report());
