@@ -54,7 +54,7 @@ describe('PostgreSQL on a volume', () => {
     await cluster.peer(2).ready();
   });
 
-  it('finds every committed row after a crash of the server', async () => {
+  it('finds every committed row after a crash of the server', { tags: 'long' }, async () => {
     await postgres.query('CREATE TABLE acknowledged (id bigint PRIMARY KEY, text text)');
     const writer = new Acknowledger(...postgres.interactive());
     let next = 1;

@@ -157,7 +157,9 @@ describe('restic', () => {
     await judge({ store: new DirectoryStore(url), url, env: {} }, root);
   });
 
-  it('does the same with both in a bucket, over an object store that fails at every ninth request', async () => {
+  it('does the same with both in a bucket, over an object store that fails at every ninth request', {
+    tags: 'long',
+  }, async () => {
     const keys = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'a/secret+key' };
     const server = await startTestS3({ bucket: 'backups', ...keys });
     let requests = 0;

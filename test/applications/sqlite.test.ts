@@ -75,7 +75,9 @@ describe('SQLite with synchronous=FULL', () => {
     expect(here.prepare('SELECT rowid FROM rows').all()).toHaveLength(5);
   });
 
-  it('keeps every committed row when a peer is killed under the writer', async () => {
+  it('keeps every committed row when a peer is killed under the writer', {
+    tags: 'long',
+  }, async () => {
     await killed('peer.db', async () => {
       await cluster.peer(2).killNode();
     });
@@ -124,7 +126,9 @@ describe('a database that shares memory through a file', () => {
     expect(Number(await command('/usr/bin/python3', count(1)))).toBeGreaterThan(last);
   });
 
-  it('is refused to SQLite in WAL mode on a second host, which takes over after a power cut', async () => {
+  it('is refused to SQLite in WAL mode on a second host, which takes over after a power cut', {
+    tags: 'long',
+  }, async () => {
     const [first, second, third] = [cluster.peer(0), cluster.peer(1), cluster.peer(2)];
     const writer = new Acknowledger(process.execPath, [WRITER, at(0, 'data', 'db'), 'WAL']);
     onTestFinished(() => writer.kill());

@@ -1,3 +1,4 @@
+// @module-tag long
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,9 +43,7 @@ describe('real trees', () => {
     expect(await command('tar', ['-C', there, '--diff', '-f', archive])).toBe('');
   });
 
-  it('git clones a repository, fsck finds it sound, and the other host can commit to it', {
-    tags: 'long',
-  }, async () => {
+  it('git clones a repository, fsck finds it sound, and the other host can commit to it', async () => {
     const source = join(scratch, 'source.git');
     await command('git', ['clone', '-q', '--bare', PROJECT, source]);
     const here = join(cluster.peer(0).mountPath, 'trees', 'clone');

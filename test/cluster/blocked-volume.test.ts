@@ -1,3 +1,4 @@
+// @module-tag long
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -98,7 +99,7 @@ describe('a volume whose holder sends heartbeats, but answers no recall', () => 
     await ended;
   });
 
-  it('shows in the status, whose remedy frees it', { tags: 'long' }, async () => {
+  it('shows in the status, whose remedy frees it', async () => {
     const peer = cluster.peer(0);
     expect((await runProgram('ls', ['-l', mount()])).stdout).toMatch(/^drwx.* after$/m);
     await until('an error', async () => (await peer.status()).health === 'error');

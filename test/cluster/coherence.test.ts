@@ -80,7 +80,9 @@ describe('one truth on every host', () => {
     rmSync(join(cluster.peer(0).mountPath, name), { recursive: true });
   });
 
-  it('keeps what is mounted inside a volume, when another host changes it and when the daemon is killed', async () => {
+  it('keeps what is mounted inside a volume, when another host changes it and when the daemon is killed', {
+    tags: 'long',
+  }, async () => {
     const here = await cluster.volume('nested');
     const there = join(cluster.peer(1).mountPath, 'nested');
     // In a name space of its own, as in a container. After some changes the volume is cached.
@@ -95,7 +97,9 @@ describe('one truth on every host', () => {
     expect(stdout).toBe('inner\ninner\n');
   });
 
-  it('shows that a file was read, on this host at once and on others when the mount has ended', async () => {
+  it('shows that a file was read, on this host at once and on others when the mount has ended', {
+    tags: 'long',
+  }, async () => {
     // A new daemon takes seconds to give up its cache: the unmount has to wait for that.
     process.kill(await cluster.peer(0).mountDaemonPid(), 'SIGKILL');
     writeFileSync(on(0, 'read'), 'x');
@@ -129,7 +133,9 @@ describe('one truth on every host', () => {
     closeSync(there);
   });
 
-  it('shows the same of a directory that all keep changing, and goes on caching beside it', async () => {
+  it('shows the same of a directory that all keep changing, and goes on caching beside it', {
+    tags: 'long',
+  }, async () => {
     await cluster.volume('site');
     const at = (peer: number, name: string): string =>
       join(cluster.peer(peer % 3).mountPath, 'site', name);
@@ -272,7 +278,9 @@ describe('one truth on every host', () => {
     expect(times).toEqual([created, created, created]);
   });
 
-  it('renames a file after a rename that the kernel has ended by itself, in a directory that another host keeps changing', async () => {
+  it('renames a file after a rename that the kernel has ended by itself, in a directory that another host keeps changing', {
+    tags: 'long',
+  }, async () => {
     const [renamer, other] = [new Probe(), new Probe()];
     onTestFinished(async () => void (await Promise.all([renamer.close(), other.close()])));
     const at = (peer: number, name: string): string => on(peer, 'renames', name);

@@ -156,7 +156,9 @@ describe('a host that was cut off', () => {
     expect(await fs.readFile(at(0, 'v', 'f2'), 'utf8')).toBe('successor  ');
   });
 
-  it('is not one whose mount daemon takes longer to start again than a lease lasts', async () => {
+  it('is not one whose mount daemon takes longer to start again than a lease lasts', {
+    tags: 'long',
+  }, async () => {
     await cluster.volume('w');
     const [program, silent, other] = [probe(), probe(), probe()];
     const fd = await program.call('open', at(1, 'w', 'f'), O_CREAT | O_RDWR);
@@ -185,7 +187,9 @@ describe('a host that was cut off', () => {
     expect(await codeOf(silent.call('write', held, Buffer.from('x'), 0))).toMatch(VOID);
   });
 
-  it('fences a volume of which it has lost changes, also when no file was open', async () => {
+  it('fences a volume of which it has lost changes, also when no file was open', {
+    tags: 'long',
+  }, async () => {
     const mount = mounts[2];
     await Promise.all(probes.splice(0).map((one) => one.close()));
     await mount.stopMount();

@@ -236,7 +236,9 @@ describe('the dashboard', () => {
     ).toEqual(['notes-restored']);
   });
 
-  it('takes no volume for a new one, and none that was made anew for the one that it shows', async () => {
+  it('takes no volume for a new one, and none that was made anew for the one that it shows', {
+    tags: 'long',
+  }, async () => {
     await visit(page, '/volumes/notes');
     await button('Clone monday').click();
     await page.getByText('There is a volume of this name').waitFor();
@@ -276,7 +278,9 @@ describe('the dashboard', () => {
     expect.soft(await seriousFindings(page)).toEqual([]);
   });
 
-  it("is started by 'holdfast run' without a quorum, where a viewer can only look", async () => {
+  it("is started by 'holdfast run' without a quorum, where a viewer can only look", {
+    tags: 'long',
+  }, async () => {
     const first = cluster.peer(0);
     await first.stopMount();
     await cluster.peer(1).killNode();

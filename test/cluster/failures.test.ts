@@ -98,7 +98,9 @@ describe('failures under a writer that notes what was acknowledged', () => {
     for (const peer of [0, 1, 2]) expectComplete(peer);
   });
 
-  it('moves small writes out of the metadata, though its leader dies meanwhile', async () => {
+  it('moves small writes out of the metadata, though its leader dies meanwhile', {
+    tags: 'long',
+  }, async () => {
     await writer.kill();
     const metric = 'holdfast_inline_moved_bytes_total';
     // Now, because the next leader may be done before the old one is back.
@@ -127,7 +129,9 @@ describe('failures under a writer that notes what was acknowledged', () => {
     for (const peer of [0, 1, 2]) expect(readFileSync(on(peer, 'pieces')).equals(bytes)).toBe(true);
   });
 
-  it('keeps what was acknowledged when all peers are killed at once', async () => {
+  it('keeps what was acknowledged when all peers are killed at once', {
+    tags: 'long',
+  }, async () => {
     await writesOn();
     await Promise.all(cluster.peers.map((peer) => peer.killNode()));
     await writer.kill();

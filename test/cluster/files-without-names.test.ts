@@ -1,3 +1,4 @@
+// @module-tag long
 /** Files that live without a name: unnamed ones (O_TMPFILE), and removed ones to which the kernel still refers. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -92,7 +93,7 @@ describe('an unnamed file', () => {
     }
   });
 
-  it('is freed when its host dies', { tags: 'long' }, async (test) => {
+  it('is freed when its host dies', async (test) => {
     skipIfOld(test);
     const { here, program, untilInodes } = await setUp();
     await program.call('fsync', await program.call('open', here, O_TMPFILE | O_RDWR));

@@ -35,7 +35,9 @@ function untilPart(name: string, state: HostPart['state']): Promise<void> {
 }
 
 describe('a host that runs all its parts', () => {
-  it("is not ok while it lacks the program 'mount', says so in one format, and recovers", async () => {
+  it("is not ok while it lacks the program 'mount', says so in one format, and recovers", {
+    tags: 'long',
+  }, async () => {
     const [programs, log] = [join(cluster.root, 'bin'), join(cluster.root, 'run.log')];
     mkdirSync(programs);
     const provide = (name: string): void => symlinkSync(`/usr/bin/${name}`, join(programs, name));

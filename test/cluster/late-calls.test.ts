@@ -1,3 +1,4 @@
+// @module-tag long
 /** A call that reaches a peer only after others have gone on: as if that peer had stood still with it in its socket. */
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';

@@ -149,7 +149,9 @@ describe('holdfast volume export --offline, after kill -9 of all peers', () => {
     expect(read(`file-${last}`).equals(Buffer.alloc(100_000, `${last},`))).toBe(true);
   });
 
-  it('names a damaged file and exports the rest, or takes its bytes from another directory', async () => {
+  it('names a damaged file and exports the rest, or takes its bytes from another directory', {
+    tags: 'long',
+  }, async () => {
     const [one, two] = [await copyOf(0), await copyOf(1)];
     damage(one, LARGE, 100_000);
     damage(two, LARGE, 200_000);
@@ -168,7 +170,9 @@ describe('holdfast volume export --offline, after kill -9 of all peers', () => {
     expect(await unpacked('files', [one])).toMatchObject({ status: 1, stdout });
   });
 
-  it('does without a state or a log, and says when changes may be missing', async () => {
+  it('does without a state or a log, and says when changes may be missing', {
+    tags: 'long',
+  }, async () => {
     const [stateless, logless] = [await copyOf(0), await copyOf(1)];
     rmSync(join(stateless, 'state'), { recursive: true });
     rmSync(join(logless, 'raft'), { recursive: true });

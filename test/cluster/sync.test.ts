@@ -131,7 +131,7 @@ describe('the end of a mount', () => {
     expect(fs.existsSync(key)).toBe(false);
   });
 
-  it('does so at Ctrl-C, which the daemon gets too', async () => {
+  it('does so at Ctrl-C, which the daemon gets too', { tags: 'long' }, async () => {
     const peer = cluster.peer(2);
     await peer.startMount();
     const path = join(peer.mountPath, 'typed', 'file');
@@ -265,7 +265,7 @@ describe('sync and syncfs', () => {
     }
   });
 
-  it('end without a quorum, and syncfs with an error', async (context) => {
+  it('end without a quorum, and syncfs with an error', { tags: 'long' }, async (context) => {
     context.skip(isTooOld, reason);
     const mount = new SyncedMount(cluster, ['--wait', '3000']);
     const [file] = await mount.openWithWriteBack(['c']);
@@ -285,7 +285,7 @@ describe('sync and syncfs', () => {
 });
 
 describe("'holdfast umount' without a quorum", () => {
-  it('says that the last changes may be lost', async () => {
+  it('says that the last changes may be lost', { tags: 'long' }, async () => {
     const peer = cluster.peer(0);
     await peer.startMount('--wait', '3000');
     await until('the volume to be held', async () => {

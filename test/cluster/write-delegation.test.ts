@@ -82,7 +82,9 @@ describe('a volume that one host holds', () => {
     expect(fs.readFileSync(join(here, 'wanted'), 'utf8')).toBe('made');
   });
 
-  it('lets its programs test locks, wait for them and hand them over without a commit for each', async () => {
+  it('lets its programs test locks, wait for them and hand them over without a commit for each', {
+    tags: 'long',
+  }, async () => {
     const { here, there } = await held('locks');
     const programs = await Promise.all(
       [new Probe(), new Probe()].map(async (probe) => {
@@ -122,7 +124,9 @@ describe('a volume that one host holds', () => {
     await outside.call('lock', fd, 'wait', 'write', 0, 2);
   });
 
-  it('is held in parts by hosts that work side by side below one directory, up to its quota', async () => {
+  it('is held in parts by hosts that work side by side below one directory, up to its quota', {
+    tags: 'long',
+  }, async () => {
     await cluster.peer(0).holdfast('volume', 'create', 'tasks', '--size', '16M');
     const hosts = [cluster.peer(1), cluster.peer(2)];
     const tasks = hosts.map(({ mountPath }, task) => join(mountPath, 'tasks', 'jobs', `${task}`));
@@ -212,7 +216,7 @@ describe('a volume that one host holds', () => {
     for (const log of logs) fs.closeSync(log);
   });
 
-  it('is left to it by a host whose task has finished', async () => {
+  it('is left to it by a host whose task has finished', { tags: 'long' }, async () => {
     const { here, there } = await held('finished');
     const holds = (host: number) =>
       cluster.peer(host).mountMetric('holdfast_mount_delegated_volumes');
@@ -270,7 +274,9 @@ describe('a volume that one host holds', () => {
     expect((await chunks()) - before).toBeLessThan(128);
   });
 
-  it('keeps open files and unsent changes when the next mount daemon cannot read the data disk', async () => {
+  it('keeps open files and unsent changes when the next mount daemon cannot read the data disk', {
+    tags: 'long',
+  }, async () => {
     const { here, there } = await held('no-disk');
     const daemon = await cluster.peer(0).mountDaemonPid();
     const identity = join(cluster.peer(0).dataDirectory, 'identity');
@@ -311,7 +317,9 @@ describe('a volume that one host holds', () => {
     expect(await fs.promises.readFile(join(here, 'log'), 'utf8')).toBe('one two');
   });
 
-  it('is unmounted, and leaves no program waiting, when the list of open files is damaged', async () => {
+  it('is unmounted, and leaves no program waiting, when the list of open files is damaged', {
+    tags: 'long',
+  }, async () => {
     const peer = cluster.peer(2);
     const daemon = await peer.mountDaemonPid();
     fs.writeFileSync(join(peer.mountState, 'handles'), 'garbage\n');

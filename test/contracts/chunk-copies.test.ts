@@ -138,7 +138,9 @@ describe('chunks of a client', () => {
     expect(cluster.connections.to(3 as PeerNumber, 'bulk')?.state).toBe('idle');
   });
 
-  it('fail within the bounded wait when too few peers answer, at once when interrupted', async () => {
+  it('fail within the bounded wait when too few peers answer, at once when interrupted', {
+    tags: 'long',
+  }, async () => {
     const cluster = connect({ operationWaitMs: 500 });
     const writer = new ChunkWriter(cluster);
     const { chunk } = await writer.write(randomBytes(10), { replicas: 1, minReplicas: 1 });

@@ -128,11 +128,17 @@ describe('Docker volumes on three hosts', () => {
 
   it('serves the dashboard to who has a link', () => checkDashboard(host(2), host(1)));
 
-  it('keeps a second host from a database whose volume was made without access=single', () =>
-    expectDatabaseKeptToOneHost(lab, BASE));
+  it(
+    'keeps a second host from a database whose volume was made without access=single',
+    { tags: 'long' },
+    () => expectDatabaseKeptToOneHost(lab, BASE),
+  );
 
-  it('gives all files of the image to replicas that start together on an empty volume', () =>
-    expectReplicasFindAllFiles(lab, BASE));
+  it(
+    'gives all files of the image to replicas that start together on an empty volume',
+    { tags: 'long' },
+    () => expectReplicasFindAllFiles(lab, BASE),
+  );
 
   it('is a global driver, refuses unknown options, and other ones for a volume if told to', async () => {
     const format = '{{.Scope}} {{.Driver}}';
@@ -172,8 +178,9 @@ describe('Docker volumes on three hosts', () => {
     expect((await inContainer(host(3), 'cat /data/greeting')).stdout).toBe('later\n');
   });
 
-  it('writes results to the host, and not into its own container', () =>
-    expectOnlyHostPathsWritten(host(1)));
+  it('writes results to the host, and not into its own container', { tags: 'long' }, () =>
+    expectOnlyHostPathsWritten(host(1)),
+  );
 
   it('makes a volume from a backup, which a container gets when it is complete', {
     tags: 'long',
@@ -322,7 +329,9 @@ describe('Docker volumes on three hosts', () => {
     await host(2).docker(['volume', 'rm', 'copied']);
   });
 
-  it('keeps in containers what set-user-ID programs and devices give', async () => {
+  it('keeps in containers what set-user-ID programs and devices give', {
+    tags: 'long',
+  }, async () => {
     await host(1).docker(['volume', 'create', '-d', 'holdfast', 'bits']);
     const make =
       'cp /usr/bin/id /data && chmod 4755 /data/id && mknod -m 666 /data/null c 1 3 && cat /data/null';
@@ -516,6 +525,7 @@ describe('Docker volumes on three hosts', () => {
     expect(starts.stdout.trim().split('\n')).toHaveLength(2);
   });
 
-  it('runs three peers on one machine from compose.demo.yaml', () =>
-    expectDemoWorks(host(1), IMAGE));
+  it('runs three peers on one machine from compose.demo.yaml', { tags: 'long' }, () =>
+    expectDemoWorks(host(1), IMAGE),
+  );
 });

@@ -211,7 +211,9 @@ describe('the keeper', () => {
     await expect(fs.stat(kept.state)).rejects.toMatchObject({ code: 'ENOENT' });
   });
 
-  it('unmounts from sight on SIGTERM while files are open, and cuts them off in the end', async () => {
+  it('unmounts from sight on SIGTERM while files are open, and cuts them off in the end', {
+    tags: 'long',
+  }, async () => {
     await start();
     await kept.ready();
     const probe = new Probe();

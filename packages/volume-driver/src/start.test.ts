@@ -246,7 +246,9 @@ describe('the volume driver on its socket', () => {
     await vi.waitFor(() => expect(backend.volumes.get('v1')?.users.size).toBe(0));
   });
 
-  it('answers in seconds when the cluster says nothing, and other volumes do not wait', async (context) => {
+  it('answers in seconds when the cluster says nothing, and other volumes do not wait', {
+    tags: 'long',
+  }, async (context) => {
     context.skip(obstacle !== undefined, obstacle);
     await start('h1');
     await ask('h1', 'Create', { Name: 'v1' });

@@ -23,7 +23,7 @@ async function expectOrder(faults: Faults): Promise<void> {
 describe('hosts that use one volume at random have one order that explains every answer', {
   timeout: 0,
 }, () => {
-  it('while nothing goes wrong', async () => {
+  it('while nothing goes wrong', { tags: 'long' }, async () => {
     await expectOrder(NO_FAULTS);
   });
 
@@ -43,11 +43,15 @@ describe('hosts that use one volume at random have one order that explains every
     await expectOrder({ ...NO_FAULTS, isShared: true });
   });
 
-  it('while each links and removes open files in its own directory, and mount daemons are killed', async () => {
+  it('while each links and removes open files in its own directory, and mount daemons are killed', {
+    tags: 'long',
+  }, async () => {
     await expectOrder({ ...NO_FAULTS, withFiles: true, killEveryMs: 15_000 });
   });
 
-  it('while each reads in the directory of another, and leaders and mount daemons change', async () => {
+  it('while each reads in the directory of another, and leaders and mount daemons change', {
+    tags: 'long',
+  }, async () => {
     await expectOrder({
       ...NO_FAULTS,
       withReaders: true,
@@ -65,7 +69,9 @@ describe('hosts that use one volume at random have one order that explains every
     });
   });
 
-  it('while parts of the volume are no-cache, and leaders and mount daemons change', async () => {
+  it('while parts of the volume are no-cache, and leaders and mount daemons change', {
+    tags: 'long',
+  }, async () => {
     await expectOrder({ ...NO_FAULTS, ...UNCACHED, leaderEveryMs: 10_000, killEveryMs: 10_000 });
   });
 
