@@ -60,7 +60,7 @@ describe('a removed volume', () => {
     const text = await cluster.peer(0).holdfast('--json', 'volume', 'inspect', name);
     const known = JSON.parse(text) as { snapshots: readonly Named[] };
     const snapshots = known.snapshots.map((snapshot) => snapshot.name);
-    return { ...known, snapshots, usedBytes: 0, usedInodes: 0, load: undefined };
+    return { ...known, snapshots, usedBytes: 0, usedInodes: 0, load: undefined, tiers: undefined };
   };
   const docker = async (call: string, document: object): Promise<Record<string, unknown>> =>
     (await callPlugin(socket, `/VolumeDriver.${call}`, document)).body;
