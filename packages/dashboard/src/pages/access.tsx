@@ -14,6 +14,9 @@ import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
 import { Ago, Muted, Pill, Sentence } from '../parts/marks.tsx';
 
+/** People keep this page open while a host joins, or a colleague signs in. */
+const REFRESH_MS = 5_000;
+
 function stateOf({ revoked, expiresAt }: Shapes['Token']): string {
   if (revoked) return 'revoked';
   return expiresAt !== '' && Date.parse(expiresAt) <= Date.now() ? 'expired' : 'valid';
@@ -68,7 +71,11 @@ const CLIENTS: TableColumn<Shapes['Client']>[] = [
 ];
 
 function Clients() {
-  const clients = useQuery({ queryKey: ['clients'], queryFn: () => ask(api.GET('/v1/clients')) });
+  const clients = useQuery({
+    queryKey: ['clients'],
+    queryFn: () => ask(api.GET('/v1/clients')),
+    refetchInterval: REFRESH_MS,
+  });
   return (
     <Panel title="Clients" isFlush>
       <Loaded of={clients} isFlush>
@@ -113,11 +120,13 @@ export function AccessPage() {
   const tokens = useQuery({
     queryKey: ['tokens'],
     queryFn: () => ask(api.GET('/v1/tokens')),
+    refetchInterval: REFRESH_MS,
     enabled,
   });
   const sessions = useQuery({
     queryKey: ['sessions'],
     queryFn: () => ask(api.GET('/ui/sessions')),
+    refetchInterval: REFRESH_MS,
     enabled,
   });
   return (
