@@ -12,7 +12,9 @@ const STRIDE = 7_919;
 /** Uses the file of the sequential workload. */
 export async function randomRates(directory: string, scale: Scale): Promise<Figures> {
   const isCold = scale.dropCaches();
-  const file = fs.openSync(join(directory, 'sequential'), 'r+');
+  const path = join(directory, 'sequential');
+  // Only for reading at first: that is when `close-to-open` and `access=single` use the page cache.
+  let file = fs.openSync(path, 'r');
   try {
     const page = Buffer.alloc(4096);
     const pages = fs.fstatSync(file).size / page.length;
@@ -27,6 +29,9 @@ export async function randomRates(directory: string, scale: Scale): Promise<Figu
     const cold = await rate(Math.min(pages, 10 * scale.randomOperations), read);
     fs.readFileSync(file);
     const warm = await rate(100 * scale.randomOperations, read);
+    const reading = file;
+    file = fs.openSync(path, 'r+');
+    fs.closeSync(reading);
     const writes = await rate(10 * scale.randomOperations, write);
     fs.fsyncSync(file); // or the next workload would pay for it
     return {
