@@ -48,6 +48,6 @@ export const STEPS: readonly Step[] = [
 export const ALL_STEPS: readonly Step[] = [
   ...CHECKS,
   testRun('unit', 'unit tests', 40),
-  testRun('cluster', 'cluster tests', 100),
+  testRun('cluster', 'cluster tests', 150),
   testRun('docker', 'Docker tests', 60),
 ];
