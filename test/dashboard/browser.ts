@@ -46,6 +46,11 @@ export async function visit(page: Page, path: string): Promise<void> {
 /** What axe finds serious or critical on the page as it is, a line each. */
 export async function seriousFindings(page: Page): Promise<string[]> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
+  // After a change of theme, axe would judge colours that are halfway between the two.
+  await page.evaluate(`(async () => {
+    const fading = () => document.getAnimations().filter((one) => one instanceof CSSTransition);
+    while (fading().length > 0) await Promise.allSettled(fading().map((one) => one.finished));
+  })()`);
   const { violations } = await page.evaluate<axe.AxeResults>(
     "axe.run({ resultTypes: ['violations'], preload: false })",
   );
