@@ -7,8 +7,9 @@ import { HoldfastError } from './errors/errors.ts';
  *
  * 1. Shared file volumes on one disk for each peer.
  * 2. Block volumes and close-to-open; disk classes, compression and the archive; rights by volume, witnesses and added shards.
+ * 3. Peers remember how far each other had come, and two peers both keep all metadata.
  */
-export const FEATURE_LEVEL: number = 2;
+export const FEATURE_LEVEL: number = 3;
 
 /** The feature level of a cluster, by its map. It is 1 while there is no map. */
 export function levelOf(map: { readonly level?: number } | undefined): number {
