@@ -30,7 +30,19 @@ beforeAll(async () => {
   for (const peer of [first, third]) peer.startDashboard();
   await Promise.all([first.startMount(), cluster.untilSettled()]);
   volume = join(first.mountPath, 'notes');
-  page = await newPage(browser);
+  page = watched(await newPage(browser));
+});
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail') console.error(await page.locator('body').ariaSnapshot());
+  if (mishaps.length > 0) throw new Error(mishaps.splice(0).join('\n'));
+});
+afterAll(async () => {
+  await browser?.close();
+  await cluster?.close();
+});
+
+/** Notes the mishaps of a page. */
+function watched(page: Page): Page {
   const origins = cluster.peers.map(({ port }) => `https://127.0.0.1:${port + 5}/`);
   page.on('pageerror', (error) => mishaps.push(error.message));
   page.on('dialog', (dialog) => mishaps.push(`alert ${dialog.message()}`));
@@ -43,15 +55,16 @@ beforeAll(async () => {
     (request) =>
       origins.some((origin) => request.url().startsWith(origin)) || mishaps.push(request.url()),
   );
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') console.error(await page.locator('body').ariaSnapshot());
-  if (mishaps.length > 0) throw new Error(mishaps.splice(0).join('\n'));
-});
-afterAll(async () => {
-  await browser?.close();
-  await cluster?.close();
-});
+  return page;
+}
+
+/** Follows the link to another host's dashboard, and returns the new tab. */
+async function openOn(host: string): Promise<Page> {
+  const link = page.getByRole('link', { name: `Open on ${host}` });
+  const [tab] = await Promise.all([page.waitForEvent('popup'), link.click()]);
+  tab.setDefaultTimeout(60_000);
+  return tab;
+}
 
 const heading = (name: string | RegExp) => page.getByRole('heading', { name, level: 1 });
 const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true });
@@ -262,14 +275,46 @@ describe('the dashboard', () => {
     expect(await cluster.peer(0).holdfast('volume', 'ls')).toContain('notes-clone');
   });
 
-  it('turns grey when its host is killed, and leads to another one that tells what happened', async () => {
+  it('turns grey when its host is killed', async () => {
     await visit(page, '/');
     await heading('Healthy').waitFor();
     await Promise.all([cluster.peer(2).killNode(), cluster.peer(2).killDashboard()]);
     await page.getByText(/^This page is \d+ s old/).waitFor();
     await heading('Unknown').waitFor();
     expect.soft(await seriousFindings(page)).toEqual([]);
-    await page.getByRole('link', { name: 'Open on h1' }).click();
+  });
+
+  it("keeps its key from a program on another host's port, even one that passes on a peer's proof", async () => {
+    const [h1, h2] = cluster.peers.map(({ port }) => `https://127.0.0.1:${port + 5}`);
+    const key = await page.evaluate<string>("localStorage.getItem('holdfast-session')");
+    // No dashboard runs on h2.
+    await page
+      .context()
+      .route(`${h2}/`, (route) => route.fulfill({ contentType: 'text/html', body: '' }));
+    const stranger = await openOn('h2');
+    await stranger.waitForURL(/#challenge=/);
+    expect(stranger.url()).not.toContain(key.split('.')[1]);
+    const [content, nonce] = stranger
+      .url()
+      .replace(/.*#challenge=/, '')
+      .split('.');
+    const answer = await stranger.request.post(`${h1}/ui/proofs`, { data: { content, nonce } });
+    const { proof } = (await answer.json()) as { proof: string };
+    expect(proof).toHaveLength(64);
+    const got = await stranger.evaluate(`new Promise((resolve) => {
+      addEventListener('message', ({ data }) => resolve(data));
+      opener.postMessage('${proof}', '*');
+    })`);
+    expect(got).toBeNull();
+    await stranger.close();
+  });
+
+  it('leads to another host, which tells what happened', async () => {
+    const stale = page;
+    page = watched(await openOn('h1'));
+    await page.getByRole('button', { name: 'Sign out' }).waitFor();
+    // Closing it would close its browser, and the new tab too.
+    await stale.goto('about:blank');
     await heading('Warning').waitFor();
     await page
       .getByRole('region', { name: 'Health' })

@@ -17,6 +17,9 @@ import { callLocally } from './local-call.ts';
 import { dashboardDocument } from './routes/routes.ts';
 import { startDashboard } from './start.ts';
 
+/** It needs neither a key nor a code. */
+const PUBLIC = ['POST /ui/proofs'];
+
 let cluster: TestCluster;
 let dashboard: Listening;
 let origin: string;
@@ -100,6 +103,8 @@ async function routesPassed(key: string | undefined, refusal: number): Promise<s
   expect(routes.length).toBeGreaterThan(50);
   const passed = [];
   for (const [method = '', path = ''] of [...routes, ['GET', '/v1/openapi.json']]) {
+    // It would end the session, and has a test of its own.
+    if (path === '/ui/session' && key === viewer) continue;
     // A browser must not be able to name its own role.
     const headers = { 'holdfast-role': 'admin', 'holdfast-caller': 'x', 'holdfast-serial': 'x' };
     const body = method === 'GET' || method === 'DELETE' ? undefined : { code: 'guessed' };
@@ -119,8 +124,8 @@ describe('every route', () => {
     const [content = '', signature] = viewer.split('.');
     const raised = Buffer.from(content, 'base64url').toString().replaceAll('viewer', 'admin');
     const forged = `${Buffer.from(raised).toString('base64url')}.${signature}`;
-    expect(await routesPassed(undefined, 401)).toEqual([]);
-    expect(await routesPassed(forged, 401)).toEqual([]);
+    expect(await routesPassed(undefined, 401)).toEqual(PUBLIC);
+    expect(await routesPassed(forged, 401)).toEqual(PUBLIC);
   });
 
   it('refuses a viewer, but for those that only look and show no file', async () => {
@@ -129,6 +134,7 @@ describe('every route', () => {
         // These two take a code instead of a key, and have refused the wrong one.
         'GET /ui/downloads/{ticket}',
         'POST /ui/sessions',
+        ...PUBLIC,
         'GET /ui/live',
         'GET /ui/repositories/{name}/backups',
         'GET /v1/caller',
@@ -203,8 +209,15 @@ describe('a session', () => {
     const path = `/v1/certificates/${(await listed())?.serial}`;
     expect(await statusOf('DELETE', path, { key: admin })).toBe(200);
     await ended;
-    expect(await routesPassed(key, 401)).toEqual([]);
+    expect(await routesPassed(key, 401)).toEqual(PUBLIC);
     expect(await listed()).toBeUndefined();
+  });
+
+  it.each(['admin', 'viewer'] as const)('of role %s ends when its user signs out', async (role) => {
+    const key = await signIn(role);
+    expect(await statusOf('DELETE', '/ui/session', { key })).toBe(200);
+    expect(await statusOf('GET', '/v1/status', { key })).toBe(401);
+    expect(await statusOf('GET', '/v1/status', { key: viewer })).toBe(200);
   });
 
   it('outlives a restart of the server', async () => {
@@ -212,6 +225,50 @@ describe('a session', () => {
     dashboard = await start();
     expect(await statusOf('GET', '/ui/sessions', { key: admin })).toBe(200);
     expect((await requestSessions(cluster.data('n1'))).map(({ role }) => role)).toContain('viewer');
+  });
+});
+
+describe('the file that a failed restore names', () => {
+  const FILE = 'layoffs.xlsx';
+
+  beforeAll(async () => {
+    const { registry, volumes } = cluster.peer('n1').core;
+    const source = { repository: '', volume: 'docs', backup: '', host: 'n1' };
+    const made = await volumes.create('docs', {}, { restore: { source, withPolicy: false } });
+    const claim = { volume: made.number, by: 'test' };
+    const until = new Date(Date.now() + 60_000).toISOString();
+    await registry.execute({ op: 'claim-restore', ...claim, host: 'n1', until });
+    const trouble = `cannot read hr/${FILE}: it is damaged`;
+    await registry.execute({ op: 'end-restore', ...claim, outcome: 'failed', trouble });
+  });
+
+  it.each(['/v1/status', '/v1/volumes', '/v1/volumes/docs', '/v1/events'])(
+    'is shown at %s to admins, and not to viewers',
+    async (path) => {
+      const shownTo = async (key: string) => text(await send('GET', path, { key }));
+      await expect.poll(() => shownTo(admin)).toContain(FILE);
+      expect(await shownTo(viewer)).toContain('an admin can see why');
+      expect(await shownTo(viewer)).not.toContain(FILE);
+    },
+  );
+
+  it('is in the stream of an admin, and not in that of a viewer beside it', async () => {
+    const streams = [admin, viewer].map((key) => send('GET', '/ui/live', { key }));
+    const statuses = [];
+    for (const stream of await Promise.all(streams))
+      for await (const message of messagesOf(stream)) {
+        if (message.path !== '/v1/status') continue;
+        statuses.push(JSON.stringify(message));
+        break;
+      }
+    for (const stream of await Promise.all(streams)) stream.destroy();
+    expect(statuses[0]).toContain(FILE);
+    expect(statuses[1]).toContain("volume 'docs' could not be filled");
+    expect(statuses[1]).not.toContain(FILE);
+  });
+
+  afterAll(async () => {
+    await cluster.peer('n1').core.volumes.remove({ name: 'docs' }, true, { forGood: true });
   });
 });
 

@@ -6,8 +6,10 @@ import { callLocally, type LocalRequest, type LocalServer, sendLocally } from '.
 
 type Caller = Pick<DashboardSession, 'name' | 'role' | 'serial'>;
 
-/** Who the shared stream is read as: it must hold nothing that a viewer may not see. */
-export const ANY_VIEWER: Caller = { name: 'dashboard', role: 'viewer', serial: 'none' };
+/** Who the stream is read as that all sessions of a role share. */
+export function anyCaller(role: Caller['role']): Caller {
+  return { name: 'dashboard', role, serial: 'none' };
+}
 
 /** The admin API of the local peer. Every call names its caller, since the socket takes one without a name for root's. */
 export class PeerSocket {
@@ -29,6 +31,13 @@ export class PeerSocket {
   get<T>(caller: Caller, path: string, signal?: AbortSignal): Promise<T> {
     const headers = headersOf(caller);
     return callLocally(this.#server, { path, headers, ...(signal && { signal }) });
+  }
+
+  /** Revokes the caller's own session on all hosts, whatever its role. Throws UNREACHABLE, or the peer's error. */
+  async revoke(caller: Caller): Promise<void> {
+    const headers = headersOf({ ...caller, role: 'admin' });
+    const path = `/v1/certificates/${caller.serial}`;
+    await callLocally(this.#server, { method: 'DELETE', path, headers });
   }
 
   /** Throws BAD_TOKEN when the session was revoked, and UNREACHABLE when that cannot be known. */

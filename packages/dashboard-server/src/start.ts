@@ -16,11 +16,12 @@ import { authoritySecret } from '@holdfast/rpc/certificates';
 import { UnauthenticatedConnections } from '@holdfast/wire';
 import fastify from 'fastify';
 import { validatorCompiler } from 'fastify-type-provider-zod';
+import type { DashboardSession } from './access/sessions.ts';
 import { LINK_REQUEST, SignIns } from './access/sign-ins.ts';
 import { ClusterWork } from './cluster-work.ts';
 import { controlSocket, type DashboardLink } from './control.ts';
 import { LiveState } from './live/live-state.ts';
-import { ANY_VIEWER, PeerSocket } from './local-peer.ts';
+import { anyCaller, PeerSocket } from './local-peer.ts';
 import type { DashboardParts } from './routes/parts.ts';
 import { addDashboardRoutes } from './routes/routes.ts';
 import { validSessions } from './routes/session-routes.ts';
@@ -54,10 +55,13 @@ export async function startDashboard(options: DashboardOptions): Promise<Listeni
   const authority = { cert: await identity('ca.pem'), key: await identity('ca-key.pem') };
   const secret = authoritySecret(authority, 'dashboard sessions');
   const peer = new PeerSocket(dataDirectory);
+  const liveFor = (role: DashboardSession['role']): LiveState =>
+    new LiveState((path, signal) => peer.get(anyCaller(role), path, signal));
   const parts: DashboardParts = {
     signIns: await SignIns.open(dataDirectory, secret, log),
     peer,
-    live: new LiveState((path, signal) => peer.get(ANY_VIEWER, path, signal)),
+    origin: new URL(origin).origin,
+    live: { admin: liveFor('admin'), viewer: liveFor('viewer') },
     mounts: options.mounts,
     work: new ClusterWork(dataDirectory),
     fill,

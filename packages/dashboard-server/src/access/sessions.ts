@@ -35,6 +35,18 @@ export function verifySession(secret: Buffer, key: string, nowMs: number): Dashb
   throw new HoldfastError('BAD_TOKEN', "the session has ended; 'holdfast ui' prints a new link");
 }
 
+/**
+ * Shows a browser that the server at `origin` knows the key of its session, and so is a peer, without giving the key away.
+ * `content` is the key up to its dot. The origin is part of the proof, so that a stranger cannot pass on that of a real peer.
+ */
+export function proveKey(
+  secret: Buffer,
+  { content, nonce, origin }: Readonly<Record<'content' | 'nonce' | 'origin', string>>,
+): string {
+  const key = `${content}.${signatureOf(secret, content)}`;
+  return createHmac('sha256', key).update(`${nonce} ${origin}`).digest('hex');
+}
+
 function signatureOf(secret: Buffer, content: string): string {
   return createHmac('sha256', secret).update(content).digest('base64url');
 }

@@ -6,7 +6,13 @@ import { newSerial } from '@holdfast/rpc/certificates';
 import { type Log, sharingRuns } from '@holdfast/waiting';
 import { z } from 'zod';
 import { OneTimeCodes } from './one-time-codes.ts';
-import { type DashboardSession, SESSION, signSession, verifySession } from './sessions.ts';
+import {
+  type DashboardSession,
+  proveKey,
+  SESSION,
+  signSession,
+  verifySession,
+} from './sessions.ts';
 
 const HOUR_MS = 3_600_000;
 /** Milliseconds for which a link works. */
@@ -88,6 +94,11 @@ export class SignIns {
   verify(authorization: string | undefined): DashboardSession {
     const [, key = ''] = /^Bearer (.*)$/.exec(authorization ?? '') ?? [];
     return verifySession(this.#secret, key, Date.now());
+  }
+
+  /** See {@link proveKey}. */
+  prove(challenge: Parameters<typeof proveKey>[1]): string {
+    return proveKey(this.#secret, challenge);
   }
 
   /** The sessions that began here and have not expired, oldest first. Revoked ones are among them. */

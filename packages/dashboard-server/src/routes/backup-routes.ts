@@ -62,7 +62,7 @@ export function addBackups(api: Api, { work, fill, live }: DashboardParts): void
       });
     });
     fill(body.name);
-    live.refresh();
+    live.admin.refresh();
     return {};
   });
 }

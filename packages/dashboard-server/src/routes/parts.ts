@@ -23,7 +23,10 @@ declare module 'fastify' {
 export interface DashboardParts {
   readonly signIns: SignIns;
   readonly peer: PeerSocket;
-  readonly live: LiveState;
+  /** Where browsers find this server, in the form of RFC 6454, 6.2. */
+  readonly origin: string;
+  /** Viewers see less than admins. */
+  readonly live: Readonly<Record<DashboardSession['role'], LiveState>>;
   readonly work: ClusterWork;
   /** Starts the process that fills a volume from its backup. */
   readonly fill: (volume: string) => void;

@@ -19,7 +19,7 @@ export function addAdminApi(api: Api, { peer, live }: DashboardParts): void {
     handler: async ({ session, method, url: path, body }, reply) => {
       const answer = await peer.send(session, { method, path, body, signal: untilClosed(reply) });
       const status = answer.statusCode ?? 500;
-      if (method !== 'GET' && status === 200) live.refresh();
+      if (method !== 'GET' && status === 200) live.admin.refresh();
       return reply.code(status).type('application/json').send(answer);
     },
   });
@@ -37,7 +37,7 @@ export function addLive(api: Api, { live, peer, signIns }: DashboardParts): void
     // The second header keeps nginx from holding events back.
     raw.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
     raw.flushHeaders();
-    const unwatch = live.watch((message) => {
+    const unwatch = live[request.session.role].watch((message) => {
       if (raw.writableLength > UNSENT_BYTES_MAX) raw.destroy();
       else raw.write(`data: ${JSON.stringify(message)}\n\n`);
     });

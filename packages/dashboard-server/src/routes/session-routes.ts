@@ -1,6 +1,6 @@
 /** Routes for signing in, and for the sessions that came of it. */
 import type { Api } from '@holdfast/node/http/api';
-import { answers, NO_QUERY } from '@holdfast/node/http/schemas';
+import { answers, NO_QUERY, NOTHING } from '@holdfast/node/http/schemas';
 import { codeOf } from '@holdfast/protocol';
 import { z } from 'zod';
 import { type DashboardSession, SESSION } from '../access/sessions.ts';
@@ -15,6 +15,26 @@ export function addSessions(api: Api, parts: DashboardParts): void {
   };
   api.post('/ui/sessions', { schema: signIn, config: { access: 'public' } }, ({ body }) => ({
     key: parts.signIns.signIn(body.code),
+  }));
+  const signOut = {
+    summary: "End the caller's own session on all hosts",
+    querystring: NO_QUERY,
+    response: answers(NOTHING),
+  };
+  api.delete('/ui/session', { schema: signOut, config: { access: 'viewer' } }, async (request) => {
+    await parts.peer.revoke(request.session);
+    return {};
+  });
+  const prove = {
+    summary: "Prove to another host's page that this is a peer, before it hands its key over",
+    body: z.strictObject({
+      content: z.string().max(1_000).describe('the key up to its dot'),
+      nonce: z.string().regex(/^[\w-]{16,64}$/),
+    }),
+    response: answers(z.object({ proof: z.string() })),
+  };
+  api.post('/ui/proofs', { schema: prove, config: { access: 'public' } }, ({ body }) => ({
+    proof: parts.signIns.prove({ ...body, origin: parts.origin }),
   }));
   const list = {
     summary: 'The valid sessions that began on this host',

@@ -1,27 +1,30 @@
 import { api, ask } from './client.ts';
+import { receiveKey } from './other-host.ts';
 import { dropKey, keepKey, session } from './session.ts';
 
-/** Signs in with what the address has behind '#': the code of `holdfast ui`, or the key from another host's page. */
+/** Signs in with what the address has behind '#': the code of `holdfast ui`, or the challenge of another host's page. */
 export async function signInFromLink(): Promise<void> {
-  const [, kind, value = ''] = /^#(code|key)=(.*)$/.exec(location.hash) ?? [];
+  const [, kind, value = ''] = /^#(code|challenge)=(.*)$/.exec(location.hash) ?? [];
   if (kind === undefined) return;
   history.replaceState(null, '', '#/');
   dispatchEvent(new HashChangeEvent('hashchange'));
   try {
-    const body = { code: value };
-    keepKey(kind === 'key' ? value : (await ask(api.POST('/ui/sessions', { body }))).key);
+    keepKey(await (kind === 'code' ? redeem(value) : receiveKey(value)));
   } catch (error) {
     // Who opens a used link again, and still has its session, stays signed in.
     if (session.value.signedIn === undefined) dropKey((error as Error).message);
   }
 }
 
-/** Ends an admin's session on all hosts. A viewer may not change that much, so only this browser forgets the key. */
+async function redeem(code: string): Promise<string> {
+  return (await ask(api.POST('/ui/sessions', { body: { code } }))).key;
+}
+
+/** Ends the session on all hosts. */
 export async function signOut(): Promise<void> {
-  const { role, serial = '' } = session.value.signedIn ?? {};
-  const options = { params: { path: { serial } }, signal: AbortSignal.timeout(3_000) };
+  const { serial = '' } = session.value.signedIn ?? {};
   try {
-    if (role === 'admin') await ask(api.DELETE('/v1/certificates/{serial}', options));
+    await ask(api.DELETE('/ui/session', { signal: AbortSignal.timeout(3_000) }));
     dropKey();
   } catch {
     dropKey(

@@ -4,7 +4,7 @@ import { ArrowUpRight, Unplug } from 'lucide-react';
 import type { MouseEvent } from 'react';
 import type { Shapes } from '../api/client.ts';
 import { contact, useLive } from '../api/live.ts';
-import { session } from '../api/session.ts';
+import { openOnHost } from '../api/other-host.ts';
 import { useWatched } from '../api/watched.ts';
 import { Halo, Sentence, useNow } from '../parts/marks.tsx';
 
@@ -16,10 +16,9 @@ function dashboardOf({ adminAddress }: Shapes['NodeStatus']): string {
   return `${location.protocol}//${address}/`;
 }
 
-/** Each host has its own storage in the browser, so the key goes along. It is not in the link, which somebody might copy. */
 function moveOver(event: MouseEvent<HTMLAnchorElement>): void {
   event.preventDefault();
-  location.assign(`${event.currentTarget.href}#key=${session.value.signedIn?.key}`);
+  openOnHost(event.currentTarget.origin);
 }
 
 /** Says that the page is out of date and by how much, and leads to the other hosts. */

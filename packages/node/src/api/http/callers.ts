@@ -11,6 +11,8 @@ export interface AdminCaller {
   readonly role: TokenRole | 'viewer';
   /** Of a restricted client. */
   readonly rights?: VolumeRights | undefined;
+  /** Of the certificate, if the caller has one. */
+  readonly serial?: string;
 }
 
 declare module 'fastify' {
@@ -24,7 +26,7 @@ declare module 'fastify' {
   }
 }
 
-/** All that a viewer may call, and only with GET. None of it shows a secret, or the name or content of a file. */
+/** All that a viewer may call, and only with GET. None of it shows a secret or a file, once viewer-answers.ts has passed over it. */
 const VIEWER_PATHS: ReadonlySet<string> = new Set([
   '/v1/caller',
   '/v1/status',
@@ -39,9 +41,6 @@ const VIEWER_PATHS: ReadonlySet<string> = new Set([
   '/v1/volumes/:name',
   '/v1/volumes/:name/snapshots',
   '/v1/volumes/:name/tiers',
-  '/v1/load',
-  '/v1/history',
-  '/v1/events',
   '/v1/trash',
   '/v1/repositories',
   '/v1/repositories/:name',
@@ -105,8 +104,9 @@ export function addCaller(api: Api): void {
     querystring: NO_QUERY,
     response: answers(caller),
   };
-  api.get('/v1/caller', { schema }, ({ caller: { rights, ...who } }) => ({
-    ...who,
+  api.get('/v1/caller', { schema }, ({ caller: { name, role, rights } }) => ({
+    name,
+    role,
     ...(rights && { volumes: rights.grants }),
   }));
 }

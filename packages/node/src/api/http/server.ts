@@ -17,6 +17,7 @@ import {
   type ZodTypeProvider,
 } from 'fastify-type-provider-zod';
 import { restrictRoutes } from '../rights/route-rules.ts';
+import { hideFileNamesFromViewers } from '../rights/viewer-answers.ts';
 import type { Api, Listening } from './api.ts';
 import { type AdminCaller, addCaller, checkRole, localCaller } from './callers.ts';
 import { answerErrors, LIMITED } from './failures.ts';
@@ -114,6 +115,7 @@ async function complete(
     checkRole(request.caller.role, { method: request.method, url, roles: config.roles });
   });
   restrictRoutes(api, operations);
+  hideFileNamesFromViewers(api);
   await api.register(fastifySwagger, {
     openapi: {
       openapi: '3.1.0',
@@ -145,5 +147,5 @@ function callerByCertificate(request: FastifyRequest, access: TlsAccess): AdminC
   const peer = verifyCertificate(access.tls.ca, raw, Date.now());
   if (access.isRevoked(peer.serial, peer.number))
     throw new HoldfastError('FORBIDDEN', `the certificate of '${peer.name}' was revoked`);
-  return { name: peer.name, role: peer.role, rights: peer.rights };
+  return { name: peer.name, role: peer.role, rights: peer.rights, serial: peer.serial };
 }
