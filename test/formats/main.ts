@@ -95,13 +95,18 @@ async function useCluster(root: string): Promise<void> {
   await command(root, 'backup', 'create', 'files@first');
 }
 
-/** Leaves a restricted token, a client of it, and one that was removed. */
+/** Leaves a restricted token, a client of it that has made a volume, and one that was removed. */
 async function admitClients(root: string, port: number): Promise<void> {
-  const token = (await command(root, 'token', 'create', '--volumes', 'files:read')).trim();
+  const token = (
+    await command(root, 'token', 'create', '--volumes', 'files:read,own:write')
+  ).trim();
   for (const name of ['reader', 'gone']) {
     const dataDirectory = join(root, '..', name);
     await joinCluster({ dataDirectory, token, peer: `127.0.0.1:${port}`, name, role: 'client' });
   }
+  const reader = await ClusterClient.connect({ dataDirectory: join(root, '..', 'reader') });
+  await reader.volumes.create('own', {});
+  await reader.close();
   await command(root, 'client', 'rm', 'gone');
 }
 

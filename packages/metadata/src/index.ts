@@ -80,6 +80,7 @@ export {
   includesCommand,
   intentLogsOf,
   ownerOfSession,
+  ownersOfSessions,
   repeatedBatch,
 } from './sessions/open-sessions.ts';
 export { homeOf, nameOfVolume, treeShownBy } from './snapshots/trees.ts';

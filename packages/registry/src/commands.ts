@@ -138,6 +138,8 @@ export type RegistryChange =
       readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean };
       /** Which shard keeps it; chosen when absent. */
       readonly shard?: ShardId;
+      /** The id of the restricted token whose client asks: see token-shares.ts. Since feature level 3. */
+      readonly token?: string;
       /** CONFLICT when the name is free, but was a volume's in this revision or later: late-changes.ts. */
       readonly since?: number;
     }
@@ -427,6 +429,8 @@ export const REGISTRY_LIMITS = {
   peersMax: 4_096,
   /** Volumes that exist at once: all are held in memory by each replica of the system shard. */
   volumesMax: 100_000,
+  /** Volumes that the clients of one restricted token have made and that exist at once, in the trash too. */
+  tokenVolumesMax: 10_000,
   /** Tokens kept, revoked and expired ones too. */
   tokensMax: 10_000,
   /** Clients of one restricted token, and unrestricted clients whose names are kept. */

@@ -86,6 +86,14 @@ export interface StoredVolume {
   readonly removal?: Removal;
   /** The revision since which its shard may hold it to another quota or access than its policy says: policy-revisions.ts. */
   readonly doubtRevision?: number;
+  /** The id of the restricted token whose client has made it. Since feature level 3. */
+  readonly token?: string;
+}
+
+/** A token, and what its clients have used up. */
+export interface StoredToken extends TokenRecord {
+  /** Of a restricted one: volumes that its clients have ever made. Since feature level 3. */
+  readonly volumesMade?: number;
 }
 
 /** A partition's replicas, and which of them have fetched what they are to hold. */
@@ -122,7 +130,7 @@ export class RegistryRecords {
   readonly #shards = new Map<ShardId, ShardRecord>();
   readonly #volumes = new Map<VolumeNumber, StoredVolume>();
   readonly #volumeByName = new Map<string, VolumeNumber>();
-  readonly #tokens = new Map<string, TokenRecord>();
+  readonly #tokens = new Map<string, StoredToken>();
   readonly #clients = new Map<string, ClientRecord>();
   readonly #repositories = new Map<string, RepositoryAccess>();
   readonly #answers = new Map<string, StoredAnswer>();
@@ -142,7 +150,7 @@ export class RegistryRecords {
     return this.#volumes;
   }
 
-  get tokens(): ReadonlyMap<string, TokenRecord> {
+  get tokens(): ReadonlyMap<string, StoredToken> {
     return this.#tokens;
   }
 
@@ -207,7 +215,7 @@ export class RegistryRecords {
     this.#dirty.add(`volume/${volume.record.number}`);
   }
 
-  putToken(token: TokenRecord): void {
+  putToken(token: StoredToken): void {
     this.#tokens.set(token.id, token);
     this.#dirty.add(`token/${token.id}`);
   }
@@ -395,7 +403,7 @@ export class RegistryRecords {
         break;
       }
       case 'token': {
-        const token = decode<TokenRecord>(bytes);
+        const token = decode<StoredToken>(bytes);
         this.#tokens.set(token.id, token);
         break;
       }

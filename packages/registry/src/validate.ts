@@ -222,6 +222,7 @@ const CHANGES: {
     from: optional(origin),
     restore: optional(object({ source, withPolicy: flag })),
     shard: maybeNumber,
+    token: FIELD_CHECKS.since(3, maybeText),
     since,
   },
   'cancel-create': ofVolume,

@@ -34,6 +34,7 @@ import { basisOfComparison, completePolicy, inheritedPolicy, whyTypeRefuses } fr
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { beginRestore, refuseSource, restoreAgain, sameSource, whyIncomplete } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
+import { chargeToken, refuseBeyondShare } from './token-shares.ts';
 import { whyInUse } from './volume-uses.ts';
 
 /** See the change's own description; likewise all below. `time` is the command's, ISO 8601. */
@@ -51,6 +52,7 @@ export function createVolume(
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
   const refusal =
     refuseLateCreate(records, change) ??
+    refuseBeyondShare(records, change.token) ??
     refuseSource(records, change) ??
     unknownRepository(records, policy) ??
     lacksBucket(records, policy) ??
@@ -88,7 +90,7 @@ export function createVolume(
     }),
   };
   records.setCluster({ nextVolume: (nextVolume + 1) as VolumeNumber });
-  records.putVolume({ record, ...cameNow(records, change) });
+  records.putVolume({ record, ...cameNow(records, change), ...chargeToken(records, change.token) });
   noteCopies(records, record, 0);
   return done({ volume: record });
 }

@@ -1,8 +1,8 @@
 /** Reports which sessions are open, and where their intent logs are. */
 import type { Command, CommandResult, PeerNumber, SessionId } from '@holdfast/protocol';
 import type { InVolume } from '../context.ts';
-import { answerKey, ordinalKey, sessionKey } from '../format/keys.ts';
-import { ANSWER, SESSION, SESSION_ID } from '../format/shard-records.ts';
+import { answerKey, liveSessionsKey, ordinalKey, sessionKey } from '../format/keys.ts';
+import { ANSWER, LIVE_SESSIONS, SESSION, SESSION_ID } from '../format/shard-records.ts';
 import type { StateReader } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 
@@ -29,6 +29,16 @@ export function hostOfSession(state: StateReader, session: SessionId): string {
 export function ownerOfSession(state: StateReader, session: SessionId): string | undefined {
   const record = new Transaction(state).read(SESSION, sessionKey(session));
   return record?.ended === false ? record.owner : undefined;
+}
+
+/** The certificate that opened each of the open sessions. */
+export function ownersOfSessions(state: StateReader): string[] {
+  const transaction = new Transaction(state);
+  const ordinals = transaction.read(LIVE_SESSIONS, liveSessionsKey())?.ordinals ?? [];
+  return ordinals.map((ordinal) => {
+    const id = transaction.read(SESSION_ID, ordinalKey(ordinal));
+    return (id && transaction.read(SESSION, sessionKey(id.session))?.owner) ?? '';
+  });
 }
 
 /** Whether a session has ended: it never comes back. */

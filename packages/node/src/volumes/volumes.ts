@@ -49,6 +49,8 @@ export interface VolumeBeginning extends AskedSince {
   readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean } | undefined;
   /** Its shard; chosen by the number of volumes when absent. */
   readonly shard?: number | undefined;
+  /** The id of the token that it counts for, when a restricted client asks. */
+  readonly token?: string | undefined;
 }
 
 /**
@@ -74,7 +76,7 @@ export class VolumeLifecycle {
   async create(
     name: string,
     policy: Partial<VolumePolicy>,
-    { from, restore, shard, ...when }: VolumeBeginning = {},
+    { from, restore, shard, token, ...when }: VolumeBeginning = {},
   ): Promise<VolumeRecord> {
     const since = await this.#since(when);
     const asked = writtenPolicy(policy);
@@ -88,6 +90,7 @@ export class VolumeLifecycle {
         ...(origin !== undefined && { from: origin }),
         ...(restore !== undefined && { restore }),
         ...(shard !== undefined && { shard: shard as ShardId }),
+        ...(token !== undefined && { token }),
       }),
     );
     return made.state === 'creating' ? this.#finishCreate(made) : made;

@@ -25,9 +25,14 @@ export function restrictedSerial(random: string, token: string): string {
   return `${random.slice(0, -TOKEN_DIGITS)}${token}`;
 }
 
+/** The id of the token of a restricted client, by its serial number. */
+export function tokenOfSerial(serial: string): string {
+  return serial.slice(-TOKEN_DIGITS);
+}
+
 /** Whether a certificate is revoked, by itself or with its token. `revoked`: see ClusterMap. */
 export function isSerialRevoked(revoked: ReadonlySet<string>, serial: string): boolean {
-  return revoked.has(serial) || revoked.has(serial.slice(-TOKEN_DIGITS));
+  return revoked.has(serial) || revoked.has(tokenOfSerial(serial));
 }
 
 /** The writer in the ids of all chunks that a restricted client makes: 48 random bits of its serial number. */

@@ -24,6 +24,7 @@ import type { FreezeRequests } from '../../volumes/freezes.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeBeginning, VolumeLifecycle } from '../../volumes/volumes.ts';
 import { ASKED_POLICY } from '../policy-schema.ts';
+import { chargedToken } from '../rights/registry-rights.ts';
 import { type RegisterMethod, serveRestores } from './restore-service.ts';
 import { volumePage } from './volume-pages.ts';
 
@@ -174,7 +175,8 @@ export function serveRegistry(
     // The host that is named copies its local volume by itself, whoever has asked.
     const importer = beginning.restore?.source.host;
     if (importer !== undefined) checkActsFor(peer, importer, 'import the volume there');
-    return created(volumes, name, { policy, beginning });
+    const token = chargedToken(peer, map.current);
+    return created(volumes, name, { policy, beginning: { ...beginning, token } });
   });
   onChange('registry.volume-remove', REMOVE, async ({ name, number, force, ...how }) => {
     return volumes.remove({ name, number }, force, how);

@@ -23,6 +23,7 @@ import { shownStatus } from '../../status/shown-status.ts';
 import type { ClusterStatus } from '../../status/status.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
+import { chargedToken } from '../rights/registry-rights.ts';
 import type { Api } from './api.ts';
 import { addAttachments } from './attachment-routes.ts';
 import { addBucket } from './bucket-routes.ts';
@@ -204,7 +205,7 @@ function addTurn(api: Api, { registry }: AdminOperations): void {
   }));
 }
 
-function addVolumes(api: Api, { registry, volumes, space, spaces }: AdminOperations): void {
+function addVolumes(api: Api, { registry, map, volumes, space, spaces }: AdminOperations): void {
   const tags = ['volumes'];
   const querystring = schemas.NO_QUERY;
   const params = schemas.NAME;
@@ -236,8 +237,13 @@ function addVolumes(api: Api, { registry, volumes, space, spaces }: AdminOperati
   };
   api.post('/v1/volumes', { schema: create }, async (request) => {
     const { name, policy, ...beginning } = request.body;
+    const token = chargedToken(request.caller, map());
     return {
-      volume: await volumes.create(name, defined(policy), { ...beginning, ...request.query }),
+      volume: await volumes.create(name, defined(policy), {
+        ...beginning,
+        ...request.query,
+        token,
+      }),
     };
   });
   const update = {

@@ -1,8 +1,11 @@
 /** Checks of changes of the registry that a restricted client can ask for by two ways: the framed protocol and the admin API. */
 import {
   BACKUP_SNAPSHOTS,
+  type ClusterMap,
   HoldfastError,
+  levelOf,
   parseWholeSnapshotName,
+  tokenOfSerial,
   type VolumeRecord,
   type VolumeRight,
   type VolumeRights,
@@ -19,6 +22,15 @@ export function checkCreation(
   // With a host, the source is a local volume of the client's own Docker.
   if (restore !== undefined && restore.source.host === undefined)
     rights.check('read', restore.source.volume);
+}
+
+/** The id of the token for which a caller's new volumes count: only a restricted one, and only from feature level 3 on. */
+export function chargedToken(
+  { rights, serial }: { readonly rights?: VolumeRights | undefined; readonly serial?: string },
+  map: ClusterMap | undefined,
+): string | undefined {
+  const isCounted = rights !== undefined && serial !== undefined && levelOf(map) >= 3;
+  return isCounted ? tokenOfSerial(serial) : undefined;
 }
 
 /** The right that removing a snapshot needs. Backups and exports clear away the ones that they make for themselves. */

@@ -1,18 +1,21 @@
 /** What a restricted client can do with a program of its own. */
+import { randomBytes } from 'node:crypto';
 import {
   type ChunkId,
   encode,
   type InodeNumber,
   type KnownRecords,
+  LIMITS,
   type ShardId,
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { REGISTRY_LIMITS } from '@holdfast/registry';
 import { RPC } from '@holdfast/rpc';
 import { createRequest } from '@holdfast/rpc/certificates';
 import { scheduledName } from '@holdfast/schedule';
 import { identityIn } from '@holdfast/wire';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { TestCluster } from '../../testing/peers.ts';
 import { naming, outcomeOf, TestCaller, tokenFor } from './test-caller.ts';
 
@@ -288,6 +291,40 @@ describe('a client', () => {
     await expect(joinAs('stopped', cluster.made.tokens.node, 'node')).rejects.toThrow(/client rm/);
     await core().registry.changeMap({ op: 'remove-client', name: 'stopped' });
     await joinAs('stopped', other);
+  });
+});
+
+describe('the hosts of one token', () => {
+  test('get at most half of the free sessions, also if they ask for all at once', async () => {
+    const { text } = await tokenFor(cluster, ['assets:read']);
+    const hosts = [await join('greedy1', text), await join('greedy2', text)];
+    const open = (caller: TestCaller) =>
+      outcomeOf(caller.run(0, { op: 'open-session', host: '' }, randomBytes(8).toString('hex')));
+    using _limit = vi.spyOn(LIMITS, 'sessionsMax', 'get').mockReturnValue(40 as never);
+    const outcomes = await Promise.all(
+      hosts.flatMap((host) => Array.from({ length: 20 }, () => open(host))),
+    );
+    expect(new Set(outcomes)).toEqual(new Set(['ok', 'OVERLOADED']));
+    expect(outcomes.filter((outcome) => outcome === 'ok').length).toBeLessThan(20);
+    expect(await Promise.all([open(shop), open(owner)])).toEqual(['ok', 'ok']);
+  });
+
+  test('have a limited number of volumes, by whichever port they ask', async () => {
+    const { text } = await tokenFor(cluster, ['ci-*:manage']);
+    const [one, other] = [await join('ci1', text), await join('ci2', text)];
+    const byWire = (caller: TestCaller, name: string) =>
+      outcomeOf(caller.call('registry.volume-create', { name, policy: {}, since: 2 ** 40 }));
+    const byApi = (caller: TestCaller, name: string) =>
+      outcomeOf(caller.api.call('post /v1/volumes', { body: { name } }));
+    using _limit = vi.spyOn(REGISTRY_LIMITS, 'tokenVolumesMax', 'get').mockReturnValue(2 as never);
+    expect([await byWire(one, 'ci-1'), await byApi(other, 'ci-2')]).toEqual(['ok', 'ok']);
+    expect([await byWire(other, 'ci-3'), await byApi(one, 'ci-3')]).toEqual([
+      'CONFLICT',
+      'CONFLICT',
+    ]);
+    expect([await byWire(one, 'ci-2'), await byWire(shop, 'shop-new')]).toEqual(['ok', 'ok']);
+    await core().volumes.remove({ name: 'ci-1' }, true, { forGood: true });
+    await expect.poll(() => byApi(one, 'ci-3')).toBe('ok');
   });
 });
 

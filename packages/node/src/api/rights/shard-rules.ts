@@ -24,6 +24,7 @@ import {
 import type { PeerIdentity, WireAnswer } from '@holdfast/wire';
 import { checkNamedChunks, type TicketSigner } from './chunk-rules.ts';
 import { closed, type RestrictedCall, type WireRule } from './rule.ts';
+import { SessionShares } from './session-shares.ts';
 
 /** The right that each operation needs. 'session': it concerns no volume, only the caller's own session. */
 const OPERATION_NEEDS: Readonly<Record<OperationName, VolumeRight | 'session' | 'never'>> = {
@@ -133,8 +134,9 @@ type Query = RestrictedCall<Place & { view: View }>;
 /** The rules of the methods `meta.*` and `intents.*`. The methods themselves check whose session a call names. */
 export function shardRules(parts: ShardRuleParts, signer: TicketSigner): Record<string, WireRule> {
   const inOwnSession: WireRule = ({ pass }) => pass();
+  const shares = new SessionShares();
   return {
-    'meta.execute': (call: Execution) => execute(parts, call),
+    'meta.execute': (call: Execution) => execute(parts, shares, call),
     'meta.view': (call: Query) => query(parts, signer, call),
     'meta.keepalive': inOwnSession,
     'meta.answer': inOwnSession,
@@ -152,12 +154,20 @@ export function shardRules(parts: ShardRuleParts, signer: TicketSigner): Record<
   };
 }
 
-async function execute(parts: ShardRuleParts, call: Execution): Promise<WireAnswer> {
+async function execute(
+  parts: ShardRuleParts,
+  shares: SessionShares,
+  call: Execution,
+): Promise<WireAnswer> {
   const { shard, command } = call.header;
   checkCommand(command);
   const need = needOf(call.peer, command.operation);
   if (need !== 'session') await checkRight(parts, call.rights, need, { ...command, shard });
-  return call.pass();
+  if (command.operation.op !== 'open-session') return call.pass();
+  const state = parts.replicaState(shard);
+  // Without a replica this peer does not lead, and the method says who does.
+  if (state === undefined) return call.pass();
+  return shares.admit(state, { ...call.peer, session: command.session }, () => call.pass());
 }
 
 /** Throws FORBIDDEN if no right allows the operation. */
