@@ -12,6 +12,7 @@ import { hasEnded } from './image/loop-device.ts';
 import { ImageUpkeep, type MountedImage } from './image/upkeep.ts';
 import { MountRoot, refuseIncomplete } from './mount-root.ts';
 import { bind, mountAt, mountTable, unmountAll } from './mount-table.ts';
+import { ServerGuard } from './servers/server-guard.ts';
 import { closeTarget, killHolders, openTarget, reopenTarget, shownAt } from './targets.ts';
 import { type LocalUse, type UseRecord, UseRecords } from './use-records.ts';
 import { AttachmentWatch, type OwnContainers } from './watch.ts';
@@ -48,6 +49,8 @@ export class Attachments {
   readonly #options: AttachmentsOptions;
   readonly #records: UseRecords;
   readonly #fences: VolumeFences;
+  /** While this object watches. */
+  #guard: ServerGuard | undefined;
 
   constructor(options: AttachmentsOptions) {
     this.#options = options;
@@ -123,12 +126,21 @@ export class Attachments {
       if (this.#fences.volumes().includes(volume.number)) throw fenced(name);
       this.#change(name, () => ({ volume: { number: volume.number, isBlock } }));
       if (isBlock) await this.#mountImage(name, volume);
+      if (others.length > 0) await this.guardServers(name).catch(passing);
       await this.#bindTarget(name, { ...known, ...wanted, user });
       return this.folderOf(name);
     } catch (error) {
       if (known === undefined) await this.#undo(name, wanted.id, error);
       throw error;
     }
+  }
+
+  /**
+   * Makes sure that no second database server can start on the files of a first. `attach` does that beside another use; a user
+   * that has one use for many containers calls it before each further one. Throws as `ServerGuard.prepare`.
+   */
+  async guardServers(name: string): Promise<void> {
+    await this.#guard?.prepare(name);
   }
 
   /** The watch gives the volume back, unless the cluster has refused it anyway. */
@@ -333,7 +345,8 @@ export class Attachments {
 
   /**
    * Until it is closed: ends this user's programs where the host has lost a volume, lifts fences, mounts targets anew, and gives
-   * back volumes that nobody uses. It also freezes, grows and trims block volumes. `containers` is for a user whose uses have no targets.
+   * back volumes that nobody uses. It also freezes, grows and trims block volumes, and keeps database servers apart.
+   * `containers` is for a user whose uses have no targets.
    */
   watch(containers?: OwnContainers): { close(): Promise<void> } {
     const records = this.#records;
@@ -357,7 +370,11 @@ export class Attachments {
       images: () => this.images(),
       locked: (name, work) => this.locked(name, work),
     });
-    return { close: async () => void (await Promise.all([upkeep.close(), watch.close()])) };
+    const { directory, user, log } = this.#options;
+    const note = join(directory, 'gates', user);
+    this.#guard = new ServerGuard({ root: this.mountRoot, note, log, images: () => this.images() });
+    const parts = [upkeep, watch, this.#guard];
+    return { close: async () => void (await Promise.all(parts.map((part) => part.close()))) };
   }
 
   /** A process that was killed may have left the image frozen. The containers of one that is lost could not be ended then. */

@@ -86,7 +86,7 @@ function namespaceOf(pid: string): string | undefined {
 }
 
 /** Docker names the control group of a container after its id. */
-function containerOf(pid: string): string | undefined {
+export function containerOf(pid: string): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/cgroup`, 'utf8')
       .match(/[0-9a-f]{64}/g)
@@ -97,7 +97,8 @@ function containerOf(pid: string): string | undefined {
   }
 }
 
-function processIds(): string[] {
+/** Of all processes that this one can see. */
+export function processIds(): string[] {
   return readdirSync('/proc').filter((name) => /^\d+$/.test(name));
 }
 

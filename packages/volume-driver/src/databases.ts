@@ -1,20 +1,10 @@
 /** Finds the files of a database in a volume, and tells the cluster, which then keeps the volume to one host at a time. */
-import type { Dirent } from 'node:fs';
+import { dataDirectoriesOf } from '@holdfast/attachment/data-directories';
 import type { MountRoot } from '@holdfast/attachment/mount-root';
-import {
-  DATABASE_DEPTH_MAX,
-  DATABASE_ENTRIES_MAX,
-  type Database,
-  databaseAmong,
-} from '@holdfast/protocol';
+import type { Database } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
-
-/** A directory with more subdirectories is no mere wrapper around a data directory, so the search does not descend there. */
-const SUBDIRECTORIES_MAX = 8;
-/** Directories that one search lists. */
-const DIRECTORIES_MAX = 24;
 
 /**
  * Searches volumes for the files of a database. This finds what was imported or copied, and what is at rest. A server that
@@ -37,16 +27,8 @@ export class DatabaseSearch {
 
   /** The database nearest to the volume's root, if any. Gives up when `signal` fires. Throws as MountRoot.entriesOf. */
   async find(volume: string, signal: AbortSignal): Promise<Database | undefined> {
-    const paths: (readonly string[])[] = [[]];
-    // The loop also visits the paths that it appends.
-    for (const path of paths.values().take(DIRECTORIES_MAX)) {
-      signal.throwIfAborted();
-      const entries = await this.#mountRoot.entriesOf(volume, path, DATABASE_ENTRIES_MAX);
-      const database = databaseAmong(entries.map(({ name }) => name));
-      if (database !== undefined) return database;
-      if (path.length < DATABASE_DEPTH_MAX)
-        paths.push(...subdirectoriesToSearch(entries).map((name) => [...path, name]));
-    }
+    for await (const { database } of dataDirectoriesOf(this.#mountRoot, volume, signal))
+      return database;
     return undefined;
   }
 
@@ -70,9 +52,4 @@ export class DatabaseSearch {
       return database === undefined ? volume : this.note(volume, database, signal);
     }).catch(() => volume);
   }
-}
-
-function subdirectoriesToSearch(entries: readonly Dirent[]): string[] {
-  const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-  return names.length <= SUBDIRECTORIES_MAX ? names : [];
 }

@@ -281,14 +281,15 @@ export class VolumeDriver {
 
   /** False while another Mount has the claim to populate the volume. Throws when another host has a database there. */
   async #mayStart(name: string, id: string, time: CallTime): Promise<boolean> {
-    const { mounts, mountRoot, quorum, catalogue, populating } = this.#parts;
+    const { attachments, mounts, mountRoot, quorum, catalogue, populating } = this.#parts;
     if (populating.isHeld(name)) return false;
     const what = `mounting '${name}'`;
-    const entries = await quorum.askForContainer(what, time.atMost(CALL_MS), () =>
-      mountRoot.entriesOf(name, [], 1),
-    );
-    // A host that uses the volume already goes on starting containers while the registry cannot be asked.
     const isUsedHere = mounts.count(name) > 0;
+    const entries = await quorum.askForContainer(what, time.atMost(CALL_MS), async () => {
+      if (isUsedHere) await attachments.guardServers(name);
+      return mountRoot.entriesOf(name, [], 1);
+    });
+    // A host that uses the volume already goes on starting containers while the registry cannot be asked.
     if (isUsedHere && (await catalogue.get(name).catch(() => undefined))?.isFresh !== true)
       return true;
     if (entries.length === 0)

@@ -33,6 +33,11 @@ const OF_CLIENTS: Readonly<Record<string, Wording>> = {
     ({ here, volume }) =>
       `a program on ${here} was refused a database in volume '${volume}' that another host has open`,
   ],
+  'server.refused': [
+    'warning',
+    ({ here, database, volume }) =>
+      `a second ${database} server on ${here} was refused the files of volume '${volume}': run one replica, and stop the old one before the new one starts`,
+  ],
   'container.killed': [
     'warning',
     ({ here, container, volume, why }) =>
