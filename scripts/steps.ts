@@ -31,6 +31,7 @@ const CHECKS: readonly Step[] = [
     '--report-unused-disable-directives',
     '--deny-warnings',
   ),
+  check('shell', 'shell scripts', 'node', 'scripts/shellcheck.ts'),
   check('knip', 'unused code and dependencies', 'knip', '--no-progress', '--no-config-hints'),
 ];
 

@@ -1,9 +1,10 @@
+# shellcheck shell=sh
 # What the containers of 'pnpm fencing' run: PostgreSQL, a client that commits rows, and a program that appends to a file.
 # None of them gives up at an error, and the container outlives the server. What was acknowledged is noted in /history.
 # $as is set by what has prepared the database.
 life=$(hostname)-$(cut -c 1-4 /proc/sys/kernel/random/uuid)
 set +e
-$as postgres &
+${as?} postgres &
 until psql -U postgres -qc 'create table if not exists log (n bigserial primary key, entry text)'; do sleep 0.2; done
 
 rows() { psql -U postgres -qc "insert into log (entry) values ('$1')"; }

@@ -57,6 +57,7 @@ echo 'nameserver 127.0.0.1' >"$dir/resolv.conf"
 cp --remove-destination "$dir/resolv.conf" /etc/resolv.conf
 
 mount -t proc proc /proc
+# shellcheck source=test/lab/kubelet-init.sh
 if [ -e "$dir/with-kubelet" ]; then source "${0%/*}/kubelet-init.sh"; fi
 mount --make-rshared / # as on a host with systemd: FUSE mounts reach the engine and its containers
 echo 1 >/proc/sys/net/ipv4/ip_forward

@@ -8,7 +8,7 @@ done
 
 # containerd cannot put its overlays on an overlay, and the logs of pods must not reach the machine's /var/log.
 for folder in /var/lib/containerd /var/lib/kubelet /var/lib/etcd /var/log; do own_folder "$folder"; done
-if [ "$is_new" = yes ]; then
+if [ "${is_new?}" = yes ]; then
   rm -f /etc/machine-id
   tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id
 fi

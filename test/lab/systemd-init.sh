@@ -39,13 +39,13 @@ if [ ! -e /sys/fs/cgroup/cgroup.controllers ]; then
   mount --make-rprivate "$dir/cgroup"
   umount -l "$dir/cgroup"
   for hierarchy in /sys/fs/cgroup/{systemd,unified}; do
-    [ -d $hierarchy ] || continue
+    [ -d "$hierarchy" ] || continue
     mkdir -p "$hierarchy$group"
     echo 0 >"$hierarchy$group/cgroup.procs"
   done
 fi
 # Nor may it change the kernel's settings, or use the machine's console.
-for path in /proc/sys/{fs,kernel,vm}; do mount --bind -o ro $path $path; done
+for path in /proc/sys/{fs,kernel,vm}; do mount --bind -o ro "$path" "$path"; done
 touch "$dir/systemd.log"
 if [ -e /dev/console ]; then mount --bind "$dir/systemd.log" /dev/console; fi
 

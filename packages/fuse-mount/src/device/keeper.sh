@@ -28,6 +28,7 @@ set -u
 # Sets $parent and $flags of a process, see proc_pid_stat(5); fails when it is gone.
 look_at() {
   read -r fields 2>/dev/null <"/proc/$1/stat" || return 1
+  # shellcheck disable=SC2086 # The fields are to be split.
   set -- ${fields##*) }
   parent=$2
   flags=$7
