@@ -79,12 +79,13 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   doctor: async () => (await import('./commands/doctor.ts')).addDoctor,
 };
 
-/** What loads the command that a line names; all for help, and for what is wrong. */
+/** What loads the command that a line names: none for the version, and all for help and for what is wrong. */
 function loadersOf(words: readonly string[]): readonly (() => Promise<Add>)[] {
   for (let at = 0; at < words.length; at++) {
     const word = words[at] ?? '';
     const load = Object.hasOwn(COMMANDS, word) ? COMMANDS[word] : undefined;
     if (load !== undefined) return [load];
+    if (word === '--version' || word === '-V') return [];
     if (word === '--data' || word === '--host') at++;
     else if (word !== '--json' && !/^--(data|host)=/.test(word)) break;
   }
