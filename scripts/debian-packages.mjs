@@ -11,6 +11,7 @@ const PROGRAMS = {
   acl: 'setfacl',
   attr: 'setfattr',
   'busybox-static': 'busybox',
+  bzip2: 'bzip2',
   chromium: 'chromium',
   'containernetworking-plugins': '/usr/*/cni/bridge',
   'docker-compose': 'docker-compose',
@@ -28,6 +29,7 @@ const PROGRAMS = {
   'linux-libc-dev': '/usr/include/*/fuse.h',
   mount: 'mount',
   openssl: 'openssl',
+  'p7zip-full': '7z',
   postgresql: '/usr/lib/postgresql/*/bin/initdb',
   procps: 'ps',
   python3: 'python3',
@@ -38,6 +40,7 @@ const PROGRAMS = {
   tar: 'tar',
   unzip: 'unzip',
   'util-linux': 'nsenter',
+  'xz-utils': 'xz',
   zip: 'zip',
   zstd: 'zstd',
 };

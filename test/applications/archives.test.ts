@@ -56,7 +56,7 @@ function run(program: string, args: readonly string[], expected = /^$/): string 
 
 async function exported(format: ArchiveFormat, from = original): Promise<string> {
   const file = join(scratch, `export.${format}`);
-  const { bytes } = exportTree(new DirectorySource(from), { format });
+  const { bytes } = exportTree(new DirectorySource(from), { format, sparse: true });
   await pipeline(bytes, createWriteStream(file));
   return file;
 }
@@ -141,7 +141,10 @@ describe('an exported tar archive', () => {
       }),
     };
     const archive = join(scratch, 'holes.tar');
-    await pipeline(exportTree(source, { format: 'tar' }).bytes, createWriteStream(archive));
+    await pipeline(
+      exportTree(source, { format: 'tar', sparse: true }).bytes,
+      createWriteStream(archive),
+    );
     for (const program of ['tar', 'bsdtar']) {
       const theirs = join(scratch, program);
       await mkdir(theirs);
@@ -192,7 +195,7 @@ print(len(t.getmembers()), hash(t.extractfile('./noise').read()) and t.getmember
     await writeFile(join(from, 'end'), 'x');
     await truncate(join(from, 'end'), 10 * 2 ** 30);
     await writeFile(join(from, 'full'), Buffer.alloc(32 * 2 ** 20, 1));
-    const { bytes } = exportTree(new DirectorySource(from), { format: 'tar' });
+    const { bytes } = exportTree(new DirectorySource(from), { format: 'tar', sparse: true });
     let largest = 0;
     let total = 0;
     for await (const part of bytes) {

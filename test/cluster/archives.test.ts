@@ -103,9 +103,9 @@ describe('volumes as archives', () => {
     },
   );
 
-  it('go out with --no-sparse as tar in which BusyBox finds a file with holes', async () => {
+  it('go out by default as tar in which BusyBox finds a file with holes', async () => {
     const file = join(scratch, 'dense.tar');
-    await done('volume', 'export', 'original', '--no-sparse', '-o', file);
+    await done('volume', 'export', 'original', '-o', file);
     await runProgram('busybox', ['tar', '-xf', file, '-C', scratch, './holes']);
     const original = readFileSync(join(mounted('original'), 'holes'));
     expect(readFileSync(join(scratch, 'holes')).equals(original)).toBe(true);

@@ -72,6 +72,10 @@ export class ByteReader {
     await this.#chunks.return?.();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   async #fill(): Promise<void> {
     while (this.#chunk.length === 0 && !this.#isAtEnd) {
       const next = await this.#chunks.next();

@@ -21,7 +21,7 @@ export interface ArchiveCounts {
 /** How a tree is exported. */
 export interface ExportOptions {
   readonly format: ArchiveFormat;
-  /** Whether a tar archive keeps holes, in GNU's format 1.0, which not every `tar` reads. True by default. */
+  /** Whether a tar archive keeps holes, in GNU's format 1.0, which the tar of BusyBox and npm misreads in silence. False by default. */
   readonly sparse?: boolean | undefined;
   readonly onWarning?: ArchiveWarning;
   readonly onProgress?: (counts: ArchiveCounts) => void;
@@ -39,7 +39,7 @@ export function noCounts(): ArchiveCounts {
  */
 export function exportTree(
   source: TreeSource,
-  { format, sparse = true, onWarning, onProgress, signal }: ExportOptions,
+  { format, sparse = false, onWarning, onProgress, signal }: ExportOptions,
 ): { readonly counts: ArchiveCounts; readonly bytes: AsyncGenerator<Uint8Array> } {
   const counts = noCounts();
   const report = {

@@ -76,8 +76,7 @@ describe('a hostile tar archive', () => {
     ['a name that leads up', [file('../outside/evil')], /leads out/],
     ['a name that leads up later', [file('a/b/../../../outside/evil')], /leads out/],
     ['only dots', [{ name: '..', type: '5' }], /leads out/],
-    ['an absolute name', [file('/outside/evil')], /absolute/],
-    ['an absolute name in PAX', [{ ...file('a'), pax: { path: '/outside/evil' } }], /absolute/],
+    ['an absolute name that leads up', [file('/../outside/evil')], /leads out/],
     ['a zero byte', [{ ...file('a'), pax: { path: 'a\0b' } }], /zero byte/],
     ['an endless name', [{ ...file('a'), pax: { path: 'n'.repeat(256) } }], /255/],
     ['an endless path', [{ ...file('a'), pax: { path: 'n/'.repeat(40_000) } }], /path of 80000/],
@@ -95,7 +94,7 @@ describe('a hostile tar archive', () => {
     ],
     ['a file below a file', [file('f'), file('f/evil')], /symbolic link or a file/],
     ['a hard link that leads up', [hard('h', '../outside')], /leads out/],
-    ['an absolute hard link', [hard('h', '/etc/passwd')], /absolute/],
+    ['an absolute hard link', [hard('h', '/etc/passwd')], /does not come before/],
     ['a hard link through a link', [link('way', '/etc'), hard('h', 'way/passwd')], /symbolic link/],
     ['a hard link to nothing', [hard('h', 'missing')], /does not come before/],
     ['a hard link to the root', [hard('h', '.')], /hard link to the root/],
@@ -231,7 +230,7 @@ describe('a hostile tar archive', () => {
   });
 
   it('that is a bomb is refused when nobody gives a limit', async () => {
-    const frame = zstdCompressSync(Buffer.alloc(64 * 1024 * 1024));
+    const frame = zstdCompressSync(Buffer.alloc(64 * 1024 * 1024, 1));
     const size = 5 * 64 * 1024 * 1024;
     const head = { mode: 0o644, uid: 0, gid: 0, mtime: 0, type: '0', linkName: '', size };
     const header = encodeHeader({ ...head, name: 'zeros', major: 0, minor: 0 });
@@ -245,6 +244,11 @@ describe('a hostile tar archive', () => {
     });
   });
 
+  it('keeps absolute names inside the tree', async () => {
+    const path = join(scratch, 'outside', 'evil');
+    expect(await importInto(tar(file(path), hard('/h', path)))).toEqual(['h', path.split('/')[1]]);
+  });
+
   it('keeps links that lead out as they are, and never follows them', async () => {
     expect(await importInto(tar(link('out', '/etc'), link('up', '../outside')))).toEqual([
       'out',
@@ -256,7 +260,7 @@ describe('a hostile tar archive', () => {
     const text = Buffer.alloc(2_000, 'just text ');
     await expect(importInto(text)).rejects.toThrow(/not an archive/);
     await expect(importInto(Buffer.alloc(0))).rejects.toThrow(/empty/);
-    await expect(importInto(Buffer.from('fd377a585a0000', 'hex'))).rejects.toThrow(/xz -dc/);
+    await expect(importInto(Buffer.from('LZIP'))).rejects.toThrow(/lzip -dc/);
     expect(await importInto(tar())).toEqual([]);
   });
 
@@ -267,9 +271,14 @@ describe('a hostile tar archive', () => {
     expect(await importInto(tar(file('HFSEND')))).toEqual(['HFSEND']);
   });
 
-  it('may hold a name twice: the last one counts', async () => {
+  it('may hold a name twice: the last one counts, and that is told', async () => {
     const first = { name: 'a', content: 'one' };
-    await importInto(tar(first, link('b', 'x'), { name: 'a', content: 'two' }, file('b')));
+    const told: string[] = [];
+    const later = [{ name: './a', content: 'two' }, file('b'), hard('b', 'b')];
+    await importInto(tar(first, link('b', 'x'), ...later), {
+      onWarning: (path) => told.push(path),
+    });
+    expect(told).toEqual(['a', 'b']);
     const source = new DirectorySource(join(scratch, 'tree'));
     const sizes: Record<string, string> = {};
     for await (const entry of source.list('')) {
@@ -356,7 +365,7 @@ function zip(...entries: Zipped[]): Buffer {
 describe('a hostile zip archive', () => {
   it.each<[string, Zipped[], RegExp]>([
     ['a name that leads up', [{ name: '../outside/evil' }], /leads out/],
-    ['an absolute name', [{ name: '/outside/evil' }], /absolute/],
+    ['one name twice', [{ name: 'a' }, { name: '/a', content: 'other' }], /two entries/],
     [
       'a file through a link',
       [{ name: 'way', content: '../outside', mode: 0o120777 }, { name: 'way/evil' }],
@@ -396,7 +405,7 @@ describe('a hostile zip archive', () => {
   it('that is encrypted or packed in an unknown way is refused', async () => {
     const refusal = { code: 'ENOTSUP' };
     await expect(importInto(zip({ name: 'a', flags: 1 }))).rejects.toMatchObject(refusal);
-    await expect(importInto(zip({ name: 'a', method: 12 }))).rejects.toMatchObject(refusal);
+    await expect(importInto(zip({ name: 'a', method: 98 }))).rejects.toMatchObject(refusal);
   });
 
   it('is refused however it is cut off', async () => {

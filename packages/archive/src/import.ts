@@ -9,16 +9,17 @@ import { decompressed } from './compression.ts';
 import type { ArchivedEntry, ArchiveWarning } from './entry.ts';
 import { type ArchiveCounts, noCounts } from './export.ts';
 import {
-  type ArchiveFormat,
-  compressionOf,
   formatOfBytes,
+  type ImportFormat,
   MAGIC_BYTES,
+  packingOf,
   refuseSendStream,
 } from './format.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
+import { shown } from './safe-path.ts';
+import { Stripping } from './strip.ts';
 import { TarReader } from './tar/reader.ts';
 import { TreeBuilder } from './tree-builder.ts';
-import { ZipReader } from './zip/reader.ts';
 
 /** Bounds against archives that are larger than they look; no others by default than said here. */
 export interface ImportLimits {
@@ -26,8 +27,8 @@ export interface ImportLimits {
   /** Unpacked bytes of the archive. */
   readonly bytesMax?: number;
   /**
-   * Unpacked bytes for each byte of the archive; applied from 16 MiB on. Without it 1,000 for tar archives
-   * from 256 MiB on; none for zip archives, where long runs of zeros become holes.
+   * Unpacked bytes for each byte of the archive; applied from 16 MiB on. Without it, a tar archive may
+   * store 1,000 from 256 MiB on; long runs of zeros become holes, and do not count.
    */
   readonly ratioMax?: number;
 }
@@ -35,10 +36,14 @@ export interface ImportLimits {
 /** How an archive is imported. */
 export interface ImportOptions {
   /** Told by the first bytes when absent. */
-  readonly format?: ArchiveFormat;
+  readonly format?: ImportFormat | undefined;
+  /** How many leading components each path loses, as with `tar --strip-components`. */
+  readonly stripComponents?: number | undefined;
+  /** Of the names in a zip archive that has not recorded them in UTF-8, such as '932'. */
+  readonly codePage?: string | undefined;
   readonly limits?: ImportLimits;
   readonly onProgress?: (counts: ArchiveCounts) => void;
-  /** Told of what is left out. */
+  /** Told of what is left out or replaced. */
   readonly onWarning?: ArchiveWarning;
   readonly signal?: AbortSignal;
 }
@@ -48,6 +53,11 @@ class Import {
   readonly #sink: TreeSink;
   readonly #options: ImportOptions;
   #unpackedBytes = 0;
+  #storedBytes = 0;
+  readonly #warn: ArchiveWarning = (path, text) => {
+    this.counts.warnings += 1;
+    this.#options.onWarning?.(path, text);
+  };
 
   constructor(sink: TreeSink, options: ImportOptions) {
     this.#sink = sink;
@@ -67,18 +77,19 @@ class Import {
 
   /** A zip archive in a file that is open for reading. */
   async zip(descriptor: number): Promise<void> {
-    const reader = await ZipReader.open(descriptor);
+    const { ZipReader } = await import('./zip/reader.ts');
+    const { codePage } = this.#options;
+    const reader = await ZipReader.open(descriptor, { codePage, warn: this.#warn });
     this.counts.archiveBytes = reader.size;
     await this.#build(reader.entries(), { isZip: true });
   }
 
-  async #tar(bytes: AsyncIterable<Uint8Array>, format: ArchiveFormat): Promise<void> {
-    const plain = decompressed(this.#countPacked(bytes), compressionOf(format));
+  async #tar(bytes: AsyncIterable<Uint8Array>, format: ImportFormat): Promise<void> {
+    const plain = decompressed(this.#countPacked(bytes), packingOf(format));
     const reader = new ByteReader(this.#countUnpacked(plain));
-    const warn = this.#options.onWarning ?? (() => {});
     try {
       refuseSendStream(await reader.peek(MAGIC_BYTES));
-      await this.#build(new TarReader(reader, warn).entries(), { isZip: false });
+      await this.#build(new TarReader(reader, this.#warn).entries(), { isZip: false });
     } finally {
       await reader.close();
     }
@@ -108,13 +119,21 @@ class Import {
   ): Promise<void> {
     const onBytes = (count: number): void => {
       this.counts.bytes += count;
-      if (isZip) this.#unpacked(count, { isZip });
+      if (isZip) this.#unpacked(count);
       this.#options.signal?.throwIfAborted();
       this.#options.onProgress?.(this.counts);
     };
-    const builder = new TreeBuilder(await this.#sink.root(), { makeHoles: isZip, onBytes });
+    const onStored = (count: number): void => (isZip ? undefined : this.#stored(count));
+    const stripping = new Stripping(this.#options.stripComponents ?? 0, this.#warn);
+    const onReplace = (path: string): void => {
+      if (stripping.isMerging) throw twice(path, ' after stripping; strip fewer components');
+      if (isZip) throw twice(path, '; unpack it with unzip, which asks which one to keep');
+      // That is how tar appends a newer version.
+      this.#warn(path, 'is in the archive more than once; the last one counts');
+    };
+    const builder = new TreeBuilder(await this.#sink.root(), { onBytes, onStored, onReplace });
     try {
-      for await (const entry of entries) {
+      for await (const entry of stripping.of(entries)) {
         this.#count(entry);
         await builder.add(entry);
       }
@@ -144,26 +163,36 @@ class Import {
 
   async *#countUnpacked(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const part of bytes) {
-      this.#unpacked(part.length, { isZip: false });
+      this.#unpacked(part.length);
       yield part;
     }
   }
 
-  #unpacked(count: number, { isZip }: { readonly isZip: boolean }): void {
+  #unpacked(count: number): void {
     const { bytesMax = Number.POSITIVE_INFINITY, ratioMax } = this.#options.limits ?? {};
     this.#unpackedBytes += count;
     const total = this.#unpackedBytes;
     const { archiveBytes } = this.counts;
     if (total > bytesMax) throw tooLarge(`${bytesMax} bytes, the limit that was given`);
-    const { ratioBytesMin, ratioUnasked, ratioUnaskedBytesMin } = ARCHIVE_LIMITS;
-    if (ratioMax !== undefined) {
-      if (total > ratioBytesMin && total > ratioMax * archiveBytes)
-        throw tooLarge(`${ratioMax} bytes for each of its own, the limit that was given`);
-    } else if (!isZip && total > ratioUnaskedBytesMin && total > ratioUnasked * archiveBytes)
+    const isJudged = ratioMax !== undefined && total > ARCHIVE_LIMITS.ratioBytesMin;
+    if (isJudged && total > ratioMax * archiveBytes)
+      throw tooLarge(`${ratioMax} bytes for each of its own, the limit that was given`);
+  }
+
+  #stored(count: number): void {
+    const { ratioUnasked, ratioUnaskedBytesMin } = ARCHIVE_LIMITS;
+    this.#storedBytes += count;
+    const bytesMax = Math.max(ratioUnaskedBytesMin, ratioUnasked * this.counts.archiveBytes);
+    if (this.#options.limits?.ratioMax === undefined && this.#storedBytes > bytesMax)
       throw tooLarge(
         `${ratioUnasked} bytes for each of its own, as bombs do; where that is meant, allow more (--max-ratio)`,
       );
   }
+}
+
+function twice(path: string, more: string): HoldfastError {
+  const message = `refused: two entries of the archive have the name ${shown(path)}${more}`;
+  return new HoldfastError('CORRUPT', message);
 }
 
 function tooLarge(what: string): HoldfastError {

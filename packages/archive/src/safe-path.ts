@@ -14,14 +14,12 @@ function refused(path: string, why: string): HoldfastError {
 }
 
 /**
- * The names of a path from the root of the tree, none for the root itself. CORRUPT for a path that
- * is absolute or leads up, or that no file system could hold: an honest archive has none.
+ * The names of a path from the root of the tree, none for the root itself. An absolute path counts from
+ * there too, as for tar and unzip. CORRUPT for a path that leads up, or that no file system could hold.
  */
 export function safeNames(path: string): readonly string[] {
   if (path.length > ARCHIVE_LIMITS.pathBytesMax)
     throw refused(path, `has a path of ${path.length} bytes`);
-  if (path.startsWith('/'))
-    throw refused(path, 'has an absolute name; make the archive with relative ones');
   const names = path.split('/').filter((name) => name !== '' && name !== '.');
   for (const name of names) {
     if (name === '..') throw refused(path, "leads out of the tree by '..'");

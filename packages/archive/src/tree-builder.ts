@@ -19,23 +19,25 @@ interface Frame {
 
 /** How entries are built. */
 export interface TreeBuilderOptions {
-  /** Makes holes of long runs of zeros, for formats that have none. */
-  readonly makeHoles: boolean;
   /** Told of each piece before it is written. */
   readonly onBytes: (count: number) => void;
+  /** Told of the bytes that take space, before they are written: long runs of zeros become holes. */
+  readonly onStored: (count: number) => void;
+  /** Told before an entry replaces an earlier one. It throws to refuse that. */
+  readonly onReplace: (path: string) => void;
 }
 
 /** Gathers pieces into writes of whole chunks. */
 class Gathering {
   readonly #file: SinkFile;
-  readonly #makeHoles: boolean;
+  readonly #onStored: (count: number) => void;
   #parts: Uint8Array[] = [];
   #offset = 0;
   #length = 0;
 
-  constructor(file: SinkFile, makeHoles: boolean) {
+  constructor(file: SinkFile, onStored: (count: number) => void) {
     this.#file = file;
-    this.#makeHoles = makeHoles;
+    this.#onStored = onStored;
   }
 
   async add({ offset, bytes }: ArchivedPiece): Promise<void> {
@@ -57,9 +59,10 @@ class Gathering {
     this.#offset += this.#length;
     this.#length = 0;
     if (bytes.length === 0) return;
-    if (!this.#makeHoles) return this.#file.write(bytes, offset);
-    for (const { from, to } of withoutZeros(bytes))
+    for (const { from, to } of withoutZeros(bytes)) {
+      this.#onStored(to - from);
       await this.#file.write(bytes.subarray(from, to), offset + from);
+    }
   }
 }
 
@@ -107,6 +110,7 @@ export class TreeBuilder {
     const path = names.join('/');
     const made: SinkEntry = { ...entry, name };
     await this.#steps.settled(path);
+    await this.#noteReplacing(frame, path, { made, entry });
     await this.#explaining(entry, () => this.#make(frame, path, { made, entry }));
   }
 
@@ -123,6 +127,19 @@ export class TreeBuilder {
   async abandon(): Promise<void> {
     await this.#steps.idle();
     for (const { directory } of this.#frames.toReversed()) await directory.finish().catch(() => {});
+  }
+
+  /** A directory may come again, and tar writes a file that it meets twice as a hard link to itself. */
+  async #noteReplacing(
+    { directory }: Frame,
+    path: string,
+    { made, entry }: { made: SinkEntry; entry: ArchivedEntry },
+  ): Promise<void> {
+    const there = await directory.look(made.name);
+    // Nothing replaces a directory: the sink refuses that.
+    if (there === undefined || there.kind === 'directory') return;
+    if (entry.linkTo === undefined || safeNames(entry.linkTo).join('/') !== path)
+      this.#options.onReplace(path);
   }
 
   async #make(
@@ -220,7 +237,7 @@ export class TreeBuilder {
     const file = await directory.file(made, { fresh: true });
     if (file === undefined) throw new HoldfastError('INTERNAL', 'a fresh file is never complete');
     try {
-      const gathering = new Gathering(file, this.#options.makeHoles);
+      const gathering = new Gathering(file, this.#options.onStored);
       for await (const piece of pieces) {
         this.#options.onBytes(piece.bytes.length);
         await gathering.add(piece);

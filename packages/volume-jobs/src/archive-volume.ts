@@ -3,7 +3,7 @@ import {
   type ArchiveCounts,
   type ArchiveFormat,
   exportTree,
-  type ImportLimits,
+  type ImportOptions,
   importFile,
   importTree,
 } from '@holdfast/archive';
@@ -30,7 +30,7 @@ export interface ExportRequest {
   /** A path, or `-`. */
   readonly output: string;
   readonly format: ArchiveFormat;
-  /** False: holes become zeros in a tar archive too. */
+  /** Whether a tar archive keeps holes; else they become zeros. */
   readonly sparse?: boolean;
 }
 
@@ -67,12 +67,12 @@ export async function exportVolume(
 }
 
 /** What is imported, and into what. */
-export interface ImportRequest extends OnThisHost {
+export interface ImportRequest
+  extends OnThisHost,
+    Pick<ImportOptions, 'format' | 'limits' | 'stripComponents' | 'codePage'> {
   readonly name: string;
   /** A path, or `-`. */
   readonly input: string;
-  readonly format: ArchiveFormat | undefined;
-  readonly limits: ImportLimits;
   /** Of the volume if it is made. */
   readonly policy: Partial<VolumePolicy>;
 }
@@ -80,12 +80,11 @@ export interface ImportRequest extends OnThisHost {
 /** Fills a volume with an archive's content, as {@link fillVolume} does. */
 export async function importVolume(
   client: ClusterClient,
-  { name, input, format, limits, policy, mounts }: ImportRequest,
+  { name, input, policy, mounts, ...how }: ImportRequest,
   report: TransferReport,
 ): Promise<ArchiveCounts> {
   const { onProgress, onWarning, signal } = report;
-  const tell = { onProgress, onWarning, signal };
-  const options = { limits, ...tell, ...(format === undefined ? {} : { format }) };
+  const options = { ...how, onProgress, onWarning, signal };
   return fillVolume(client, { name, policy, mounts }, report, (sink) =>
     input === STANDARD_STREAM
       ? importTree(standardInput(signal), sink, options)

@@ -88,9 +88,9 @@ it('keeps owner and mode of the root, so that nothing private opens up', async (
   expect((await lstat(join(to, 'secret'))).size).toBe(6);
 });
 
-it('refuses an archive that has more entries than its end counts', async () => {
+it('reads an archive that has more entries than its end counts', async () => {
   const bytes = zip(WHEN_TICKS, WHEN_TICKS);
   // As when a writer without zip64 counts 65,536 entries in 16 bits.
   bytes.fill(0, bytes.length - 14, bytes.length - 10);
-  await expect(timesIn(bytes)).rejects.toThrow('more entries than the 0');
+  expect((await timesIn(bytes)).mtimeNs).toBe(WHEN_NS);
 });

@@ -1,22 +1,31 @@
 /** Reads zip archives from a file, by their central directory; yauzl knows the records. */
-import { constants, readSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { type FileKind, HoldfastError } from '@holdfast/protocol';
-import { type Entry, type ExtraField, fromFdPromise, parseExtraFields, type ZipFile } from 'yauzl';
-import type { ArchivedEntry, ArchivedPiece } from '../entry.ts';
+import {
+  type Entry,
+  type ExtraField,
+  fromRandomAccessReaderPromise,
+  parseExtraFields,
+  type ZipFile,
+} from 'yauzl';
+import type { ArchivedEntry, ArchivedPiece, ArchiveWarning } from '../entry.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 import { shown } from '../safe-path.ts';
-import { fromCodePage437 } from './code-page.ts';
-import { ZIP_FLAG } from './records.ts';
+import { contentOf, isKnownMethod, KNOWN_METHODS } from './methods.ts';
+import { checkCodePage, nameOf } from './names.ts';
+import { ZipBytes } from './zip-bytes.ts';
 
 const NS_PER_S = 1_000_000_000n;
 /** 100 ns between 1601 and 1970. */
 const NTFS_EPOCH = 116_444_736_000_000_000n;
-const CENTRAL_SIGNATURE = 0x02014b50;
-const HOST = { dos: 0, unix: 3, darwin: 19 } as const;
+const CENTRAL_SIGNATURE = Buffer.from('PK\x01\x02', 'latin1');
+const HOST = { unix: 3, darwin: 19 } as const;
 
 const KIND_OF_BITS: Readonly<Record<number, FileKind>> = {
   [constants.S_IFREG]: 'file',
+  // Info-ZIP records what it has read from a pipe as one.
+  [constants.S_IFIFO]: 'file',
   [constants.S_IFDIR]: 'directory',
   [constants.S_IFLNK]: 'symlink',
 };
@@ -31,15 +40,6 @@ function failed(error: unknown): unknown {
   return corrupt(error instanceof Error ? error.message : String(error), error);
 }
 
-function nameOf(entry: Entry): string {
-  const raw = entry.fileNameRaw;
-  const isDos = entry.versionMadeBy >> 8 === HOST.dos;
-  if (!isDos) return raw.toString('latin1');
-  const isUtf8 = (entry.generalPurposeBitFlag & ZIP_FLAG.utf8) !== 0;
-  const bytes = isUtf8 ? raw : fromCodePage437(raw);
-  return bytes.toString('latin1').replaceAll('\\', '/');
-}
-
 function kindOf(entry: Entry, path: string): { kind: FileKind; mode: number } {
   const host = entry.versionMadeBy >> 8;
   const bits = entry.externalFileAttributes >>> 16;
@@ -50,7 +50,7 @@ function kindOf(entry: Entry, path: string): { kind: FileKind; mode: number } {
   const type = bits & constants.S_IFMT;
   const kind = type === 0 ? 'file' : KIND_OF_BITS[type];
   if (kind === undefined)
-    throw corrupt(`the entry ${shown(path)} is a device, fifo or socket, which zip does not hold`);
+    throw corrupt(`the entry ${shown(path)} is a device or socket, which zip does not hold`);
   if (isDirectory !== (kind === 'directory') && isDirectory)
     return { kind: 'directory', mode: bits & 0o7777 };
   return { kind, mode: bits & 0o7777 };
@@ -105,23 +105,41 @@ function ownerOf(fields: readonly ExtraField[]): { uid: number; gid: number } {
   return { uid: 0, gid: 0 };
 }
 
+/** How a zip archive is read. */
+export interface ZipReaderOptions {
+  /** Of names that are not recorded in UTF-8. */
+  readonly codePage: string | undefined;
+  readonly warn: ArchiveWarning;
+}
+
 /** Entries of one archive, in the order of its central directory. */
 export class ZipReader {
   readonly #zip: ZipFile;
-  readonly #descriptor: number;
+  readonly #bytes: ZipBytes;
+  readonly #options: ZipReaderOptions;
   /** Bytes of the archive that entries have claimed: of an honest one no more than there are. */
   #claimed = 0;
+  #hasAssumed = false;
 
-  private constructor(zip: ZipFile, descriptor: number) {
+  private constructor(zip: ZipFile, bytes: ZipBytes, options: ZipReaderOptions) {
     this.#zip = zip;
-    this.#descriptor = descriptor;
+    this.#bytes = bytes;
+    this.#options = options;
   }
 
-  /** Over an open file, which stays the caller's to close. CORRUPT when it is no zip archive. */
-  static async open(descriptor: number): Promise<ZipReader> {
+  /** Over an open file, which stays the caller's to close. CORRUPT when it is no zip archive; BAD_REQUEST for the code page. */
+  static async open(descriptor: number, options: ZipReaderOptions): Promise<ZipReader> {
+    if (options.codePage !== undefined) checkCodePage(options.codePage);
+    const bytes = ZipBytes.find(descriptor);
+    if (bytes === undefined)
+      throw new HoldfastError(
+        'CORRUPT',
+        'this is not an archive, or a zip archive that was cut off',
+      );
     try {
-      const options = { autoClose: false, lazyEntries: true, decodeStrings: false };
-      return new ZipReader(await fromFdPromise(descriptor, options), descriptor);
+      const how = { autoClose: false, lazyEntries: true, decodeStrings: false };
+      const zip = await fromRandomAccessReaderPromise(bytes, bytes.size, how);
+      return new ZipReader(zip, bytes, options);
     } catch (error) {
       throw failed(error);
     }
@@ -135,75 +153,88 @@ export class ZipReader {
   /** Every entry. CORRUPT when the archive is damaged. */
   async *entries(): AsyncGenerator<ArchivedEntry> {
     try {
-      for await (const entry of this.#zip.eachEntry()) yield await this.#entry(entry);
-      this.#refuseUncounted();
+      this.#countOn();
+      for await (const entry of this.#zip.eachEntry()) {
+        yield await this.#entry(entry);
+        this.#countOn();
+      }
     } catch (error) {
       throw failed(error);
     }
   }
 
-  /** yauzl stops at the count, which has no checksum. Writers without zip64 let it overflow at 65,536. */
-  #refuseUncounted(): void {
-    const next = Buffer.alloc(4);
+  /** yauzl stops at the count, which has no checksum. Writers without zip64, such as that of macOS, let it overflow at 65,536. */
+  #countOn(): void {
+    if (this.#zip.entriesRead < this.#zip.entryCount) return;
     // The types of yauzl call this offset a boolean.
-    readSync(this.#descriptor, next, 0, next.length, Number(this.#zip.readEntryCursor));
-    if (next.readUInt32LE(0) !== CENTRAL_SIGNATURE) return;
-    throw corrupt(
-      `it has more entries than the ${this.#zip.entryCount} that it counts; unpack it, and make a tar archive`,
-    );
+    const next = this.#bytes.at(Number(this.#zip.readEntryCursor), CENTRAL_SIGNATURE.length);
+    if (next.equals(CENTRAL_SIGNATURE)) this.#zip.entryCount += 1;
+  }
+
+  #path(entry: Entry): string {
+    const { path, isAssumed } = nameOf(entry, this.#options.codePage);
+    if (path === '') throw corrupt('an entry has no name');
+    if (isAssumed && !this.#hasAssumed)
+      this.#options.warn(
+        path,
+        "and other names are read in code page 437; if they look wrong, import again with the writer's --code-page, such as 850, 866, 932 or 936",
+      );
+    this.#hasAssumed ||= isAssumed;
+    return path;
   }
 
   async #entry(entry: Entry): Promise<ArchivedEntry> {
-    const path = nameOf(entry);
-    if (path === '') throw corrupt('an entry has no name');
+    const path = this.#path(entry);
     if (entry.isEncrypted())
-      throw new HoldfastError('ENOTSUP', `the entry ${shown(path)} is encrypted`);
-    if (entry.compressionMethod !== 0 && entry.compressionMethod !== 8)
       throw new HoldfastError(
         'ENOTSUP',
-        `the entry ${shown(path)} is packed by method ${entry.compressionMethod}; only deflate is known`,
+        `the entry ${shown(path)} is encrypted; unpack the archive with its password, and import a tar archive of that`,
       );
-    const fields = await this.#localFields(entry, path);
+    if (!isKnownMethod(entry.compressionMethod))
+      throw new HoldfastError(
+        'ENOTSUP',
+        `the entry ${shown(path)} is packed by method ${entry.compressionMethod}; only ${KNOWN_METHODS} are read`,
+      );
+    const { fields, start } = await this.#localHeader(entry, path);
+    const pieces = (): AsyncIterable<ArchivedPiece> => this.#pieces(entry, path, start);
     const { kind, mode } = kindOf(entry, path);
     const common = { path, name: '', kind, mode, rdev: 0n, target: '', size: 0, xattrs: [] };
     const known = { ...common, ...ownerOf(fields), ...timesOf(entry, fields) };
     if (kind === 'directory') return known;
-    if (kind === 'symlink') return { ...known, target: await this.#target(entry, path) };
-    const pieces = (): AsyncIterable<ArchivedPiece> => this.#pieces(entry, path);
+    if (kind === 'symlink') return { ...known, target: await targetOf(entry, path, pieces()) };
     return { ...known, size: entry.uncompressedSize, pieces };
   }
 
-  /** Extra fields, those of the local header first, which is compared with the central one. */
-  async #localFields(entry: Entry, path: string): Promise<readonly ExtraField[]> {
+  /** Where the content starts, and the extra fields, the local ones first. The header is compared with the central one. */
+  async #localHeader(
+    entry: Entry,
+    path: string,
+  ): Promise<{ fields: readonly ExtraField[]; start: number }> {
     const local = await this.#zip.readLocalFileHeaderPromise(entry);
     if (!local.fileName.equals(entry.fileNameRaw))
       throw corrupt(`its two headers of ${shown(path)} name different files`);
     this.#claimed += local.fileDataStart - entry.relativeOffsetOfLocalHeader + entry.compressedSize;
     if (this.#claimed > this.#zip.fileSize)
       throw corrupt(`the entry ${shown(path)} lies over others`);
+    const start = local.fileDataStart;
     try {
-      return [...parseExtraFields(local.extraField), ...entry.extraFields];
+      return { start, fields: [...parseExtraFields(local.extraField), ...entry.extraFields] };
     } catch {
-      return entry.extraFields; // what the local header says besides is not needed
+      return { start, fields: entry.extraFields }; // what the local header says besides is not needed
     }
   }
 
-  async #target(entry: Entry, path: string): Promise<string> {
-    if (entry.uncompressedSize > ARCHIVE_LIMITS.targetBytesMax)
-      throw corrupt(`the symbolic link ${shown(path)} has ${entry.uncompressedSize} bytes`);
-    const parts: Uint8Array[] = [];
-    for await (const { bytes } of this.#pieces(entry, path)) parts.push(bytes);
-    return Buffer.concat(parts).toString('latin1');
-  }
-
-  async *#pieces(entry: Entry, path: string): AsyncGenerator<ArchivedPiece> {
+  async *#pieces(entry: Entry, path: string, start: number): AsyncGenerator<ArchivedPiece> {
     let offset = 0;
     let crc = 0;
     try {
-      for await (const bytes of await this.#zip.openReadStreamPromise(entry)) {
-        yield { offset, bytes: bytes as Buffer };
-        crc = crc32(bytes as Buffer, crc);
-        offset += (bytes as Buffer).length;
+      for await (const bytes of contentOf(entry, this.#bytes, start)) {
+        if (offset + bytes.length > entry.uncompressedSize)
+          throw corrupt(`the content of ${shown(path)} is longer than it says`);
+        if (bytes.length === 0) continue;
+        yield { offset, bytes };
+        crc = crc32(bytes, crc);
+        offset += bytes.length;
       }
     } catch (error) {
       throw failed(error);
@@ -211,4 +242,16 @@ export class ZipReader {
     if (offset !== entry.uncompressedSize || crc !== entry.crc32)
       throw corrupt(`the content of ${shown(path)} does not match its checksum`);
   }
+}
+
+async function targetOf(
+  { uncompressedSize }: Entry,
+  path: string,
+  pieces: AsyncIterable<ArchivedPiece>,
+): Promise<string> {
+  if (uncompressedSize > ARCHIVE_LIMITS.targetBytesMax)
+    throw corrupt(`the symbolic link ${shown(path)} has ${uncompressedSize} bytes`);
+  const parts: Uint8Array[] = [];
+  for await (const { bytes } of pieces) parts.push(bytes);
+  return Buffer.concat(parts).toString('latin1');
 }

@@ -1,6 +1,12 @@
 import { existsSync } from 'node:fs';
 import type { ArchiveCounts } from '@holdfast/archive';
-import { ARCHIVE_FORMATS, type ArchiveFormat, formatOfName } from '@holdfast/archive/format';
+import {
+  ARCHIVE_FORMATS,
+  type ArchiveFormat,
+  formatOfName,
+  IMPORT_FORMATS,
+  type ImportFormat,
+} from '@holdfast/archive/format';
 import type { ClusterClient } from '@holdfast/client';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
@@ -29,19 +35,21 @@ interface ExportCommandOptions {
   readonly offline?: readonly string[];
   readonly keepDamaged?: boolean;
   readonly type?: string;
-  readonly sparse: boolean;
+  readonly sparse?: boolean;
   readonly format?: ArchiveFormat;
 }
 
 interface ImportCommandOptions {
-  readonly format?: ArchiveFormat;
+  readonly format?: ImportFormat;
+  readonly stripComponents?: number;
+  readonly codePage?: string;
   readonly maxEntries?: number;
   readonly maxBytes?: number;
   readonly maxRatio?: number;
 }
 
-function formatOption(how: string): Option {
-  return new Option('--format <format>', how).choices([...ARCHIVE_FORMATS]);
+function formatOption(formats: readonly string[], how: string): Option {
+  return new Option('--format <format>', how).choices(formats);
 }
 
 /** `holdfast volume export` and `holdfast volume import` */
@@ -63,8 +71,14 @@ function addExport(volume: Command): void {
       'the archive (.tar, .tar.gz, .tar.zst or .zip), - for standard output',
       outputOf,
     )
-    .addOption(formatOption('format of the archive, if the name of the file does not tell'))
-    .option('--no-sparse', 'write holes as zeros; needed for the tar of BusyBox and Alpine')
+    .addOption(
+      formatOption(ARCHIVE_FORMATS, 'format of the archive, if the name of the file does not tell'),
+    )
+    .option(
+      '--sparse',
+      'leave holes out of a tar archive; the tar of BusyBox, Alpine and npm damages such files',
+    )
+    .option('--no-sparse', 'write holes as zeros, which is the default')
     .option('--offline <directory...>', 'read the data directories of stopped peers')
     .option('--keep-damaged', 'with --offline: include damaged files, with zeros for what is lost')
     .addOption(
@@ -94,7 +108,10 @@ function addExport(volume: Command): void {
 async function exportRequest(
   name: string,
   output: string,
-  { format = formatOfName(output), sparse }: Pick<ExportCommandOptions, 'format' | 'sparse'>,
+  {
+    format = formatOfName(output),
+    sparse = false,
+  }: Pick<ExportCommandOptions, 'format' | 'sparse'>,
 ): Promise<ExportRequest> {
   if (format === undefined)
     throw new HoldfastError(
@@ -144,9 +161,20 @@ function addImport(volume: Command): void {
   volume
     .command('import <name> <file>')
     .description(
-      'fill a new or empty volume from an archive (tar, tar.gz, tar.zst or zip; - for standard input), completely or not at all',
+      'fill a new or empty volume from a tar or zip archive (- for standard input), completely or not at all',
     )
-    .addOption(formatOption('format of the archive; by default its first bytes tell'))
+    .addOption(
+      formatOption(IMPORT_FORMATS, 'format of the archive; by default its first bytes tell'),
+    )
+    .option(
+      '--strip-components <count>',
+      'take so many leading directories off each path, as tar does',
+      parseCount('--strip-components', 0, 4_096),
+    )
+    .option(
+      '--code-page <name>',
+      'of the names in a zip archive that are not UTF-8, such as 850, 866, 932 or 936',
+    )
     .addOption(policyOption('type', 'type of the volume if it is made: file, or block with --size'))
     .addOption(policyOption('quotaBytes', 'quota of the volume if it is made, such as 10G'))
     .addOption(policyOption('replicas', 'copies of its data if it is made, 1 to 7'))
@@ -158,18 +186,20 @@ function addImport(volume: Command): void {
     .option('--max-bytes <size>', 'refuse an archive that unpacks to more', parseSize)
     .option(
       '--max-ratio <times>',
-      'refuse an archive that unpacks to more than this many times its size (default 1000 for tar archives, from 256 MiB on)',
+      'refuse an archive that unpacks to more than this many times its size (default 1000 for tar archives, from 256 MiB on, without runs of zeros)',
       parseCount('--max-ratio', 1, 1_000_000),
     )
     .action(
       async (name: string, input: string, options: ImportCommandOptions, command: Command) => {
         const { dataDirectory, output } = contextOf(command);
         if (input !== STANDARD_STREAM) await checkArchive(name, input);
-        const { format, maxEntries, maxBytes, maxRatio } = options;
+        const { format, stripComponents, codePage, maxEntries, maxBytes, maxRatio } = options;
         const request = {
           name,
           input,
           format,
+          stripComponents,
+          codePage,
           limits: given({ entriesMax: maxEntries, bytesMax: maxBytes, ratioMax: maxRatio }),
           policy: policyAsked(options),
           mounts: hostMounts(dataDirectory),

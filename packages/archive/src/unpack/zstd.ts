@@ -4,7 +4,7 @@
  * ones between them.
  */
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteReader } from './byte-reader.ts';
+import type { ByteReader } from '../byte-reader.ts';
 
 const MAGIC = 0xfd2fb528;
 const SKIPPABLE_MAGIC = 0x184d2a50;
@@ -42,7 +42,13 @@ export async function* zstdFrames(bytes: ByteReader): AsyncGenerator<AsyncIterab
     else if ((number & 0xffff_fff0) >>> 0 === SKIPPABLE_MAGIC) {
       const length = (await bytes.exactly(4, WHAT)).readUInt32LE(0);
       await bytes.skip(length, WHAT);
-    } else
-      throw new HoldfastError('CORRUPT', 'the archive is damaged: something follows its zstd data');
+    } else return passPadding(magic, bytes);
   }
+}
+
+/** On a pipe, bsdtar fills its last record with zeros. */
+async function passPadding(first: Buffer, bytes: ByteReader): Promise<void> {
+  for (let part = first; part.length > 0; part = await bytes.some(Number.MAX_SAFE_INTEGER))
+    if (part.some((byte) => byte !== 0))
+      throw new HoldfastError('CORRUPT', 'the archive is damaged: something follows its zstd data');
 }
