@@ -28,6 +28,7 @@ export async function cliPage(): Promise<string> {
 | 3 | the cluster cannot be reached |
 | 4 | not found |
 | 5 | conflict with what is there |
+| 6 | the health that \`status\` shows is error |
 
 Results go to standard output, errors and progress to standard error. With \`--json\` an error is one
 line, \`{"error": {"code", "message", "detail"}}\`; [errors.md](errors.md) lists the codes.

@@ -1,9 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
 import type { HostPart } from '../../packages/node/src/index.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
@@ -50,7 +52,7 @@ describe('a host that runs all its parts', () => {
     await untilPart('volume-driver', 'up');
     await untilPart('mount', 'down');
     const shown = await cluster.peer(0).holdfast('status');
-    expect(shown).toMatch(/: warning, /);
+    expect(shown).toMatch(/: error, /);
     expect(shown).toMatch(
       /part\.down: the mount of host 'h3' is down: .*'mount' is missing: install/,
     );
@@ -123,6 +125,60 @@ describe('a host that runs all its parts', () => {
     await cluster.untilSettled();
     expect((await cluster.peer(0).status()).nodes[2]?.parts).toEqual([]);
   });
+});
+
+/** The reasons of one code, as the first host sees them. */
+async function reasonsCalled(code: string) {
+  return (await cluster.peer(0).status()).reasons.filter((reason) => reason.code === code);
+}
+
+it('is an error, and says so by its exit status, while a volume cannot have its copies', async () => {
+  const { dataDirectory } = cluster.peer(0);
+  const policy = { replicas: 7 };
+  await callAdmin({ dataDirectory }, 'POST', '/v1/volumes', { name: 'seven', policy });
+  await until('its reason', async () => (await reasonsCalled('copies.impossible')).length > 0);
+  expect(await runProgram(LAUNCHER, ['--data', dataDirectory, 'status'])).toMatchObject({
+    status: 6,
+    stdout: expect.stringMatching(/: error, .*volume 'seven' is to have 7 copies, .* 3 peers/s),
+  });
+
+  await callAdmin({ dataDirectory }, 'DELETE', '/v1/volumes/seven');
+  await cluster.untilSettled();
+});
+
+it("is an error while a mount that 'holdfast mount' has made is dead", async () => {
+  const peer = cluster.peer(1);
+  await peer.holdfast('mount', peer.mountPath);
+  onTestFinished(async () => void (await peer.holdfast('umount', peer.mountPath)));
+  await readdir(peer.mountPath);
+  for (const pid of [peer.keeperPid, await peer.mountDaemonPid()]) process.kill(pid, 'SIGKILL');
+  await expect(readdir(peer.mountPath)).rejects.toThrow(/ENOTCONN|ECONNABORTED/);
+  await until('its reason', async () => (await reasonsCalled('part.down')).length > 0);
+  expect(await reasonsCalled('part.down')).toMatchObject([
+    {
+      severity: 'error',
+      message: expect.stringContaining(`host 'h2' is down: ${peer.mountPath} is dead`),
+      fix: expect.stringContaining(`'holdfast mount ${peer.mountPath}'`),
+    },
+  ]);
+
+  await peer.holdfast('mount', peer.mountPath);
+  await cluster.untilSettled();
+});
+
+it('calls peers that stand still slow, names the volumes that wait, and advises no recovery', async () => {
+  await cluster.volume('waiting');
+  await cluster.untilSettled();
+  const pids = [1, 2].map((index) => Number(cluster.peer(index).nodePid));
+  for (const pid of pids) process.kill(pid, 'SIGSTOP');
+  onTestFinished(() => {
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+  });
+  await until('no leaders', async () => (await reasonsCalled('shard.leaderless')).length === 3);
+  const shown = await cluster.peer(0).holdfast('status');
+  expect(shown).toMatch(/shard\.leaderless: .* this concerns volume.* 'waiting'/);
+  expect(shown).toMatch(/peer\.slow: peer 2 'h2' runs.*peer\.slow: peer 3 'h3' runs.* h3 +slow /s);
+  expect(shown).not.toMatch(/recover|replace|unreachable/);
 });
 
 it('shows no peer as up that does not answer while there is no quorum', async () => {

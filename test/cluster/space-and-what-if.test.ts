@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
 import type { DividedSpace, SpaceBreakdown, UsedVolume } from '../../packages/node/src/index.ts';
-import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { fatesOf, fill, forecast, killAndCompare } from './what-if.ts';
 
 const MIB = 2 ** 20;
@@ -129,11 +129,26 @@ describe('what if a host died', () => {
       /2 peers cannot keep 3 copies.*^strict +stops writing /ms,
     );
     await killAndCompare(cluster, said, FILES);
+    const errors = async () =>
+      (await cluster.peer(0).status()).reasons.filter(({ severity }) => severity === 'error');
+    await until('the search for absent data', async () =>
+      (await errors()).some(({ message }) => message.startsWith('no running peer has')),
+    );
     const { reasons } = await cluster.peer(0).status();
+    expect(reasons.find(({ code }) => code === 'data.absent')).toMatchObject({
+      volumes: ['single'],
+      fix: expect.stringMatching(/^start h3, which may have the only copy/),
+    });
+    expect(await errors()).toContainEqual(
+      expect.objectContaining({
+        code: 'peers.too-few',
+        volumes: ['strict'],
+      }),
+    );
     expect(reasons.find(({ code }) => code === 'peer.down')).toMatchObject({
       severity: 'warning',
       subject: { kind: 'host', name: 'h3' },
-      command: 'holdfast node replace h3',
+      fix: expect.not.stringContaining('replace'),
     });
   });
 

@@ -112,7 +112,7 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     await writesOn();
     await writesOn();
     await bringBack(second, { HOLDFAST_REPAIR_RATE: '1K' });
-    await until('h2 is up', async () => !(await reasons()).includes('peer.down'));
+    await until('h2 is up', async () => (await first.status()).nodes[1]?.state === 'up');
     expect(await reasons()).toContain('copies.single');
     expect(fatesOf(await forecast(witness, '--without', 'h1'))).toEqual({ v: 'unreadable-data' });
     await first.killNode();

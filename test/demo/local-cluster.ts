@@ -1,5 +1,5 @@
 /** A cluster of real processes on this machine, in a temporary place: for the demo, the benchmark and tests. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { type ChildProcess, type ExecException, execFile, spawn } from 'node:child_process';
 import {
   chmodSync,
   createWriteStream,
@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
+import { EXIT } from '../../packages/cli/src/failures.ts';
 import { mountsDirectory } from '../../packages/host/src/mounts/mount-target.ts';
 import type { ClusterStatus } from '../../packages/node/src/index.ts';
 import { joinAddress } from '../../packages/rpc/src/addresses.ts';
@@ -92,7 +93,9 @@ export class LocalPeer {
       const { stdout } = await run(...this.#commandLine(args));
       return stdout;
     } catch (error) {
-      const { stderr } = error as { stderr?: string };
+      const { code, stdout = '', stderr } = error as ExecException;
+      // The status of a cluster in trouble is an answer like any other.
+      if (code === EXIT.unhealthy) return stdout;
       throw new Error(`holdfast ${args.join(' ')} on ${this.name}: ${stderr ?? String(error)}`, {
         cause: error,
       });

@@ -9,6 +9,7 @@ export const EXIT = {
   unreachable: 3,
   notFound: 4,
   conflict: 5,
+  unhealthy: 6,
 } as const;
 
 const BY_CODE: Partial<Record<ErrorCode, number>> = {

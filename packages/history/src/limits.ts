@@ -19,6 +19,8 @@ export const HISTORY_LIMITS = {
   /** Volumes in one report (the busiest), and containers. */
   reportedVolumesMax: 1_024,
   reportedContainersMax: 2_048,
+  /** Volumes in one report that are hidden on its host. */
+  reportedHiddenMax: 64,
   /** Events in one report, in one answer, and in all. */
   reportedEventsMax: 100,
   answeredEventsMax: 1_000,

@@ -276,12 +276,10 @@ async function serve(
     repairMeter: new RepairMeter(),
     copies: () => copies.progress(),
     absentData: () => absent.status(),
+    isDataChecked: () => absent.isChecked,
+    hiddenVolumes: () => past.hiddenVolumes(),
     leftVolumes: (countMax: number) => left.status(countMax),
-    space: () => store.space(),
-    disks: () => store.report(),
-    diskFailure: () => store.failure,
-    encryption: () => chunks.encryption.of(store.report()),
-    bucketFailure: () => chunks.bucket.failure,
+    ...conditionOf(chunks),
     refusal: () => heartbeat?.refusal,
     silences: () => liveness.silences(),
     schedules: () => schedules.status(),
@@ -313,6 +311,17 @@ async function serve(
   const operations = adminOperations(core, { heartbeat, source, space, spaces, ...chunks });
   observe(core, { heartbeat, status, space, source });
   return listenAdmin(core, { ...operations, ...past.operations, recovery });
+}
+
+/** What the status needs of this peer's disks and bucket. */
+function conditionOf({ store, encryption, bucket }: Awaited<ReturnType<typeof openChunks>>) {
+  return {
+    space: () => store.space(),
+    disks: () => store.report(),
+    diskFailure: () => store.failure,
+    encryption: () => encryption.of(store.report()),
+    bucketFailure: () => bucket.failure,
+  };
 }
 
 /** A disk that is out counts as one, which makes the peer look for data that nobody has now. */

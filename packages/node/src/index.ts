@@ -20,8 +20,9 @@ export type { DividedSpace, SpaceBreakdown, SpaceParts } from './space/breakdown
 export type { UsedVolume } from './space/space-survey.ts';
 export type { VolumeTierBytes } from './space/volume-tiers.ts';
 export { startPeer } from './start.ts';
-export type { HostPart } from './status/host-parts.ts';
+export { downParts, type HostPart } from './status/host-parts.ts';
 export type { ShardStatus } from './status/peer-answer.ts';
 export type { ShownPeer, ShownStatus } from './status/shown-status.ts';
 export type { ClusterStatus, PeerStatus, StatusReason } from './status/status.ts';
+export { rated } from './status/volume-reasons.ts';
 export type { Forecast, VolumeFate } from './status/what-if.ts';

@@ -13,7 +13,12 @@ export function openHistory(
   core: Core,
   store: DiskSet,
   status: () => Promise<ClusterStatus>,
-): { readonly operations: HistoryOperations; start(): void; close(): Promise<void> } {
+): {
+  readonly operations: HistoryOperations;
+  readonly hiddenVolumes: PeerHistory['hiddenVolumes'];
+  start(): void;
+  close(): Promise<void>;
+} {
   const { identity, outbox } = core;
   const history = new PeerHistory({ ...core, space: () => store.space() });
   history.serve(core.rpc, core.wire);
@@ -22,6 +27,7 @@ export function openHistory(
   const parts = [history, webhook, new HealthWatch({ ...core, history, status })];
   return {
     operations: { hostName: identity.name, outbox, askHistory: history.ask, webhook },
+    hiddenVolumes: () => history.hiddenVolumes(),
     start() {
       for (const part of parts) part.start();
     },

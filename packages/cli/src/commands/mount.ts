@@ -7,6 +7,7 @@ import {
   volumesDirectory,
 } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, checkVolumesTarget } from '@holdfast/host/mounts/mount-target';
+import { noteMountOwner } from '@holdfast/host/mounts/unsupervised-mounts';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { checkListen, parseListen } from '../listen-address.ts';
@@ -67,6 +68,7 @@ export function addMount(program: Command): void {
         ...(options.wait === undefined ? {} : { waitMs: options.wait }),
         ...(options.metrics === undefined ? {} : { metrics: options.metrics }),
       });
+      noteMountOwner(mount, dataDirectory);
       if (options.foreground === true) await becomeKeeper(mount, args);
       await startKeeper(mount, args);
       output.result({ mounted: mount.path }, () => [`mounted at ${mount.path}`]);

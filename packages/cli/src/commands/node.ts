@@ -1,5 +1,6 @@
 import { watchFile } from 'node:fs';
 import { join } from 'node:path';
+import { UnsupervisedMounts } from '@holdfast/host/mounts/unsupervised-mounts';
 import { receivePartReports } from '@holdfast/host/part-reports';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import type { RunningPeer, ShownStatus } from '@holdfast/node';
@@ -48,7 +49,7 @@ export function addNode(program: Command): void {
   node.addOption(new Option(HOST_NOTE_FLAG).hideHelp());
   node.action(async (options: Record<string, unknown>, command: Command) => {
     const { dataDirectory } = contextOf(command);
-    const hostParts = receivePartReports();
+    const supervised = receivePartReports();
     await runsForLong();
     const { loadConfig, refuseLostMember, startPeer } = await import('@holdfast/node');
     await awaitKey(dataDirectory);
@@ -62,6 +63,9 @@ export function addNode(program: Command): void {
       environment: process.env,
       ...(typeof options['config'] === 'string' ? { file: options['config'] } : {}),
     });
+    const mounts = new UnsupervisedMounts(dataDirectory);
+    mounts.watch();
+    const hostParts = () => [...mounts.down, ...supervised()];
     await runPeer(() => startPeer(config, { hostParts }));
   });
   node

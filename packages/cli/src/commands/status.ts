@@ -1,3 +1,5 @@
+import { processUsing } from '@holdfast/host/data-directory';
+import { UnsupervisedMounts } from '@holdfast/host/mounts/unsupervised-mounts';
 import type { JobStatus, ShownPeer, ShownStatus } from '@holdfast/node';
 import {
   bytesText,
@@ -13,22 +15,41 @@ import type { Command } from 'commander';
 import { buildLines } from '../build-lines.ts';
 import { type CommandContext, contextOf } from '../context.ts';
 import { diskLines } from '../disk-lines.ts';
+import { EXIT } from '../failures.ts';
 import { table } from '../output.ts';
 
 /** `holdfast status` */
 export function addStatus(program: Command): void {
   program
     .command('status')
-    .description('show the health of the cluster, its hosts and shards')
+    .description(
+      'show the health of the cluster, its hosts and shards; exits with 6 if that is error',
+    )
     .option('--wait', 'wait until all is well, for up to 10 minutes, and report what is not')
     .action(async (options: { wait?: boolean }, command: Command) => {
       const context = contextOf(command);
-      const status =
+      const told =
         options.wait === true
           ? await soundStatus(context)
           : await context.admin<ShownStatus>('GET', '/v1/status');
+      const status = await withDeadMounts(told, context.dataDirectory);
       context.output.result(status, () => statusLines(status));
+      if (status.health === 'error') process.exitCode = EXIT.unhealthy;
     });
+}
+
+/** Adds the dead mounts of a host that has joined as a client: it has no peer that would tell of them. */
+async function withDeadMounts(status: ShownStatus, dataDirectory: string): Promise<ShownStatus> {
+  const mounts = new UnsupervisedMounts(dataDirectory);
+  await mounts.look();
+  if (mounts.down.length === 0 || processUsing(dataDirectory) !== undefined) return status;
+  const [{ downParts, rated }, { loadIdentity }] = await Promise.all([
+    import('@holdfast/node'),
+    import('@holdfast/client/identity'),
+  ]);
+  const { name } = await loadIdentity(dataDirectory);
+  const dead = rated('error', downParts({ name, parts: mounts.down }, []));
+  return { ...status, health: 'error', reasons: [...dead, ...status.reasons] };
 }
 
 /** Milliseconds that `--wait` waits, and between two looks. */
@@ -80,7 +101,7 @@ export function statusLines(status: ShownStatus): string[] {
       status.nodes.map((node) => [
         String(node.number),
         node.name,
-        node.isWitness ? `${node.state}, witness` : node.state,
+        node.isWitness ? `${stateWord(node)}, witness` : stateWord(node),
         ...(node.space === undefined
           ? ['-', '-']
           : [bytesText(node.space.freeBytes), bytesText(node.space.totalBytes)]),
@@ -251,11 +272,17 @@ function restoreLines({ restores }: ShownStatus): string[] {
   ];
 }
 
-function peerStateText({ state, isWitness, left, parts = [] }: ShownPeer): string {
+/** A peer that is overloaded is not called dead. */
+function stateWord({ state, isSlow }: ShownPeer): string {
+  return isSlow && state !== 'draining' && state !== 'out' ? 'slow' : state;
+}
+
+function peerStateText(peer: ShownPeer): string {
+  const { isWitness, left, parts = [] } = peer;
   const rest = left === undefined ? [] : [isEmpty(left) ? 'empty' : `${holdingsText(left)} left`];
   const failing = parts.filter((part) => part.state !== 'up');
   return [
-    state,
+    stateWord(peer),
     ...(isWitness ? ['witness'] : []),
     ...rest,
     ...failing.map((part) => `${part.name} ${part.state}`),

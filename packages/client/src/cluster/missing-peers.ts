@@ -53,6 +53,7 @@ export async function missingPeers(
   });
   const silent = (): PeerNumber[] => members.filter((peer) => !answered.has(peer));
   const listening = new Set<PeerNumber>();
+  const doEnoughRun = (): boolean => answered.union(listening).size >= needed;
   const over = new AbortController();
   const noteIfListening = async (peer: PeerNumber): Promise<void> => {
     const address = recordOf(peer)?.wireAddress;
@@ -61,19 +62,16 @@ export async function missingPeers(
   };
   let ticks = 0;
   const timer = setInterval(() => {
-    if (++ticks === PROBE_TICKS && isPatient)
-      for (const peer of silent()) void noteIfListening(peer); // it never rejects
-    if (ticks >= (answered.union(listening).size >= needed ? BUSY_TICKS : ANSWER_TICKS))
-      known.resolve();
+    if (++ticks === PROBE_TICKS) for (const peer of silent()) void noteIfListening(peer); // it never rejects
+    if (ticks >= (isPatient && doEnoughRun() ? BUSY_TICKS : ANSWER_TICKS)) known.resolve();
   }, TICK_MS);
   await Promise.race([known.promise, Promise.allSettled(calls)]);
   clearInterval(timer);
   over.abort();
   if (answered.size >= needed) return undefined;
   const names = silent().map((peer) => recordOf(peer)?.name ?? `peer ${peer}`);
-  return (
-    `the cluster has no quorum: ${names.join(', ')} cannot be reached, and ${needed} of ${members.length} hosts must answer. ` +
-    'Start Holdfast there, or mend the network; then it goes on by itself. ' +
-    "If they are gone for good, run 'holdfast cluster recover'"
-  );
+  const advice = doEnoughRun()
+    ? 'Enough of them run, but are overloaded or paused; it goes on by itself when they answer'
+    : "Start Holdfast there, or mend the network; then it goes on by itself. 'holdfast status' says what to do if they are gone for good";
+  return `the cluster has no quorum: ${names.join(', ')} cannot be reached, and ${needed} of ${members.length} hosts must answer. ${advice}`;
 }

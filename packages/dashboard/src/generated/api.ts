@@ -1667,7 +1667,7 @@ export interface paths {
         };
         options?: never;
         head?: never;
-        /** Change a volume's policy */
+        /** Change a volume's policy; with a number of copies, it waits 10 s for all writers */
         patch: {
             parameters: {
                 query?: {
@@ -4607,6 +4607,8 @@ export interface components {
              */
             severity: "error" | "warning" | "info";
             subject: components["schemas"]["SubjectInput"];
+            /** @description all that it concerns, other than its subject */
+            readonly volumes?: string[];
             /** @description the next step as a command; it never deletes data */
             command?: string;
         };
@@ -4678,6 +4680,8 @@ export interface components {
             state: "starting" | "up" | "restarting" | "down";
             /** @description what is wrong, and its last error */
             error?: string;
+            /** @description of a mount that 'holdfast mount' has made by itself */
+            path?: string;
         };
         /** @description what nobody could tell is absent */
         NodeStatusInput: {
@@ -4707,6 +4711,11 @@ export interface components {
              */
             isWitness?: true;
             incarnation: string;
+            /**
+             * @description it does not answer in time, but its process is there
+             * @constant
+             */
+            isSlow?: true;
             /** @description what 'holdfast run' runs beside the peer to serve volumes */
             readonly parts?: components["schemas"]["PartInput"][];
             /** @description of the cluster map that the peer has */
@@ -5635,6 +5644,8 @@ export interface components {
              */
             severity: "error" | "warning" | "info";
             subject: components["schemas"]["Subject"];
+            /** @description all that it concerns, other than its subject */
+            readonly volumes?: string[];
             /** @description the next step as a command; it never deletes data */
             command?: string;
         };
@@ -5706,6 +5717,8 @@ export interface components {
             state: "starting" | "up" | "restarting" | "down";
             /** @description what is wrong, and its last error */
             error?: string;
+            /** @description of a mount that 'holdfast mount' has made by itself */
+            path?: string;
         };
         /** @description what nobody could tell is absent */
         NodeStatus: {
@@ -5735,6 +5748,11 @@ export interface components {
              */
             isWitness?: true;
             incarnation: string;
+            /**
+             * @description it does not answer in time, but its process is there
+             * @constant
+             */
+            isSlow?: true;
             /** @description what 'holdfast run' runs beside the peer to serve volumes */
             readonly parts?: components["schemas"]["Part"][];
             /** @description of the cluster map that the peer has */

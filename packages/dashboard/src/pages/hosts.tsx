@@ -28,12 +28,16 @@ function shardsText({ shards }: Status, { number }: Row): string {
 function State({ host }: { host: Row }) {
   return (
     <Stack gap={4} align="flex-start">
-      <Pill tone={HOST_TONES[host.state]}>{host.state}</Pill>
+      {host.isSlow && host.state !== 'draining' && host.state !== 'out' ? (
+        <Pill tone="warning">slow</Pill>
+      ) : (
+        <Pill tone={HOST_TONES[host.state]}>{host.state}</Pill>
+      )}
       {host.isWitness && <Muted>witness</Muted>}
       {host.parts
         ?.filter((part) => part.state !== 'up')
         .map((part) => (
-          <Pill key={part.name} tone="warning">
+          <Pill key={part.path ?? part.name} tone={part.state === 'down' ? 'error' : 'warning'}>
             {part.name} {part.state}
           </Pill>
         ))}

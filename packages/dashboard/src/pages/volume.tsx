@@ -23,6 +23,7 @@ import {
   VolumeState,
   VolumeType,
 } from '../parts/volume-facts.tsx';
+import { useReasonsOf } from '../parts/volume-reasons.ts';
 import { TimeLine } from './time-line.tsx';
 
 type Volume = Shapes['Volume'];
@@ -62,9 +63,7 @@ export function VolumePage({ name }: { name: string }) {
 function KnownVolume({ volume }: { volume: Volume }) {
   const { name, createdAt, from, usedBytes } = volume;
   const activity = useActivities().get(name);
-  const reasons = useLive('/v1/status').data?.reasons.filter(
-    ({ subject }) => subject.kind === 'volume' && subject.name === name,
-  );
+  const reasons = useReasonsOf(name);
   const { data: tiers } = useQuery({
     queryKey: ['tiers', name],
     queryFn: () => ask(api.GET('/v1/volumes/{name}/tiers', { params: { path: { name } } })),

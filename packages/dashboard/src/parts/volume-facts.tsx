@@ -4,6 +4,7 @@ import { Stack } from '@mantine/core';
 import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { Bar, Muted, Pill } from './marks.tsx';
+import { useReasonsOf } from './volume-reasons.ts';
 
 type Volume = Shapes['Volume'];
 
@@ -46,11 +47,10 @@ export function VolumeType({ volume: { policy } }: { volume: Volume }) {
 
 /** Nothing for a volume that is ready and well. */
 export function VolumeState({ volume: { name, state, restore } }: { volume: Volume }) {
-  const reason = useLive('/v1/status').data?.reasons.find(
-    ({ subject }) => subject.kind === 'volume' && subject.name === name,
-  );
+  const reason = useReasonsOf(name)?.[0];
   if (restore?.state === 'failed') return <Pill tone="error">restore failed</Pill>;
   if (restore?.state === 'restoring') return <Pill tone="accent">restoring</Pill>;
   if (state !== 'ready') return <Pill tone="neutral">{state}</Pill>;
-  return reason && <Pill tone={reason.severity === 'error' ? 'error' : 'warning'}>needs care</Pill>;
+  if (reason?.severity === 'error') return <Pill tone="error">failing</Pill>;
+  return reason && <Pill tone="warning">needs care</Pill>;
 }

@@ -2,7 +2,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { HISTORY_LIMITS } from '../limits.ts';
 import type { PresentLoad } from '../questions.ts';
-import type { HostReport } from '../reports/report.ts';
+import type { HiddenOnHost, HostReport } from '../reports/report.ts';
 import {
   type Amounts,
   added,
@@ -16,7 +16,7 @@ import {
 /** Milliseconds for which a silent host is still listed. */
 const LISTED_MS = 86_400_000;
 
-type Source = Pick<HostReport, 'load' | 'containers'> & { readonly atMs: number };
+type Source = Pick<HostReport, 'load' | 'containers' | 'hidden'> & { readonly atMs: number };
 
 interface Host {
   atMs: number;
@@ -30,7 +30,7 @@ export class LastReports {
   readonly #hosts = new Map<string, Host>();
 
   /** Notes a report. Throws OVERLOADED when the host reports too often or for too many parts, or there are too many hosts. */
-  take(name: string, { source, load, containers }: HostReport, nowMs: number): void {
+  take(name: string, { source, load, containers, hidden }: HostReport, nowMs: number): void {
     const host = this.#hosts.get(name) ?? this.#newHost(name, nowMs);
     if (Math.abs(nowMs - host.taken.sinceMs) >= HISTORY_LIMITS.reportMs)
       host.taken = { sinceMs: nowMs, count: 0 };
@@ -41,7 +41,7 @@ export class LastReports {
     for (const [known, last] of host.sources) if (!isFresh(last, nowMs)) host.sources.delete(known);
     if (!host.sources.has(source) && host.sources.size >= HISTORY_LIMITS.sourcesMax)
       throw new HoldfastError('OVERLOADED', `too many parts of host '${name}' report`);
-    host.sources.set(source, { atMs: nowMs, load, containers });
+    host.sources.set(source, { atMs: nowMs, load, containers, hidden });
   }
 
   #newHost(name: string, nowMs: number): Host {
@@ -62,6 +62,15 @@ export class LastReports {
   isReporting(host: string, source: string, nowMs: number): boolean {
     const last = this.#hosts.get(host)?.sources.get(source);
     return last !== undefined && isFresh(last, nowMs);
+  }
+
+  /** What the parts that are not silent have reported as hidden. */
+  hiddenVolumes(nowMs: number): HiddenOnHost[] {
+    return [...this.#hosts].flatMap(([host, { sources }]) =>
+      [...sources.values()]
+        .filter((source) => isFresh(source, nowMs))
+        .flatMap(({ hidden = [] }) => hidden.map((one) => ({ ...one, host }))),
+    );
   }
 
   /** @param forecasts Days until full, by host. */

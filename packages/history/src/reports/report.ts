@@ -42,6 +42,12 @@ const CONTAINER_USE = z.object({
   service: printableText(256).optional(),
 });
 
+const HIDDEN_VOLUME = z.object({
+  volume: VOLUME_NAME,
+  /** One that runs with the local volume. */
+  container: printableText(256).optional(),
+});
+
 /** One report. */
 export const HOST_REPORT = z.object({
   /** Which part of the host reports, such as 'peer'. It stays the same when that part restarts. */
@@ -49,6 +55,8 @@ export const HOST_REPORT = z.object({
   load: MEASURED_LOAD.optional(),
   /** All containers that use volumes now, once for each volume. */
   containers: z.array(CONTAINER_USE).max(HISTORY_LIMITS.reportedContainersMax).optional(),
+  /** Volumes whose name a local volume of the host's Docker Engine has. Since feature level 3. */
+  hidden: z.array(HIDDEN_VOLUME).max(HISTORY_LIMITS.reportedHiddenMax).optional(),
   events: z.array(REPORTED_EVENT).max(HISTORY_LIMITS.reportedEventsMax).optional(),
 });
 
@@ -58,5 +66,9 @@ export type HostReport = z.infer<typeof HOST_REPORT>;
 export type MeasuredLoad = z.infer<typeof MEASURED_LOAD>;
 /** What programs did in some time. */
 export type Traffic = z.infer<typeof TRAFFIC>;
+/** A volume in whose place containers get a local one. */
+export type HiddenVolume = z.infer<typeof HIDDEN_VOLUME>;
+/** The same, with the host that has reported it. */
+export type HiddenOnHost = HiddenVolume & { readonly host: string };
 /** A container that uses a volume. */
 export type ContainerUse = z.infer<typeof CONTAINER_USE>;

@@ -8,6 +8,7 @@ import { type AskHistory, HISTORY_QUESTION } from '@holdfast/history/questions';
 import { historyPeers } from '@holdfast/history/reports/history-peers';
 import type { LoadMeter } from '@holdfast/history/reports/load-meter';
 import {
+  type HiddenOnHost,
   HOST_REPORT,
   type HostReport,
   type MeasuredLoad,
@@ -55,6 +56,8 @@ export class PeerHistory {
   readonly #points = new Map<PeerNumber, CatchUpPoint>();
   /** Opened at its first use, which never comes on most peers of a large cluster. */
   #opened: Promise<{ store: HistoryStore; first: CatchUpPoint }> | undefined;
+  /** The same, once it is open. */
+  #store: HistoryStore | undefined;
   #savedMs = performance.now();
   #forecastMs = Number.NEGATIVE_INFINITY;
   #isFailing = false;
@@ -122,13 +125,18 @@ export class PeerHistory {
     return (await this.#open()).store;
   }
 
+  /** What volume drivers report to this peer now. It never waits for the disk. */
+  hiddenVolumes(): readonly HiddenOnHost[] {
+    return this.#store?.hiddenVolumes() ?? [];
+  }
+
   #open(): Promise<{ store: HistoryStore; first: CatchUpPoint }> {
     const { config, log } = this.#options;
     const directory = join(config.dataDirectory, DATA_NAMES.history);
-    this.#opened ??= HistoryStore.open({ directory, now: Date.now, log }).then((store) => ({
-      store,
-      first: firstCatchUpPoint(store),
-    }));
+    this.#opened ??= HistoryStore.open({ directory, now: Date.now, log }).then((store) => {
+      this.#store = store;
+      return { store, first: firstCatchUpPoint(store) };
+    });
     return this.#opened;
   }
 

@@ -180,7 +180,7 @@ export class Registry {
 function leaderless(error: HoldfastError, waitMs: number): HoldfastError {
   const waited = `for ${waitMs / 1000} s`;
   const advice =
-    "more than half of its members must run and reach each other; 'holdfast status' shows which do, and if the others are gone for good, 'holdfast cluster recover' goes on without them";
+    "more than half of its members must run and reach each other; 'holdfast status' shows which do, and says what to do";
   if (error.code === 'UNREACHABLE' || error.code === 'DEADLINE') {
     const text = `no leader of the system shard has answered ${waited} (${error.message}): ${advice}`;
     return new HoldfastError(error.code, text, { cause: error, detail: error.detail });

@@ -11,7 +11,7 @@ function watching(isLeader: boolean, badCopies = (): number => 0) {
   const peer = { number: 1 as PeerNumber, state: 'up' as PeerState };
   const findAbsent = vi.fn<FindAbsentData>(async () => absent);
   const watch = new AbsentDataWatch({
-    map: { current: { peers: [peer] } },
+    map: { current: { peers: [peer] }, onChange() {} },
     registry: { isLeader },
     badCopies,
     config: { repairIntervalMs: 1 },
@@ -64,14 +64,14 @@ it('searches once a day while all peers run', async () => {
   await lookWhile('up');
   expect(await lookWhile('up')).toEqual([]);
   vi.advanceTimersByTime(25 * 3_600_000);
-  expect(await lookWhile('down')).toEqual([]);
   expect(await lookWhile('up')).toEqual(absent);
 });
 
-it('searches while a peer is out until all is there, and forgets that when the peer is back', async () => {
+it('searches while a peer is away until all is there, and forgets that when the peer is back', async () => {
   const { peer, findAbsent, watch, lookWhile } = watching(true);
-  expect(await lookWhile('down')).toEqual([]);
-  expect(await lookWhile('out')).toEqual(absent);
+  expect(watch.isChecked).toBe(false);
+  expect(await lookWhile('down')).toEqual(absent);
+  expect(watch.isChecked).toBe(true);
   findAbsent.mockResolvedValueOnce([]);
   expect(await lookWhile('out')).toEqual([]);
   await lookWhile('out');

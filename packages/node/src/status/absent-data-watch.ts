@@ -1,5 +1,5 @@
 /** Knows for the status whether data is absent: a search takes too long to make it when asked. */
-import { hasWitness, type PeerRecord } from '@holdfast/protocol';
+import type { PeerRecord } from '@holdfast/protocol';
 import type { AbsentData, FindAbsentData } from '@holdfast/repair';
 import { Rounds } from '@holdfast/waiting';
 import type { Log } from '../process/log.ts';
@@ -8,8 +8,9 @@ import type { Log } from '../process/log.ts';
 export interface AbsentDataWatchParts {
   readonly map: {
     readonly current:
-      | { readonly peers: readonly Pick<PeerRecord, 'number' | 'state' | 'isWitness'>[] }
+      | { readonly peers: readonly Pick<PeerRecord, 'number' | 'state'>[] }
       | undefined;
+    onChange(listener: () => void): unknown;
   };
   readonly registry: { readonly isLeader: boolean };
   readonly config: { readonly repairIntervalMs: number };
@@ -26,9 +27,8 @@ const REST_FACTOR = 4;
 const ROUTINE_MS = 24 * 3_600_000;
 
 /**
- * The leader of the system shard searches while a peer is out, and once a day. Any peer does when copies of its own went
- * bad, and after its start: its disk may have lost files meanwhile. A peer that is merely down causes no search, except in a cluster
- * with a witness, where it may have written alone.
+ * The leader of the system shard searches when a peer has gone, and once a day. Any peer does when copies of its own went
+ * bad, and after its start: its disk may have lost files meanwhile.
  */
 export class AbsentDataWatch {
   readonly #parts: AbsentDataWatchParts;
@@ -46,12 +46,25 @@ export class AbsentDataWatch {
   }
 
   start(): void {
+    let running = this.#running();
+    this.#parts.map.onChange(() => {
+      if (running === this.#running()) return;
+      running = this.#running();
+      // Also a peer that was back only for a moment may have the only copy of something new.
+      this.#found = undefined;
+      this.#rounds.wake();
+    });
     this.#rounds.start();
   }
 
   /** What the last search found, while the same peers run. Otherwise what is known to be lost. */
   status(): readonly AbsentData[] {
     return this.#found?.running === this.#running() ? this.#found.absent : this.#lost;
+  }
+
+  /** Whether a search has ended with the peers that run now. */
+  get isChecked(): boolean {
+    return this.#found?.running === this.#running();
   }
 
   /** Searches, if there is a reason to. Throws as FindAbsentData. */
@@ -74,10 +87,7 @@ export class AbsentDataWatch {
     const peers = map.current?.peers ?? [];
     if (this.status().length > 0) return true;
     // Once is enough if all was there without these peers: they get nothing new.
-    if (!peers.every(isRunning)) {
-      const mayMiss = hasWitness(peers) || peers.some(({ state }) => state === 'out');
-      return registry.isLeader && !this.#found && mayMiss;
-    }
+    if (!peers.every(isRunning)) return registry.isLeader && !this.#found;
     if (this.#wholeAtMs === undefined) return true;
     return registry.isLeader && performance.now() - this.#wholeAtMs > ROUTINE_MS;
   }

@@ -1,6 +1,6 @@
 /** Finds peers whose port for chunks and metadata is closed, or gets no large packets. Heartbeats notice neither. */
 
-import type { PeerRecord } from '@holdfast/protocol';
+import type { PeerNumber, PeerRecord } from '@holdfast/protocol';
 import { dropsLargePackets, probePort } from '@holdfast/wire';
 import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
@@ -10,6 +10,8 @@ const ANSWER_TICKS = 15;
 const TICK_MS = 100;
 /** Ticks after which large packets are late, and small ones are tried. */
 const LATE_TICKS = 5;
+/** Ticks for a peer that may be dead. Each status waits so long while one is. */
+const LISTENING_TICKS = 5;
 const DROPS = 'drops large packets';
 
 /** A peer that runs, and why this host gets no connection to it. */
@@ -25,6 +27,15 @@ export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<Clo
     return why === undefined ? [] : [{ peer, why }];
   });
   return (await Promise.all(found)).flat();
+}
+
+/** Those of the peers whose first port takes a connection. Takes 0.5 s at most. */
+export async function findListening(peers: readonly PeerRecord[]): Promise<Set<PeerNumber>> {
+  const found = peers.map(async ({ number, grpcAddress }) => {
+    const why = await briefly(({ signal }) => probePort(grpcAddress, signal), LISTENING_TICKS);
+    return why === undefined ? [number] : [];
+  });
+  return new Set((await Promise.all(found)).flat());
 }
 
 /** Like {@link probePort}, within 1.5 s. */
@@ -43,13 +54,14 @@ export async function tryWirePort(address: string): Promise<string | undefined> 
 
 function briefly<T>(
   attempt: (times: { late: Promise<void>; signal: AbortSignal }) => Promise<T>,
+  ticksMax = ANSWER_TICKS,
 ): Promise<T> {
   const over = new AbortController();
   const late = Promise.withResolvers<void>();
   let ticks = 0;
   const timer = setInterval(() => {
     if (++ticks >= LATE_TICKS) late.resolve();
-    if (ticks >= ANSWER_TICKS) over.abort();
+    if (ticks >= ticksMax) over.abort();
   }, TICK_MS);
   return attempt({ late: late.promise, signal: over.signal }).finally(() => {
     clearInterval(timer);

@@ -5,7 +5,7 @@ it('gives the leader metrics of the health, of quotas and of free space', async 
   const cluster = await TestCluster.begin();
   onTestFinished(() => cluster.close());
   await cluster.peer('n1').core.volumes.create('limited', { quotaBytes: 5000 });
-  await cluster.peer('n1').core.volumes.create('free', {});
+  await cluster.peer('n1').core.volumes.create('free', { class: 'hdd' });
   // A new leader looks at once.
   await cluster.stop('n1');
   const { core } = await cluster.start('n1', { capacity: '1G' });
@@ -20,6 +20,9 @@ it('gives the leader metrics of the health, of quotas and of free space', async 
   );
   expect(lines).toContain('holdfast_health{state="ok"} 0');
   expect(lines).toContain('holdfast_health_reasons{code="peers.few",severity="warning"} 1');
+  expect(lines.filter((line) => line.startsWith('holdfast_volume_reasons'))).toEqual([
+    'holdfast_volume_reasons{volume="free",code="class.missing",severity="warning"} 1',
+  ]);
   expect(lines).toContain(`holdfast_space_total_bytes ${2 ** 30}`);
   expect(lines.filter((line) => line.startsWith('holdfast_volume_quota'))).toEqual([
     'holdfast_volume_quota_bytes{volume="limited"} 5000',

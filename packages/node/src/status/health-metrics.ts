@@ -6,6 +6,7 @@ import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
 import type { UsedVolume } from '../space/space-survey.ts';
 import type { ClusterStatus } from './status.ts';
+import { volumesOf } from './volume-reasons.ts';
 
 /** Milliseconds between two looks on the leader, and until another peer checks again whether it leads. */
 const LOOK_MS = 15_000;
@@ -40,6 +41,17 @@ export class HealthMetrics {
     });
     this.#gauge('health_reasons', 'Reasons in the status', ['code', 'severity'], (gauge, seen) => {
       for (const { code, severity } of seen.reasons) gauge.inc({ code, severity });
+    });
+    const labels = ['volume', 'code', 'severity'];
+    this.#gauge('volume_reasons', 'Reasons that concern a volume', labels, (gauge, seen) => {
+      const all = seen.reasons.flatMap((reason) =>
+        volumesOf(reason).map((volume) => ({
+          volume,
+          code: reason.code,
+          severity: reason.severity,
+        })),
+      );
+      for (const one of all.slice(0, VOLUMES_MAX)) gauge.inc(one);
     });
     this.#perVolume('used_bytes', 'Bytes of the files of a volume', (one) => one.usedBytes);
     this.#perVolume('used_inodes', 'Inodes of a volume', (one) => one.usedInodes);

@@ -1,4 +1,5 @@
 /** What the status says of the processes that run beside a peer: its host's mount and volume driver. */
+import { concerning, type KnownVolume } from './concerned-volumes.ts';
 import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
@@ -15,25 +16,47 @@ export interface HostPart {
   readonly state: (typeof PART_STATES)[number];
   /** While it is restarting or down: what is wrong, and its last error. One line. */
   readonly error?: string;
+  /** Only of a mount that `holdfast mount` has made by itself, which is reported while it is down. */
+  readonly path?: string;
 }
 
-/** One reason for each part of a host that is not up. */
-export function failingParts(host: {
+interface Host {
   readonly name: string;
   readonly parts?: readonly HostPart[];
-}): StatusReason[] {
-  return (host.parts ?? [])
-    .filter(({ state }) => state !== 'up')
-    .map((part) => ({
-      code: `part.${part.state}`,
-      message: `the ${part.name} of host '${host.name}' is ${part.state}${part.error ? `: ${part.error}` : ''}`,
-      subject: hostNamed(host.name),
-      ...(part.state !== 'starting' && { command: 'holdfast doctor' }),
-      fix: remedy(part, host.name),
-    }));
 }
 
-function remedy({ name, state }: HostPart, host: string): string {
+/** Without the supervisor the other parts go on. */
+function isFatal({ name, state }: HostPart): boolean {
+  return state === 'down' && name !== 'supervisor';
+}
+
+/** One reason for each part of a host without which programs fail or wait, with the volumes that are attached there. */
+export function downParts(host: Host, volumes: readonly KnownVolume[]): StatusReason[] {
+  const down = (host.parts ?? []).filter(isFatal);
+  const used = volumes.filter(({ attachedTo }) => attachedTo.includes(host.name));
+  return down.map((part) => concerning(reasonOf(part, host.name), used));
+}
+
+/** One reason for each other part of a host that is not up. */
+export function shakyParts(host: Host): StatusReason[] {
+  return (host.parts ?? [])
+    .filter((part) => part.state !== 'up' && !isFatal(part))
+    .map((part) => reasonOf(part, host.name));
+}
+
+function reasonOf(part: HostPart, host: string): StatusReason {
+  return {
+    code: `part.${part.state}`,
+    message: `the ${part.name} of host '${host}' is ${part.state}${part.error ? `: ${part.error}` : ''}`,
+    subject: hostNamed(host),
+    ...(part.state !== 'starting' && { command: 'holdfast doctor' }),
+    fix: remedy(part, host),
+  };
+}
+
+function remedy({ name, state, path }: HostPart, host: string): string {
+  if (path !== undefined)
+    return `run 'holdfast doctor --mount-path ${path}' on ${host}; 'holdfast mount ${path}' replaces a dead mount, and the programs that used it then need a restart`;
   if (state === 'starting') return 'nothing: it takes a few seconds';
   if (name === 'supervisor')
     return `stop the containers on ${host}, end the processes of Holdfast there, and start 'holdfast run' again`;

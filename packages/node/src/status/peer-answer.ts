@@ -2,6 +2,7 @@
 import type { StoreSpace } from '@holdfast/chunk-store';
 import type { ShardHost } from '@holdfast/consensus';
 import type { Encryption } from '@holdfast/encryption';
+import type { HiddenOnHost } from '@holdfast/history/reports/report';
 import {
   type CopyGoal,
   type CopyProgress,
@@ -16,6 +17,7 @@ import {
 import { copyGoals } from '@holdfast/registry';
 import type { AbsentData, RepairStatus } from '@holdfast/repair';
 import { type Peers, RPC } from '@holdfast/rpc';
+import { withDeadline } from '@holdfast/waiting';
 import type { WireServer } from '@holdfast/wire';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
@@ -30,6 +32,7 @@ import type { MetadataCondition, StateGuard } from '../shards/integrity/state-gu
 import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
 import { buildsHere } from './builds.ts';
+import type { KnownVolume } from './concerned-volumes.ts';
 import type { HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { HaltedReplica, ReplicaLevel } from './levels.ts';
@@ -45,7 +48,7 @@ export interface StatusParts {
   readonly identity: Pick<Identity, 'clusterName'>;
   readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'behind' | 'halted'>;
   readonly map: Pick<MapCache, 'current'>;
-  readonly registry: Pick<Registry, 'isLeader' | 'applied'>;
+  readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'view'>;
   readonly systemShard: () => SystemShard | undefined;
   readonly leaderDiskSpace: () => Promise<LeaderDiskSpace>;
   readonly stateGuard: Pick<StateGuard, 'condition'>;
@@ -143,6 +146,24 @@ export function volumeCountHere(parts: StatusParts): number | undefined {
   return isReplaced(parts, SYSTEM_SHARD) ? undefined : parts.systemShard()?.state.volumeCount;
 }
 
+/**
+ * The volumes that are ready: by this peer's replica of the registry, which needs no quorum, or else by the leader's. None if that
+ * does not say in time, for which the status has a reason of its own.
+ */
+export async function knownVolumes(parts: StatusParts): Promise<KnownVolume[]> {
+  const { registry } = parts;
+  const records =
+    volumeCountHere(parts) === undefined
+      ? await withDeadline('the list of volumes', ASK_MS_MAX, () =>
+          registry.view({ view: 'volumes' }),
+        ).then(
+          ({ volumes }) => volumes,
+          () => [],
+        )
+      : Array.from(registry.applied().volumes, ({ record }) => record);
+  return records.filter(({ state }) => state === 'ready');
+}
+
 /** A member of a shard that has much to catch up on. */
 export interface LateMember {
   readonly shard: ShardId;
@@ -187,6 +208,10 @@ export interface PeerAnswer {
   readonly lostVolumes?: readonly StatusReason[];
   /** What this peer's last search found. */
   readonly absentData?: readonly AbsentData[];
+  /** Whether the same peers have run since that search began. */
+  readonly isDataChecked?: boolean;
+  /** What volume drivers have reported to this peer. */
+  readonly hiddenVolumes?: readonly HiddenOnHost[];
   /** Of the shards that this peer leads. */
   readonly leftVolumes?: readonly LeftVolume[];
   /** Likewise. */
@@ -211,6 +236,8 @@ export interface ConditionSource {
   readonly repositories: () => readonly RepositoryStatus[];
   readonly trash: () => TrashStatus | undefined;
   readonly absentData: () => readonly AbsentData[];
+  readonly isDataChecked: () => boolean;
+  readonly hiddenVolumes: () => readonly HiddenOnHost[];
   readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
 }
@@ -259,6 +286,8 @@ export async function answerHere(
     ...levelsHere(parts, here),
     blockedVolumes: parts.blockedVolumes().slice(0, TOLD_MAX),
     absentData: source.absentData().slice(0, TOLD_MAX),
+    isDataChecked: source.isDataChecked(),
+    hiddenVolumes: source.hiddenVolumes().slice(0, TOLD_MAX),
     leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes }),
     ...(space === undefined

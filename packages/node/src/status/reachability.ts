@@ -4,6 +4,7 @@ import { type PeerNumber, type PeerRecord, SYSTEM_SHARD } from '@holdfast/protoc
 import type { PeerCall } from '@holdfast/repair';
 import { withDeadline } from '@holdfast/waiting';
 import type { ShardStatus } from './peer-answer.ts';
+import { slowPeer } from './slow-peers.ts';
 import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
@@ -54,7 +55,7 @@ export function whoMisses({
 /** Who is known not to reach whom. */
 export interface Silences {
   readonly self: PeerNumber;
-  readonly peers: readonly PeerRecord[];
+  readonly peers: readonly (PeerRecord & { readonly isSlow?: true })[];
   readonly shards: readonly ShardStatus[];
   /** Peers that did not tell how they are. */
   readonly silent?: readonly PeerNumber[];
@@ -62,7 +63,7 @@ export interface Silences {
   readonly missedBy?: string | undefined;
 }
 
-function unreached({ self, peers, silent, missedBy }: Silences): PeerRecord[] {
+function unreached({ self, peers, silent, missedBy }: Silences): Silences['peers'] {
   return peers.filter(
     ({ number, state }) =>
       state === 'up' && (number === self ? missedBy !== undefined : silent?.includes(number)),
@@ -81,7 +82,9 @@ export function lacksQuorum({ shards, silent = [] }: Pick<Silences, 'shards' | '
 export function unanswering(input: Silences): StatusReason[] {
   const { self, peers, missedBy } = input;
   const here = peers.find(({ number }) => number === self)?.name ?? 'this host';
-  return unreached(input).map(({ number, name, grpcAddress }) => {
+  return unreached(input).map((peer) => {
+    if (peer.isSlow) return slowPeer(peer);
+    const { number, name, grpcAddress } = peer;
     const silence = `${number === self ? missedBy : here} gets no answer from it at ${grpcAddress}`;
     const readdress = `if that address is wrong, start Holdfast on ${name} once with HOLDFAST_ADDRESS set to the right one`;
     if (number !== self && lacksQuorum(input))
@@ -95,7 +98,7 @@ export function unanswering(input: Silences): StatusReason[] {
       code: 'peer.silent',
       message: `peer ${number} '${name}' is listed as up, but ${silence}`,
       subject: hostNamed(name),
-      fix: `${readdress}; else ask again before you stop another peer: it may be starting, very busy, or behind a firewall`,
+      fix: `${readdress}; else ask again before you stop another peer: it may be starting, or behind a firewall`,
     };
   });
 }
@@ -103,6 +106,6 @@ export function unanswering(input: Silences): StatusReason[] {
 /** What to do about peers that are down, while the one that waits for their heartbeats cannot be reached. */
 export function leaderFirst(input: Silences): string | undefined {
   const leader = input.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.leader;
-  const name = unreached(input).find(({ number }) => number === leader)?.name;
+  const name = unreached(input).find(({ number, isSlow }) => number === leader && !isSlow)?.name;
   return name && `see to ${name} first: it leads, and lists all peers as down that cannot reach it`;
 }

@@ -1,5 +1,6 @@
 import {
   type ClusterMap,
+  DEFAULT_POLICY,
   type Epoch,
   HoldfastError,
   type PeerNumber,
@@ -58,7 +59,11 @@ function lookAt({
   missedBy,
   absentData = [],
   shards = [],
-}: {
+  ...more
+}: Pick<
+  Parameters<typeof describeCluster>[0],
+  'knownVolumes' | 'hiddenVolumes' | 'isDataUnchecked'
+> & {
   readonly shards?: ClusterStatus['shards'];
   readonly absentData?: readonly AbsentData[];
   readonly silent?: readonly PeerNumber[];
@@ -81,6 +86,7 @@ function lookAt({
     revoked: [],
   };
   return describeCluster({
+    ...more,
     behind,
     silent,
     missedBy,
@@ -337,4 +343,58 @@ it('names at each shard the members that are behind with it', () => {
   }));
   const status = lookAt({ shards, behind: [{ shard: 1, peer: 3 } as LateMember] });
   expect(status.shards.map(({ behind }) => behind)).toEqual([undefined, [3]]);
+});
+
+describe('an error names the volumes', () => {
+  const shard = 1 as ShardId;
+  const knownVolumes = [
+    { name: 'single', shard, attachedTo: [], policy: { ...DEFAULT_POLICY, minReplicas: 1 } },
+    { name: 'usual', shard: 2 as ShardId, attachedTo: ['n3'], policy: DEFAULT_POLICY },
+  ];
+
+  it('whose only copy may be down, until a search has found all their data', () => {
+    const input = { knownVolumes, peers: [peer(1), peer(2), peer(3, { state: 'down' })] };
+    expect(lookAt({ ...input, isDataUnchecked: true }).reasons[0]).toMatchObject({
+      code: 'data.absent',
+      severity: 'error',
+      volumes: ['single'],
+    });
+    expect(lookAt(input).health).toBe('warning');
+  });
+
+  it('that are attached where the mount is down', () => {
+    const peers = [peer(1), peer(2), peer(3, { parts: [{ name: 'mount', state: 'down' }] })];
+    expect(lookAt({ knownVolumes, peers }).reasons).toMatchObject([
+      { code: 'part.down', severity: 'error', volumes: ['usual'] },
+    ]);
+  });
+
+  it('that a local volume hides, once for each host', () => {
+    const hidden = { volume: 'usual', host: 'n2', container: 'db' };
+    const hiddenVolumes = [hidden, hidden, { ...hidden, volume: 'removed' }];
+    expect(lookAt({ knownVolumes, hiddenVolumes }).reasons).toMatchObject([
+      {
+        severity: 'error',
+        message: expect.stringMatching(/'usual' on host 'n2': container 'db' has other files/),
+        fix: expect.stringContaining("'docker volume rm usual'"),
+      },
+    ]);
+  });
+
+  it.each([
+    [{ isSlow: true }, false],
+    [{ isSlow: true, state: 'down' }, false],
+    [{ epoch: 1 }, false],
+    [{}, true],
+  ] as const)(
+    'of a shard without a leader; beside a peer %j it advises recovery: %s',
+    (more, does) => {
+      const members = [1, 2, 3] as PeerNumber[];
+      const shards = [{ shard, leader: 0 as const, term: 1, commit: 1, applied: 1, members }];
+      const peers = [peer(1, { epoch: 1 }), peer(2, more), peer(3)];
+      const { reasons } = lookAt({ knownVolumes, shards, peers });
+      expect(reasons[0]).toMatchObject({ code: 'shard.leaderless', volumes: ['single'] });
+      expect(reasons.some(({ fix }) => /recover|replace/.test(fix))).toBe(does);
+    },
+  );
 });

@@ -1,11 +1,11 @@
 /** Puts together `holdfast status`: what there is, what is wrong, and what to do about it. */
 
+import type { HiddenOnHost } from '@holdfast/history/reports/report';
 import {
   type ClusterMap,
   HoldfastError,
   holdingsOf,
   holdingsText,
-  isDiskOut,
   isEmpty,
   isLeftVoting,
   levelOf,
@@ -15,15 +15,22 @@ import {
   type RunningBuild,
 } from '@holdfast/protocol';
 import { volumeShardsFor, votersFor } from '@holdfast/registry';
-import { type AbsentData, absentText } from '@holdfast/repair';
+import type { AbsentData } from '@holdfast/repair';
 import { WRITE_BACK_FREE_BYTES } from '@holdfast/state-store';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
+import { maybeUnreadable, unreadable } from './absent-data-reasons.ts';
 import { distinctBuilds, mixedBuilds } from './builds.ts';
-import { type ClosedPort, closedPortReason, findClosedPorts } from './closed-ports.ts';
+import {
+  type ClosedPort,
+  closedPortReason,
+  findClosedPorts,
+  findListening,
+} from './closed-ports.ts';
+import { type KnownVolume, withShardVolumes } from './concerned-volumes.ts';
 import { type CopyChange, copyChanges, thinner } from './copy-changes.ts';
 import {
   failedDisks,
@@ -33,7 +40,8 @@ import {
   troubledDisks,
 } from './disk-reasons.ts';
 import { fewCopies } from './few-copies.ts';
-import { failingParts, type HostPart } from './host-parts.ts';
+import { hiddenByDocker } from './hidden-volumes.ts';
+import { downParts, type HostPart, shakyParts } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import {
   type HaltedReplica,
@@ -48,6 +56,7 @@ import {
 import {
   askAll,
   type ConditionSource,
+  knownVolumes,
   type LateMember,
   type PeerAnswer,
   type PeerCondition,
@@ -59,7 +68,9 @@ import { leaderFirst, type Silences, unanswering } from './reachability.ts';
 import { unfinishedRecovery } from './recovery-reasons.ts';
 import type { RestoreStatus } from './restore-status.ts';
 import { isNeededBy, mayHaveOnlyLog, mergeShards, withLateMembers } from './shard-members.ts';
+import { leaderless, slowPeer } from './slow-peers.ts';
 import { hostNamed, shardNumbered } from './subject.ts';
+import { impossibleCopies, missingClasses, withoutSpace } from './unmet-policies.ts';
 import {
   blocked,
   crowdedOut,
@@ -81,9 +92,11 @@ export type { StatusReason } from './volume-reasons.ts';
 export interface PeerStatus extends PeerRecord, Partial<PeerCondition> {
   /** Milliseconds since its last heartbeat to the leader of the system shard. */
   readonly silentMs?: number;
+  /** It does not answer in time, or counts as down, but its process is there. */
+  readonly isSlow?: true;
   /** While it is emptied, and after that: what it still has that others are to get. */
   readonly left?: PeerHoldings;
-  /** The mount and the volume driver of its host, as far as `holdfast run` is to run them there. */
+  /** The mount and the volume driver of its host, as far as `holdfast run` is to run them there; and other mounts that fail. */
   readonly parts?: readonly HostPart[];
 }
 
@@ -140,6 +153,10 @@ interface StatusInput extends Silences {
   readonly leftVolumes?: readonly LeftVolume[];
   readonly blockedVolumes?: readonly BlockedVolume[];
   readonly absentData?: readonly AbsentData[];
+  /** Whether no search for absent data has ended since peers have come or gone. */
+  readonly isDataUnchecked?: boolean;
+  readonly knownVolumes?: readonly KnownVolume[];
+  readonly hiddenVolumes?: readonly HiddenOnHost[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
   readonly lostVolumes?: readonly StatusReason[];
@@ -151,43 +168,48 @@ interface StatusInput extends Silences {
   readonly refusal?: HoldfastError | undefined;
 }
 
-/** Makes the answer. `nowMs`: since the epoch. */
-export function describeCluster(input: StatusInput, nowMs = Date.now()): ClusterStatus {
-  const { map, peers, shards, trash, halted = [] } = input;
-  const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
-  const missed = unreadable(input.absentData ?? [], peers);
-  const stuck = blocked(input.blockedVolumes ?? []);
+/** What is wrong, by its severity. */
+function reasonsOf(
+  input: StatusInput,
+  moving: number,
+  leftVolumes: readonly LeftVolume[],
+): Record<'errors' | 'warnings', StatusReason[]> {
+  const { map, peers, shards, halted = [], knownVolumes: volumes = [] } = input;
+  const found = unreadable(input.absentData ?? [], peers);
+  const missed = input.isDataUnchecked ? [...found, ...maybeUnreadable(volumes, peers)] : found;
   const lost = lostMetadata(peers, shards);
-  // The last leader of a shard and the new one may tell of the same.
-  const leftVolumes = [...new Map(input.leftVolumes?.map((one) => [one.volume, one])).values()];
+  const stopped = shards.filter(({ leader }) => leader === 0).map((one) => leaderless(one, peers));
+  const copies = impossibleCopies(volumes, peers);
   const closed = input.closedPorts ?? [];
   // Mounts can do without the chunks of one peer, but not without a leader.
   const leads = ({ peer }: ClosedPort) => shards.some(({ leader }) => leader === peer.number);
-  const errors =
-    input.refusal === undefined
-      ? [
-          ...lost,
-          ...leaderless(shards),
-          ...(input.lostVolumes ?? []),
-          ...missed,
-          ...stuck,
-          ...closed.filter(leads).map(closedPortReason),
-        ]
-      : [refused(input.refusal)];
+  const errors = [
+    ...[...lost, ...stopped].map((reason) => withShardVolumes(reason, volumes)),
+    ...(input.lostVolumes ?? []),
+    ...missed,
+    ...blocked(input.blockedVolumes ?? []).map((reason) => withShardVolumes(reason, volumes)),
+    ...closed.filter(leads).map(closedPortReason),
+    ...peers.flatMap((peer) => downParts(peer, volumes)),
+    ...hiddenByDocker(input.hiddenVolumes ?? [], volumes),
+    ...(input.tooFewPeers ?? []),
+    ...withoutSpace(volumes, peers),
+    ...copies.errors,
+  ];
   const warnings = [
     ...haltedPeers(peers, halted),
     ...refusedBuilds(input.builds ?? [], levelOf(map)),
     ...unanswering(input),
     ...closed.filter((port) => !leads(port)).map(closedPortReason),
     ...absent(input, missed.length > 0),
-    ...peers.flatMap(failingParts),
-    ...(input.tooFewPeers ?? []),
+    ...peers.flatMap(shakyParts),
     ...unfinishedRecovery(map),
     ...growing(map, shards),
     ...addingShards(map),
     ...thinLogs(peers, shards),
     ...movingReasons(moving),
     ...fewCopies(map),
+    ...copies.warnings,
+    ...missingClasses(volumes, peers),
     ...failedDisks(peers),
     ...failingBucket(peers),
     ...peers.flatMap(troubledDisks),
@@ -199,14 +221,27 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     ...incomplete(input.restores),
     ...leftIncomplete(leftVolumes),
     ...shortened('copies.changing', thinner(input.copyChanges)),
-    ...crowdedOut(trash),
+    ...crowdedOut(input.trash),
   ];
+  return { errors, warnings };
+}
+
+/** Makes the answer. `nowMs`: since the epoch. */
+export function describeCluster(input: StatusInput, nowMs = Date.now()): ClusterStatus {
+  const { map, peers, shards, trash, halted = [] } = input;
+  const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
+  // The last leader of a shard and the new one may tell of the same.
+  const leftVolumes = [...new Map(input.leftVolumes?.map((one) => [one.volume, one])).values()];
+  // All else that a refused peer knows is of the past.
+  const { errors, warnings } =
+    input.refusal === undefined
+      ? reasonsOf(input, moving, leftVolumes)
+      : { errors: [refused(input.refusal)], warnings: [] };
   return {
     clusterId: map.clusterId,
     clusterName: input.clusterName,
     health: errors.length > 0 ? 'error' : warnings.length > 0 ? 'warning' : 'ok',
-    // All else that a refused peer knows is of the past.
-    reasons: [...rated('error', errors), ...rated('warning', input.refusal ? [] : warnings)],
+    reasons: [...rated('error', errors), ...rated('warning', warnings)],
     work: runningWork(input, moving, nowMs),
     ...upgradeOf(input),
     epoch: map.epoch,
@@ -255,64 +290,27 @@ function refused(refusal: HoldfastError): StatusReason {
   };
 }
 
-function leaderless(shards: readonly ShardStatus[]): StatusReason[] {
-  return shards
-    .filter((shard) => shard.leader === 0)
-    .map(({ shard, members }) => ({
-      code: 'shard.leaderless',
-      message: `shard ${shard} has no leader among its members ${members.join(', ')}`.trimEnd(),
-      subject: shardNumbered(shard),
-      fix: "start the members that do not run; if most of them are gone for good, run 'holdfast cluster recover'",
-    }));
-}
-
-function unreadable(data: readonly AbsentData[], peers: readonly PeerStatus[]): StatusReason[] {
-  const away = peers.filter(
-    ({ state, isWitness }) => (state === 'down' || state === 'out') && isWitness !== true,
-  );
-  if (data.length === 0) return [];
-  const out = peers.flatMap(({ name, disks = [] }) =>
-    disks
-      .slice(1)
-      .filter(isDiskOut)
-      .map(({ path }) => `${path} on ${name}`),
-  );
-  if (away.length === 0 && out.length > 0) {
-    const message = `no disk in use has ${absentText(data)}: reads of that may fail`;
-    const fix = `bring back ${out.join(', ')}, which may have the only copy`;
-    return [{ code: 'data.absent', message, fix }];
-  }
-  if (away.length === 0) {
-    const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
-    const fix = "'holdfast fsck' names the files, and the snapshots and backups that have them";
-    return [{ code: 'data.lost', message, fix }];
-  }
-  return [
-    {
-      code: 'data.absent',
-      message: `no running peer has ${absentText(data)}: reads of that fail`,
-      fix: `start ${away.map(({ name }) => name).join(', ')}, which may have the only copy; removing or replacing a peer does not bring it back`,
-    },
-  ];
-}
-
 function absent(input: StatusInput, isDataAbsent: boolean): StatusReason[] {
   const { peers, shards } = input;
+  const first = leaderFirst(input);
+  const reasonOf = (peer: PeerStatus): StatusReason => ({
+    code: `peer.${peer.state}`,
+    message: `peer ${peer.number} '${peer.name}' is ${peer.state}${leftText(peer)}`,
+    subject: hostNamed(peer.name),
+    ...(peer.state === 'draining' &&
+    peer.left !== undefined &&
+    isLeftVoting(peer.left, peers, shards)
+      ? {
+          fix: `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`,
+          command: `holdfast node activate ${peer.name}`,
+        }
+      : wayOut(peer, isDataAbsent, first)),
+  });
   return peers
     .filter((peer) => peer.state !== 'up')
-    .map((peer) => ({
-      code: `peer.${peer.state}`,
-      message: `peer ${peer.number} '${peer.name}' is ${peer.state}${leftText(peer)}`,
-      subject: hostNamed(peer.name),
-      ...(peer.state === 'draining' &&
-      peer.left !== undefined &&
-      isLeftVoting(peer.left, peers, shards)
-        ? {
-            fix: `add a peer, which takes its shards, or give it data again with 'holdfast node activate ${peer.name}'`,
-            command: `holdfast node activate ${peer.name}`,
-          }
-        : wayOut(peer, isDataAbsent, leaderFirst(input))),
-    }));
+    .map((peer) =>
+      peer.isSlow && peer.state === 'down' && first === undefined ? slowPeer(peer) : reasonOf(peer),
+    );
 }
 
 function leftText({ left }: PeerStatus): string {
@@ -469,13 +467,21 @@ export async function clusterStatus(
   if (map === undefined) {
     throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');
   }
-  const answers = await askAll(parts, source);
+  const [answers, listening, volumes] = await Promise.all([
+    askAll(parts, source),
+    findListening(map.peers.filter(({ number }) => number !== parts.self)),
+    knownVolumes(parts),
+  ]);
   const told = [...answers.values()];
   const shards = mergeShards(
     map.shards.filter(({ isOpening }) => isOpening !== true),
     told.flatMap((answer) => answer.shards),
   );
-  const peers = peerStatuses(map, answers, shards);
+  const isSlow = ({ number, state }: PeerRecord): boolean =>
+    answers.has(number) ? state === 'down' : listening.has(number);
+  const peers = peerStatuses(map, answers, shards).map(
+    (peer): PeerStatus => (isSlow(peer) ? { ...peer, isSlow: true } : peer),
+  );
   const goals = told.find((answer) => answer.copyGoals !== undefined)?.copyGoals ?? [];
   const others = map.peers.filter(({ number }) => number !== parts.self && answers.has(number));
   return describeCluster({
@@ -494,6 +500,9 @@ export async function clusterStatus(
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],
+    isDataUnchecked: !told.some((answer) => answer.isDataChecked),
+    knownVolumes: volumes,
+    hiddenVolumes: told.flatMap((answer) => answer.hiddenVolumes ?? []),
     tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
     lostVolumes: told.find((answer) => answer.lostVolumes)?.lostVolumes ?? [],
     behind: told.flatMap((answer) => answer.behind ?? []),
@@ -583,7 +592,11 @@ export function notReady(
   for (const status of shardStatuses(parts)) {
     const { shard, leader } = status;
     if (parts.map.current?.shards.some((one) => one.shard === shard && one.isOpening)) continue;
-    if (leader === 0) reasons.push(...leaderless([status]));
+    if (leader === 0)
+      reasons.push({
+        ...leaderless(status, []),
+        fix: "'holdfast status' says why, and what to do",
+      });
     else if (parts.host.behind(shard).includes(parts.self)) {
       reasons.push({
         code: 'shard.behind',

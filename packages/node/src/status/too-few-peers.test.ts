@@ -13,7 +13,7 @@ const told = (...states: PeerState[]): string[] =>
   ).map(({ message }) => message);
 
 it('names the volumes that need a peer which has failed', () => {
-  expect(told('up', 'up', 'out')).toEqual([expect.stringContaining("1 volume ('needs-3')")]);
+  expect(told('up', 'up', 'out')).toEqual([expect.stringContaining("in volume 'needs-3':")]);
   expect(told('up', 'up', 'up', 'down')).toEqual([]);
   expect(told('up')).toEqual([]);
 });

@@ -18,6 +18,8 @@ export interface StatusReason {
   readonly fix: string;
   /** Absent: the whole cluster. */
   readonly subject?: Subject;
+  /** All volumes that it concerns, other than its subject. The message may name only the first. */
+  readonly volumes?: readonly string[];
   /** The next step as a command. It is never one that deletes data: `fix` names those, with their conditions. */
   readonly command?: string;
 }
@@ -26,6 +28,11 @@ export interface StatusReason {
 export interface RatedReason extends StatusReason {
   readonly severity: 'error' | 'warning' | 'info';
   readonly subject: Subject;
+}
+
+/** The names of the volumes that a reason is about, or concerns. */
+export function volumesOf({ subject, volumes = [] }: StatusReason): readonly string[] {
+  return subject?.kind === 'volume' && subject.name ? [subject.name, ...volumes] : volumes;
 }
 
 /** Gives reasons their severity. */
@@ -193,5 +200,6 @@ export function shortened(code: string, reasons: readonly StatusReason[]): reado
   if (reasons.length <= VOLUMES_SHOWN) return reasons;
   const message = `and ${reasons.length - VOLUMES_SHOWN} more volumes`;
   const fix = "see 'holdfast --json status'";
-  return [...reasons.slice(0, VOLUMES_SHOWN), { code, message, fix }];
+  const volumes = reasons.slice(VOLUMES_SHOWN).flatMap(volumesOf);
+  return [...reasons.slice(0, VOLUMES_SHOWN), { code, message, fix, volumes }];
 }

@@ -47,7 +47,8 @@ const METRICS_ROUTE = {
 export function addProbes(server: AnyServer, operations: ProbeOperations): void {
   const { notReady, hostParts, metrics } = operations;
   server.get('/healthz', { schema: ALIVE_ROUTE }, () => {
-    const parts = hostParts?.() ?? [];
+    // Containers and upgrades are judged by this, and neither has made the mounts that have a path.
+    const parts = hostParts?.().filter(({ path }) => path === undefined) ?? [];
     return { alive: true, ...(parts.length > 0 && { parts }) };
   });
   server.get('/readyz', { schema: READY_ROUTE }, (_request, reply) => {

@@ -21,6 +21,7 @@ import { type CreateToken, defaultExpiry } from '../../membership/tokens.ts';
 import type { Recovery } from '../../recovery/recovery.ts';
 import { shownStatus } from '../../status/shown-status.ts';
 import type { ClusterStatus } from '../../status/status.ts';
+import { updateInForce } from '../../volumes/copies-in-force.ts';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import { chargedToken } from '../rights/registry-rights.ts';
@@ -247,7 +248,7 @@ function addVolumes(api: Api, { registry, map, volumes, space, spaces }: AdminOp
     };
   });
   const update = {
-    summary: "Change a volume's policy",
+    summary: "Change a volume's policy; with a number of copies, it waits 10 s for all writers",
     tags,
     querystring: schemas.SINCE_REVISION,
     params,
@@ -258,7 +259,7 @@ function addVolumes(api: Api, { registry, map, volumes, space, spaces }: AdminOp
     '/v1/volumes/:name',
     { schema: update, config: { roles: ADMINS } },
     async ({ params: { name }, query, body }) => ({
-      volume: await volumes.update(name, defined(body.policy), query),
+      volume: await updateInForce(volumes, name, defined(body.policy), query),
     }),
   );
   const remove = {

@@ -166,6 +166,11 @@ const REASON = z
     ...REASON_FIELDS,
     severity: z.enum(['error', 'warning', 'info']).describe('info does not count for the health'),
     subject: SUBJECT,
+    volumes: z
+      .array(z.string())
+      .readonly()
+      .optional()
+      .describe('all that it concerns, other than its subject'),
     command: z.string().optional().describe('the next step as a command; it never deletes data'),
   })
   .meta({ id: 'Reason' });
@@ -223,6 +228,7 @@ const PARTS = z
         name: z.string().describe('such as mount or volume-driver'),
         state: z.enum(PART_STATES).describe('restarting: it works at times, but keeps ending'),
         error: z.string().optional().describe('what is wrong, and its last error'),
+        path: z.string().optional().describe("of a mount that 'holdfast mount' has made by itself"),
       })
       .meta({ id: 'Part' }),
   )
@@ -236,6 +242,10 @@ const NODE_STATUS = z
     state: z
       .enum([...NODE_FIELDS.state.options, 'unreachable'])
       .describe('unreachable: it does not answer, and no quorum can mark it as down'),
+    isSlow: z
+      .literal(true)
+      .optional()
+      .describe('it does not answer in time, but its process is there'),
     parts: PARTS,
     epoch: COUNT.optional().describe('of the cluster map that the peer has'),
     silentMs: COUNT.optional().describe(

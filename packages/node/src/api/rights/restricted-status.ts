@@ -1,5 +1,6 @@
 /** The status of the cluster as a restricted client sees it. */
 import type { VolumeRights } from '@holdfast/protocol';
+import { volumesText } from '../../status/concerned-volumes.ts';
 import type { ShownStatus } from '../../status/shown-status.ts';
 import { CLUSTER, type Subject } from '../../status/subject.ts';
 import type { RatedReason } from '../../status/volume-reasons.ts';
@@ -29,7 +30,7 @@ export function restrictedStatus(
     shards,
     partitions,
     volumes,
-    reasons: [...status.reasons.filter(isAboutOwn), ...summaryOf(others)],
+    reasons: [...status.reasons.filter(isAboutOwn), ...summaryOf(others, rights)],
     reminders: [],
     builds: status.builds.filter(({ host }) => status.nodes.some(({ name }) => name === host)),
     work: status.work.filter(isAboutOwn),
@@ -44,15 +45,19 @@ export function restrictedStatus(
 }
 
 /** One reason that explains the health, in place of those that are left out. */
-function summaryOf(hidden: readonly RatedReason[]): RatedReason[] {
+function summaryOf(hidden: readonly RatedReason[], rights: VolumeRights): RatedReason[] {
   if (hidden.length === 0) return [];
   const codes = [...new Set(hidden.map(({ code }) => code))].join(', ');
+  const concerned = new Set(hidden.flatMap(({ volumes = [] }) => volumes));
+  const volumes = [...concerned].filter((name) => rights.allows('read', name));
+  const own = volumes.length === 0 ? '' : `; they concern ${volumesText(volumes)}`;
   return [
     {
       code: 'status.restricted',
       severity: hidden.some(({ severity }) => severity === 'error') ? 'error' : 'warning',
       subject: CLUSTER,
-      message: `the cluster has problems whose details this host may not see: ${codes}`,
+      message: `the cluster has problems whose details this host may not see: ${codes}${own}`,
+      ...(volumes.length > 0 && { volumes }),
       fix: "run 'holdfast status' on a peer",
     },
   ];

@@ -163,13 +163,14 @@ function backupRules({ registry }: WireRuleParts): Record<string, WireRule> {
 
 /** Drops what a report says of other volumes. */
 function reportOfOwn({ header, rights, pass }: RestrictedCall<HostReport>) {
-  const { load, containers, events } = header;
+  const { load, containers, hidden, events } = header;
   const isOwn = ({ volume }: { readonly volume?: string | undefined }): boolean =>
     volume === undefined || rights.allows('read', volume);
   return pass({
     source: header.source,
     ...(load && { load: { ...load, volumes: visible(rights, load.volumes) } }),
     ...(containers && { containers: containers.filter(isOwn) }),
+    ...(hidden && { hidden: hidden.filter(isOwn) }),
     ...(events && { events: events.filter(isOwn) }),
   });
 }

@@ -1,0 +1,42 @@
+/** Names the volumes that a reason concerns, when it is about a host, a shard or several volumes. */
+import type { VolumeRecord } from '@holdfast/protocol';
+import type { StatusReason } from './volume-reasons.ts';
+
+/** What the status needs of a volume that is ready. */
+export type KnownVolume = Pick<VolumeRecord, 'name' | 'shard' | 'policy' | 'attachedTo'>;
+
+/** Volumes that a message names. */
+const VOLUMES_SHOWN = 8;
+
+/** For people: "volume 'a'", "volumes 'a', 'b' and 3 more". */
+export function volumesText(names: readonly string[]): string {
+  const shown = names.slice(0, VOLUMES_SHOWN).map((name) => `'${name}'`);
+  const more = names.length - shown.length;
+  return `${names.length === 1 ? 'volume' : 'volumes'} ${shown.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+/** Adds the volumes to a reason and its message. Without any, the reason stays as it is. */
+export function concerning(
+  reason: StatusReason,
+  concerned: readonly Pick<KnownVolume, 'name'>[],
+): StatusReason {
+  if (concerned.length === 0) return reason;
+  const volumes = concerned.map(({ name }) => name);
+  return {
+    ...reason,
+    message: `${reason.message}; this concerns ${volumesText(volumes)}`,
+    volumes,
+  };
+}
+
+/** A reason about a shard gets the volumes of that shard. */
+export function withShardVolumes(
+  reason: StatusReason,
+  volumes: readonly KnownVolume[],
+): StatusReason {
+  const { kind, name } = reason.subject ?? {};
+  return concerning(
+    reason,
+    volumes.filter(({ shard }) => kind === 'shard' && name === String(shard)),
+  );
+}
