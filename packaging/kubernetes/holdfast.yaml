@@ -5,6 +5,18 @@ metadata:
   name: holdfast
   labels: { pod-security.kubernetes.io/enforce: privileged }
 ---
+# Source: holdfast/templates/guards.yaml
+# A drain passes over the pods of DaemonSets. So each storage node has a guard, whose eviction this budget refuses until
+# the container `drains` of the storage pods allows one. It sets maxUnavailable; without that, no guard may go.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: holdfast-guard, namespace: holdfast }
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: holdfast
+      app.kubernetes.io/component: guard
+---
 # Source: holdfast/templates/nodes.yaml
 apiVersion: v1
 kind: ServiceAccount
@@ -67,7 +79,7 @@ parameters:
 
 ---
 # Source: holdfast/templates/nodes.yaml
-# A node that joins looks for the addresses of the storage nodes, and for its own zone.
+# A node that joins looks for the addresses of the storage nodes, and for its own zone. Those look which of them are cordoned.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: holdfast-join }
@@ -120,6 +132,17 @@ metadata: { name: holdfast-resizer }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast-resizer }
 subjects: [{ kind: ServiceAccount, name: holdfast-resizer, namespace: holdfast }]
 ---
+# Source: holdfast/templates/guards.yaml
+# No right here makes or changes a pod, which could then be a privileged one on any node.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: holdfast-drains, namespace: holdfast }
+rules:
+  - { apiGroups: [""], resources: [pods], verbs: [list, delete] }
+  - { apiGroups: [""], resources: [pods/binding], verbs: [create] }
+  - { apiGroups: [apps], resources: [replicasets/scale], resourceNames: [holdfast-guard], verbs: [get, patch] }
+  - { apiGroups: [policy], resources: [poddisruptionbudgets], resourceNames: [holdfast-guard], verbs: [get, patch] }
+---
 # Source: holdfast/templates/nodes.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -146,6 +169,14 @@ kind: Role
 metadata: { name: holdfast-leader-election, namespace: holdfast }
 rules:
   - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update] }
+---
+# Source: holdfast/templates/guards.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: holdfast-drains, namespace: holdfast }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-drains }
+subjects: [{ kind: ServiceAccount, name: holdfast-storage, namespace: holdfast }]
+
 ---
 # Source: holdfast/templates/nodes.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -325,7 +356,28 @@ spec:
             - { name: kubelet, mountPath: "/var/lib/kubelet", mountPropagation: Bidirectional }
             # Block volumes get loop devices that appear after the container has started.
             - { name: dev, mountPath: /dev }
+        # See guards.yaml.
+        - name: drains
+          image: "holdfast:latest"
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: HOLDFAST_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: HOLDFAST_ADDRESS
+              valueFrom: { fieldRef: { fieldPath: status.hostIP } }
+            - name: HOLDFAST_PORT
+              value: "7400"
+          args: [kubernetes, drains]
+          resources:
+            requests:
+              cpu: 10m
+              memory: 128Mi
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/holdfast }
+            - { name: etc, mountPath: /etc/holdfast }
+            - { name: guard, mountPath: /run/holdfast-guard }
       volumes:
+        - { name: guard, hostPath: { path: /run/holdfast-guard, type: DirectoryOrCreate } }
         - { name: data, hostPath: { path: "/var/lib/holdfast", type: DirectoryOrCreate } }
         - { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
         - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
@@ -421,6 +473,65 @@ spec:
         - { name: kubelet, hostPath: { path: "/var/lib/kubelet", type: Directory } }
         - { name: dev, hostPath: { path: /dev, type: Directory } }
 
+---
+# Source: holdfast/templates/guards.yaml
+# No Deployment, whose upgrade would leave nodes without a guard. `drains` sets the number of pods, and puts them on nodes.
+apiVersion: apps/v1
+kind: ReplicaSet
+metadata: { name: holdfast-guard, namespace: holdfast }
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: holdfast
+      app.kubernetes.io/component: guard
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: holdfast
+        app.kubernetes.io/component: guard
+      annotations: { cluster-autoscaler.kubernetes.io/safe-to-evict: "false" }
+    spec:
+      schedulerName: holdfast
+      priorityClassName: system-node-critical
+      # So that it starts without the network of pods.
+      hostNetwork: true
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 0
+      tolerations: [{ operator: Exists, effect: NoExecute }]
+      imagePullSecrets:
+        []
+      containers:
+        - name: guard
+          image: "holdfast:latest"
+          imagePullPolicy: IfNotPresent
+          # Its log says what a drain waits for.
+          command:
+            - sh
+            - -c
+            - |
+              while sleep 2; do
+                now=$(cat /guard/state 2>/dev/null)
+                [ "$now" = "$told" ] || echo "$now"
+                told=$now
+              done
+          # It is ready only while `drains` on its node keeps confirming the budget. A guard that is not ready uses the budget up.
+          readinessProbe:
+            exec: { command: [sh, -c, 'cat /guard/state; [ "$(date +%s)" -lt "$(cat /guard/ready-until)" ]'] }
+            periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 1
+          resources:
+            requests:
+              cpu: 1m
+              memory: 4Mi
+          securityContext:
+            runAsUser: 65534
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts: [{ name: guard, mountPath: /guard, readOnly: true }]
+      volumes:
+        - { name: guard, hostPath: { path: /run/holdfast-guard, type: DirectoryOrCreate } }
 ---
 # Source: holdfast/templates/sidecars.yaml
 apiVersion: apps/v1

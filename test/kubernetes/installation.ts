@@ -1,6 +1,7 @@
 /** Holdfast's chart in a lab. No package has the sidecars of CSI, so the tests do the provisioner's work. */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
+import { callAdmin } from '../../packages/cli/src/admin.ts';
 import type { AccessMode, CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
 import { KUBERNETES_FOLDER } from '../../scripts/manifests.ts';
 import { capability, DriverClient, MIB } from '../csi/driver.ts';
@@ -53,6 +54,12 @@ export class Installation {
     await this.kubernetes.kubectl(['--namespace=holdfast', ...status], {
       timeoutMs: 2 * PATIENCE_MS,
     });
+  }
+
+  /** Calls the admin API of h1's peer. */
+  admin<T>(path: string, method = 'GET', body?: unknown): Promise<T> {
+    const dataDirectory = this.kubernetes.lab.host(1).pathOf('/var/lib/holdfast');
+    return callAdmin({ dataDirectory }, method, path, body);
   }
 
   /** Makes a claim and its volume. */

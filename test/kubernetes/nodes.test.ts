@@ -1,6 +1,5 @@
 // @module-tag long
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import type { PresentLoad } from '../../packages/history/src/questions.ts';
 import type { ClusterStatus } from '../../packages/node/src/index.ts';
 import { MIB } from '../csi/driver.ts';
@@ -15,19 +14,10 @@ const SLOWLY = { interval: 2_000, timeout: PATIENCE_MS };
 let kubernetes: Kubernetes;
 let holdfast: Installation;
 
-/** Asks the peer of h1. */
-function admin<T>(path: string): Promise<T> {
-  return callAdmin(
-    { dataDirectory: kubernetes.lab.host(1).pathOf('/var/lib/holdfast') },
-    'GET',
-    path,
-  );
-}
-
 /** Resolves when so many peers are up, and any one of them may die. */
 async function untilSafe(peers: number): Promise<void> {
   const state = async () => {
-    const { nodes, shards } = await admin<ClusterStatus>('/v1/status');
+    const { nodes, shards } = await holdfast.admin<ClusterStatus>('/v1/status');
     const hasVoters = shards.every(({ members, behind }) => members.length >= 3 && !behind?.length);
     return { up: nodes.filter((node) => node.state === 'up').length, hasVoters };
   };
@@ -76,7 +66,7 @@ describe('Holdfast on Kubernetes', { timeout: 3 * PATIENCE_MS }, () => {
     await holdfast.inPod('two', 'echo two >>/data/both');
     expect(await linesIn('one', '/data/both')).toEqual(['one', 'two']);
     const users = async () => {
-      const { volumes } = await admin<PresentLoad>('/v1/load');
+      const { volumes } = await holdfast.admin<PresentLoad>('/v1/load');
       const { containers = [] } = volumes.find(({ name }) => volumeId.startsWith(name)) ?? {};
       return containers.map(({ name, host }) => `${name} on ${host}`);
     };

@@ -2,7 +2,8 @@
 image: holdfast:latest
 imagePullSecrets: []
 
-# False: the hosts run `holdfast run --csi` themselves, under systemd for example. The chart then installs only the rest.
+# False: the hosts run `holdfast run --csi` themselves, under systemd for example. The chart then installs only the rest,
+# and nothing holds a drain back.
 runOnNodes: true
 
 # Paths on the nodes.
@@ -32,6 +33,10 @@ resources:
     requests: { cpu: 10m, memory: 128Mi }
   keeper:
     requests: { cpu: 100m, memory: 256Mi }
+  drains:
+    requests: { cpu: 10m, memory: 128Mi }
+  guard:
+    requests: { cpu: 1m, memory: 4Mi }
   sidecar:
     requests: { cpu: 10m, memory: 32Mi }
 

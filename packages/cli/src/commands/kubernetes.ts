@@ -8,6 +8,8 @@ import { runMountAlone } from './run.ts';
 
 /** The readiness probe of the keeper's pod looks for it. It goes with the container. */
 const READY_FILE = '/run/keeper-ready';
+/** The node's guard pod reads it too. */
+const GUARD_FOLDER = '/run/holdfast-guard';
 
 /** `holdfast kubernetes …` */
 export function addKubernetes(program: Command): void {
@@ -27,6 +29,10 @@ export function addKubernetes(program: Command): void {
     .description("keep this node's mount, and take it over from an older pod with its open files")
     .option('--mount-path <path>', 'where the volumes are mounted', '/mnt/cluster')
     .action(keep);
+  kubernetes
+    .command('drains')
+    .description('let the drain of a storage node go on when its peer may go, and not before')
+    .action(controlDrains);
 }
 
 async function join(
@@ -56,4 +62,23 @@ async function keep(
     sayReady: () => writeFileSync(READY_FILE, ''),
     runKeeper: () => runMountAlone(command, mountPath),
   });
+}
+
+async function controlDrains(_options: unknown, command: Command): Promise<void> {
+  const { dataDirectory, admin } = contextOf(command);
+  const [{ KubernetesApi }, { DrainController }, { createLog }, { connectToCluster }] =
+    await Promise.all([
+      import('@holdfast/host/kubernetes/api'),
+      import('@holdfast/host/kubernetes/drain-controller'),
+      import('@holdfast/node/log'),
+      import('@holdfast/volume-jobs/this-host'),
+    ]);
+  const controller = new DrainController({
+    api: new KubernetesApi(),
+    admin,
+    connect: () => connectToCluster(dataDirectory),
+    guardFolder: GUARD_FOLDER,
+    log: createLog('info', 'drains'),
+  });
+  await controller.run(stopReason((signal) => `stopped by ${signal}`));
 }

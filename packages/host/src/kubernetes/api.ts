@@ -1,4 +1,4 @@
-/** The few calls of the Kubernetes API by which a pod finds its cluster, with the rights of its service account. */
+/** The few calls of the Kubernetes API that Holdfast's pods make, with the rights of their service account. */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
@@ -17,14 +17,39 @@ const REFUSALS: Readonly<Record<number, ErrorCode>> = {
   409: 'CONFLICT',
 };
 
+/** Cluster Autoscaler and Karpenter set these taints instead of a cordon. */
+const LEAVING_TAINTS = ['ToBeDeletedByClusterAutoscaler', 'karpenter.sh/disrupted'];
+
 const TEXTS = z.record(z.string(), z.string()).default({});
+const NAMED = z.object({
+  name: z.string(),
+  labels: TEXTS,
+  deletionTimestamp: z.string().optional(),
+});
 const NODE = z.object({
-  metadata: z.object({ name: z.string(), labels: TEXTS }),
+  metadata: NAMED,
+  spec: z.object({
+    unschedulable: z.boolean().default(false),
+    taints: z.array(z.object({ key: z.string() })).default([]),
+  }),
   status: z.object({
     addresses: z.array(z.object({ type: z.string(), address: z.string() })).default([]),
   }),
 });
 const SECRET = z.object({ metadata: z.object({ resourceVersion: z.string() }), data: TEXTS });
+const POD = z.object({
+  metadata: NAMED,
+  spec: z.object({ nodeName: z.string().optional() }),
+  status: z.object({
+    phase: z.string(),
+    conditions: z.array(z.object({ type: z.string(), status: z.string() })).default([]),
+  }),
+});
+const BUDGET = z.object({
+  metadata: z.object({ resourceVersion: z.string(), annotations: TEXTS }),
+  spec: z.object({ maxUnavailable: z.union([z.number(), z.string()]).default(0) }),
+});
+const SCALE = z.object({ spec: z.object({ replicas: z.number().default(0) }) });
 
 /** A node of Kubernetes. */
 export interface KubernetesNode {
@@ -32,6 +57,27 @@ export interface KubernetesNode {
   readonly labels: Readonly<Record<string, string>>;
   /** Undefined until its kubelet has told it. */
   readonly address: string | undefined;
+  /** It is cordoned or being deleted, as before a drain. Kubernetes does not tell whether one follows. */
+  readonly isLeaving: boolean;
+}
+
+/** A pod that has not ended, and is not being deleted. */
+export interface KubernetesPod {
+  readonly name: string;
+  /** Undefined until it is bound to one. */
+  readonly node: string | undefined;
+  /** Before that, it is evicted whatever its budget says. */
+  readonly isRunning: boolean;
+  readonly isReady: boolean;
+}
+
+/** What Holdfast reads and sets of a PodDisruptionBudget. */
+export interface DisruptionBudget {
+  /** It lets one pod go. Otherwise none. */
+  readonly isOpen: boolean;
+  readonly annotations: Readonly<Record<string, string>>;
+  /** It is another one after each change. */
+  readonly version: string;
 }
 
 /** The content of a Secret, as text. */
@@ -41,28 +87,79 @@ export interface SecretContent {
   readonly version: string;
 }
 
-/** All methods throw FORBIDDEN, NOT_FOUND and UNREACHABLE. */
+/** All but nodes are of the pod's namespace. All methods throw FORBIDDEN, NOT_FOUND and UNREACHABLE. */
 export class KubernetesApi {
   readonly #secrets: string;
+  readonly #pods: string;
+  readonly #budgets: string;
+  readonly #replicaSets: string;
 
   /** Throws BAD_CONFIG outside a pod. */
   constructor() {
-    this.#secrets = `/api/v1/namespaces/${ofAccount('namespace')}/secrets`;
+    const namespace = `v1/namespaces/${ofAccount('namespace')}`;
+    this.#secrets = `/api/${namespace}/secrets`;
+    this.#pods = `/api/${namespace}/pods`;
+    this.#budgets = `/apis/policy/${namespace}/poddisruptionbudgets`;
+    this.#replicaSets = `/apis/apps/${namespace}/replicasets`;
   }
 
   /** The nodes that a selector such as `label=value` matches. */
-  async nodes(selector: string): Promise<KubernetesNode[]> {
-    const list = await call('GET', `/api/v1/nodes?labelSelector=${encodeURIComponent(selector)}`);
-    return z
-      .object({ items: z.array(NODE) })
-      .parse(list)
-      .items.map(({ metadata, status }) => ({
-        ...metadata,
-        address: status.addresses.find(({ type }) => type === 'InternalIP')?.address,
+  nodes(selector: string): Promise<KubernetesNode[]> {
+    return nodesBy({ labelSelector: selector });
+  }
+
+  /** Undefined when there is none. It needs only the right to list. */
+  async node(name: string): Promise<KubernetesNode | undefined> {
+    return (await nodesBy({ fieldSelector: `metadata.name=${name}` }))[0];
+  }
+
+  /** The pods that a selector matches. */
+  async pods(selector: string): Promise<KubernetesPod[]> {
+    const all = await list(this.#pods, { labelSelector: selector }, POD);
+    return all
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+      .filter(({ status }) => status.phase !== 'Succeeded' && status.phase !== 'Failed')
+      .map(({ metadata, spec, status: { phase, conditions } }) => ({
+        name: metadata.name,
+        node: spec.nodeName,
+        isRunning: phase === 'Running',
+        isReady: conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
       }));
   }
 
-  /** A Secret of the pod's namespace. */
+  /** Puts a pod on a node, as a scheduler does. CONFLICT when it has one. */
+  async bind(pod: string, node: string): Promise<void> {
+    const binding = { metadata: { name: pod }, target: { kind: 'Node', name: node } };
+    await call('POST', `${this.#pods}/${pod}/binding`, binding);
+  }
+
+  /** Whatever its budget says. */
+  async deletePod(name: string): Promise<void> {
+    await call('DELETE', `${this.#pods}/${name}`);
+  }
+
+  /** Sets how many pods a ReplicaSet has. */
+  async scale(replicaSet: string, replicas: number): Promise<void> {
+    const path = `${this.#replicaSets}/${replicaSet}/scale`;
+    if (SCALE.parse(await call('GET', path)).spec.replicas !== replicas)
+      await call('PATCH', path, { spec: { replicas } });
+  }
+
+  /** One without a limit lets no pod go. */
+  async budget(name: string): Promise<DisruptionBudget> {
+    const { metadata, spec } = BUDGET.parse(await call('GET', `${this.#budgets}/${name}`));
+    const { annotations, resourceVersion: version } = metadata;
+    return { isOpen: spec.maxUnavailable !== 0, annotations, version };
+  }
+
+  /** Leaves other annotations. Opening it throws CONFLICT if it, or its status, has changed since that version. */
+  async setBudget(name: string, { isOpen, annotations, version }: DisruptionBudget): Promise<void> {
+    await call('PATCH', `${this.#budgets}/${name}`, {
+      metadata: { annotations, ...(isOpen && { resourceVersion: version }) },
+      spec: { maxUnavailable: isOpen ? 1 : 0 },
+    });
+  }
+
   async secret(name: string): Promise<SecretContent> {
     const { metadata, data } = SECRET.parse(await call('GET', `${this.#secrets}/${name}`));
     const values = Object.entries(data).map(([key, value]) => [key, atob(value)]);
@@ -80,6 +177,27 @@ export class KubernetesApi {
   }
 }
 
+async function nodesBy(query: Record<string, string>): Promise<KubernetesNode[]> {
+  return (await list('/api/v1/nodes', query, NODE)).map(({ metadata, spec, status }) => ({
+    name: metadata.name,
+    labels: metadata.labels,
+    address: status.addresses.find(({ type }) => type === 'InternalIP')?.address,
+    isLeaving:
+      spec.unschedulable ||
+      metadata.deletionTimestamp !== undefined ||
+      spec.taints.some(({ key }) => LEAVING_TAINTS.includes(key)),
+  }));
+}
+
+async function list<T>(
+  path: string,
+  query: Record<string, string>,
+  item: z.ZodType<T>,
+): Promise<T[]> {
+  const answer = await call('GET', `${path}?${new URLSearchParams(query).toString()}`);
+  return z.object({ items: z.array(item) }).parse(answer).items;
+}
+
 function ofAccount(file: string): string {
   try {
     return readFileSync(join(ACCOUNT, file), 'utf8').trim();
@@ -89,7 +207,7 @@ function ofAccount(file: string): string {
   }
 }
 
-async function call(method: string, path: string, patch?: object): Promise<unknown> {
+async function call(method: string, path: string, content?: object): Promise<unknown> {
   const options = {
     host: process.env['KUBERNETES_SERVICE_HOST'],
     port: process.env['KUBERNETES_SERVICE_PORT'],
@@ -99,7 +217,7 @@ async function call(method: string, path: string, patch?: object): Promise<unkno
     // Read each time, because the kubelet replaces it.
     headers: {
       authorization: `Bearer ${ofAccount('token')}`,
-      'content-type': 'application/merge-patch+json',
+      'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
     },
     agent: false,
     signal: AbortSignal.timeout(CALL_MS),
@@ -113,14 +231,14 @@ async function call(method: string, path: string, patch?: object): Promise<unkno
         );
       })
         .on('error', reject)
-        .end(JSON.stringify(patch));
+        .end(JSON.stringify(content));
     },
   ).catch((cause: unknown) => {
     throw new HoldfastError('UNREACHABLE', `Kubernetes does not answer: ${String(cause)}`, {
       cause,
     });
   });
-  if (status === 200) return JSON.parse(body);
+  if (status >= 200 && status < 300) return JSON.parse(body);
   const message = `Kubernetes answers ${status} to ${method} ${path}: ${body.slice(0, 300)}`;
   throw new HoldfastError(REFUSALS[status] ?? 'UNREACHABLE', message);
 }

@@ -20,7 +20,7 @@ function kubernetesOf(names: readonly string[]): NodeMembership['api'] {
   const secrets = new Map<string, { values: Record<string, string>; version: string }>();
   const secretOf = (name: string) => secrets.get(name) ?? { values: {}, version: '0' };
   return {
-    nodes: async () => names.map((name) => ({ name, labels: {}, address: name })),
+    nodes: async () => names.map((name) => ({ name, labels: {}, address: name, isLeaving: false })),
     secret: async (name) => secretOf(name),
     async setInSecret(name, values, version) {
       const now = secretOf(name);

@@ -11,9 +11,8 @@ import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { isMember } from '@holdfast/volume-jobs/this-host';
 import type { Log } from '@holdfast/waiting';
 import type { KubernetesApi, KubernetesNode } from './api.ts';
+import { STORAGE_NODES } from './storage-label.ts';
 
-/** The nodes with this label store data. */
-const STORAGE_NODES = 'holdfast/storage=true';
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 /** The chart makes them, empty. They are two because whoever has the token of a peer gets the cluster's key. */
 const SECRETS = { node: 'holdfast-peer-token', client: 'holdfast-client-token' } as const;

@@ -1,6 +1,6 @@
 {{- if .Values.runOnNodes -}}
 {{- $namespace := .Release.Namespace -}}
-# A node that joins looks for the addresses of the storage nodes, and for its own zone.
+# A node that joins looks for the addresses of the storage nodes, and for its own zone. Those look which of them are cordoned.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: holdfast-join }
@@ -104,7 +104,20 @@ spec:
             - { name: kubelet, mountPath: {{ quote $.Values.kubeletDirectory }}, mountPropagation: Bidirectional }
             # Block volumes get loop devices that appear after the container has started.
             - { name: dev, mountPath: /dev }
+        {{- if $stores }}
+        # See guards.yaml.
+        - name: drains
+          {{- include "holdfast.container" $ | nindent 10 }}
+          args: [kubernetes, drains]
+          resources: {{- toYaml $.Values.resources.drains | nindent 12 }}
+          volumeMounts:
+            {{- include "holdfast.dataMounts" $ | nindent 12 }}
+            - { name: guard, mountPath: /run/holdfast-guard }
+        {{- end }}
       volumes:
+        {{- if $stores }}
+        - { name: guard, hostPath: { path: /run/holdfast-guard, type: DirectoryOrCreate } }
+        {{- end }}
         {{- include "holdfast.hostVolumes" $ | nindent 8 }}
         - { name: kubelet, hostPath: { path: {{ quote $.Values.kubeletDirectory }}, type: Directory } }
         - { name: dev, hostPath: { path: /dev, type: Directory } }
