@@ -43,7 +43,14 @@ const IMAGE = ID.extend({
 /** Whether an upgrade is under way, or was killed before its end. */
 export async function isUpgradeUnfinished(api: EngineApi): Promise<boolean> {
   if ((await holders(api, { status: ['running'] })).length > 0) return true;
-  return (await inspectContainer(api, NEXT_NAME)) !== undefined;
+  const next = await inspectContainer(api, NEXT_NAME);
+  return next !== undefined && isOfUpgrade(next);
+}
+
+/** Somebody may have given a container of their own that name. Ours never runs under it. */
+function isOfUpgrade({ State, Mounts }: KnownContainer): boolean {
+  const hasMounts = Mounts.some(({ Destination }) => Destination === MOUNTS_PATH);
+  return State.Status === 'created' && hasMounts;
 }
 
 /**
@@ -55,6 +62,12 @@ export async function upgradeContainer(
   environment: NodeJS.ProcessEnv,
   progress: (step: string) => void,
 ): Promise<void> {
+  const next = await inspectContainer(api, NEXT_NAME);
+  if (next !== undefined && !isOfUpgrade(next))
+    throw new HoldfastError(
+      'BAD_CONFIG',
+      `an upgrade needs the name '${NEXT_NAME}', which another container has: give that one another with 'docker rename'`,
+    );
   const own = await ownInspection(api);
   if ((await inspectContainer(api, CONTAINER_NAME)) === undefined) await renameNext(api);
   const earlier = await inspectContainer(api, CONTAINER_NAME);
