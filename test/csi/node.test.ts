@@ -133,8 +133,12 @@ it("finds its targets again where the kubelet's directory is a symbolic link", a
   expect(await readdir(dirname(volumePath))).toEqual([]);
 });
 
-it('mounts with the flags that are asked for', async () => {
-  const volumeCapability = capability('SINGLE_NODE_WRITER', ['noexec', 'nosuid']);
+it('mounts with the flags that are asked for, beside options that are only for speed', async () => {
+  const volumeCapability = capability('SINGLE_NODE_WRITER', [
+    'noexec',
+    'noatime,nosuid',
+    'discard',
+  ]);
   const target = await publish(await driver.create('flags'), 'flags', { volumeCapability });
   const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n');
   expect(mounts.find((line) => line.includes(` ${target} `))).toMatch(/ rw,nosuid,noexec,/);

@@ -23,6 +23,33 @@ const MODES: Partial<Record<AccessMode | number, ModeMeaning>> = {
   MULTI_NODE_MULTI_WRITER: { ...PLAIN, isShared: true },
 };
 
+/** The mount options that a bind mount can have for itself, beside 'ro'. */
+export const MOUNT_FLAGS = ['noexec', 'nosuid', 'nodev'] as const;
+
+/**
+ * These change nothing. Classes often have them for speed, which Holdfast has without them: it writes access times lazily, and trims
+ * block volumes by itself.
+ */
+const IDLE_OPTIONS = [
+  'rw',
+  'defaults',
+  'async',
+  '_netdev',
+  'noatime',
+  'nodiratime',
+  'relatime',
+  'lazytime',
+  'discard',
+  'nodiscard',
+];
+
+const MOUNT_OPTIONS: readonly string[] = ['ro', ...MOUNT_FLAGS, ...IDLE_OPTIONS];
+
+/** One entry of a class may have several, as for mount(8). */
+export function mountOptionsOf({ mount }: VolumeCapability): string[] {
+  return (mount?.mountFlags ?? []).flatMap((entry) => entry.split(','));
+}
+
 /** Undefined for a mode that is not offered. */
 export function meaningOf({ accessMode }: VolumeCapability): ModeMeaning | undefined {
   return MODES[accessMode?.mode ?? 'UNKNOWN'];
@@ -38,6 +65,9 @@ export function whyUnsupported(
     return `the access mode ${capability.accessMode?.mode ?? 'UNKNOWN'} is not offered: use a volume on one node, or let all nodes read it or write to it`;
   if (capability.mount === undefined)
     return 'raw devices are not offered: ask for a file system (volumeMode: Filesystem)';
+  // The specification warns that these may be secret, so the wrong one is not shown.
+  if (mountOptionsOf(capability).some((option) => !MOUNT_OPTIONS.includes(option)))
+    return `the only mount options are ${MOUNT_OPTIONS.join(', ')}: remove the others from the storage class or the PersistentVolume`;
   const { fsType } = capability.mount;
   if (policy.type === 'block' && !['', 'ext4'].includes(fsType))
     return `a block volume has ext4, not ${fsType}`;

@@ -2,12 +2,9 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Attachments, LocalUse } from '@holdfast/attachment';
-import { meaningOf } from '../capabilities.ts';
+import { MOUNT_FLAGS, meaningOf, mountOptionsOf } from '../capabilities.ts';
 import type { PublishRequest, VolumeCapability } from '../protocol/messages.ts';
 import { CsiRefusal } from '../protocol/status-codes.ts';
-
-/** The mount options that a bind mount can have for itself, beside 'ro'. */
-const FLAGS = ['noexec', 'nosuid', 'nodev'] as const;
 
 /** A kubelet's target: the pod's directory, and the name of the PersistentVolume. */
 const OF_KUBELET = /^(.+)\/volumes\/kubernetes\.io~csi\/([^/]+)\/mount$/;
@@ -19,10 +16,7 @@ export type WantedTarget = Parameters<Attachments['attach']>[1] & { readonly tar
 export function wantedUse(request: PublishRequest, capability: VolumeCapability): WantedTarget {
   const target = targetOf(request.targetPath);
   const { isReadOnly = false, isExclusive = false } = meaningOf(capability) ?? {};
-  const options = capability.mount?.mountFlags ?? [];
-  // The specification warns that these may be secret, so the wrong one is not shown.
-  if (options.some((option) => ![...FLAGS, 'ro', 'rw'].includes(option)))
-    throw new CsiRefusal('INVALID_ARGUMENT', `the only mount options are ro, ${FLAGS.join(', ')}`);
+  const options = mountOptionsOf(capability);
   const namespace = request.volumeContext['csi.storage.k8s.io/pod.namespace'];
   const pod = request.volumeContext['csi.storage.k8s.io/pod.name'];
   const [, podDirectory, volume] = OF_KUBELET.exec(target) ?? [];
@@ -31,7 +25,7 @@ export function wantedUse(request: PublishRequest, capability: VolumeCapability)
     target,
     isReadOnly: isReadOnly || request.readonly || options.includes('ro'),
     isExclusive,
-    flags: FLAGS.filter((flag) => options.includes(flag)),
+    flags: MOUNT_FLAGS.filter((flag) => options.includes(flag)),
     ...(pod !== undefined && { label: `${namespace}/${pod}` }),
     ...(volume !== undefined && { subPaths: `${podDirectory}/volume-subpaths/${volume}` }),
   };
