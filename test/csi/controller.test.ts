@@ -3,11 +3,19 @@ import { join } from 'node:path';
 import type { VolumeRecord } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
+import { removeAbandoned } from '../../packages/csi-driver/src/controller/abandoned-copies.ts';
 import { ClusterVolumes } from '../../packages/csi-driver/src/controller/cluster-volumes.ts';
+import { copyMarkOf } from '../../packages/csi-driver/src/controller/copy-volume.ts';
 import { deleteVolume } from '../../packages/csi-driver/src/controller/delete-volume.ts';
-import { parseVolumeId, type VolumeId } from '../../packages/csi-driver/src/names.ts';
+import {
+  parseVolumeId,
+  temporarySnapshotFor,
+  unfinishedNameOf,
+  type VolumeId,
+} from '../../packages/csi-driver/src/names.ts';
 import { callDriver } from '../../packages/csi-driver/src/protocol/call.ts';
 import type { CsiSnapshot, CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
+import { fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { capability, LocalDriver, MIB, REFUSED } from './driver.ts';
@@ -47,15 +55,20 @@ async function snapshotIds(request: object): Promise<string[]> {
   return entries.map(({ snapshot }) => snapshot.snapshotId);
 }
 
+/** What the driver of another node works with. */
+async function elsewhere(): Promise<ClusterVolumes> {
+  const client = await connectToCluster(cluster.peer(0).dataDirectory);
+  onTestFinished(() => client.close());
+  return new ClusterVolumes(client, admin);
+}
+
 /** Deletes a volume as the driver of another node does, and lets something happen before one of its steps. */
 async function deleteElsewhere(
   { volumeId }: CsiVolume,
   step: 'trash' | 'untrash',
   before: () => Promise<unknown>,
 ): Promise<void> {
-  const client = await connectToCluster(cluster.peer(0).dataDirectory);
-  onTestFinished(() => client.close());
-  const other = new ClusterVolumes(client, admin);
+  const other = await elsewhere();
   vi.spyOn(other, step).mockImplementationOnce(async (...args: unknown[]) => {
     await before();
     return Reflect.apply(ClusterVolumes.prototype[step], other, args);
@@ -114,6 +127,7 @@ describe('a volume', () => {
     [{ parameters: { replica: '2' } }, /did you mean 'replicas'/],
     [{ capacityRange: { requiredBytes: 2, limitBytes: 1 } }, /no size is/],
     [{ volumeCapabilities: [capability('MULTI_NODE_SINGLE_WRITER')] }, /not offered/],
+    [{ volumeCapabilities: [capability('SINGLE_NODE_WRITER', ['sync'])] }, /only mount options/],
     [{ volumeCapabilities: [{ block: {}, accessMode: { mode: 1 } }] }, /raw devices/],
     [
       {
@@ -285,7 +299,9 @@ describe('a snapshot', () => {
     },
   );
 
-  it('of a restore is restored, twelve deep', async () => {
+  it('of a restore is restored, twelve deep, and the copy among these spares a volume with a name like its own', async () => {
+    const bystander = await driver.create('deep-9.copying');
+    await writeFile(fileIn(bystander), 'mine');
     let volume = await driver.create('deep-0');
     const copies: string[] = [];
     for (let depth = 1; depth <= 12; depth++) {
@@ -300,6 +316,31 @@ describe('a snapshot', () => {
     expect(copies).toEqual(['deep-9']);
     for (let depth = 1; depth <= 12; depth++)
       expect(await readFile(fileIn(volume, `file-${depth}`), 'utf8')).toBe(String(depth));
-    expect(await namesIn('volumes', 'deep')).toEqual(['deep-12']);
+    expect((await namesIn('volumes', 'deep')).sort()).toEqual(['deep-12', 'deep-9.copying']);
+    expect(await readFile(fileIn(bystander), 'utf8')).toBe('mine');
   });
+});
+
+it('removes what a killed copy has left, but neither one that runs nor what others have made', async () => {
+  const other = await elsewhere();
+  const { volumes, snapshots } = other.client;
+  const source = await volumes.create('left-source');
+  await snapshots.create(source, temporarySnapshotFor('left-killed'));
+  const [killed = '', running = '', foreign = ''] = ['killed', 'running', 'foreign'].map((name) =>
+    unfinishedNameOf(`left-${name}`),
+  );
+  for (const name of [killed, running])
+    await snapshots.create(await volumes.create(name), copyMarkOf('left-source'));
+  await volumes.create(foreign);
+  for (const volumeId of [killed, foreign])
+    await writeFile(fileIn({ volumeId, capacityBytes: 0 }), 'data', { flush: true });
+  const quiet = { debug() {}, info() {}, warn() {}, error() {} };
+  const report = { signal: new AbortController().signal, onWarning() {} };
+  await fillVolume(other.client, { name: running, policy: {} }, report, async () => {
+    await removeAbandoned(other, quiet, Date.now());
+    expect(await namesIn('volumes', 'left-')).toHaveLength(4);
+    await removeAbandoned(other, quiet, Date.now() + 3_600_000);
+  });
+  expect((await namesIn('volumes', 'left-')).sort()).toEqual([foreign, running, 'left-source']);
+  expect(await snapshots.list(source)).toEqual([]);
 });

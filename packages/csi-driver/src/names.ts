@@ -50,7 +50,8 @@ export function volumeNameFor(asked: string, parameters: CsiParameters): string 
   const namespace = parameters['csi.storage.k8s.io/pvc/namespace'];
   const claim = parameters['csi.storage.k8s.io/pvc/name'];
   const digits = /^pvc-([0-9a-f]{8})-/.exec(asked)?.[1];
-  return fitted(namespace && claim && digits ? `${namespace}.${claim}-${digits}` : asked);
+  const name = namespace && claim && digits ? `${namespace}.${claim}-${digits}` : asked;
+  return finishedNameOf(name) === undefined ? fitted(name) : shortened(name);
 }
 
 /** The name of the snapshot for a CreateSnapshot. */
@@ -73,6 +74,22 @@ export function isKept({ name, number }: Required<VolumeId>): boolean {
   return name.endsWith(keptNameOf({ name: '', number }));
 }
 
+/** The name of a volume while it is being copied. With the digest, nobody chooses such a name by chance. */
+export function unfinishedNameOf(name: string): string {
+  return `${name}.copying-${digestOf(name)}`;
+}
+
+/** The name whose {@link unfinishedNameOf} this is; undefined for all others. */
+export function finishedNameOf(unfinished: string): string | undefined {
+  const name = unfinished.slice(0, unfinished.lastIndexOf('.'));
+  return unfinishedNameOf(name) === unfinished ? name : undefined;
+}
+
+/** The snapshot that is taken of a volume to make the volume of this name from it, and removed after that. */
+export function temporarySnapshotFor(name: string): string {
+  return `for-clone-${digestOf(name)}`;
+}
+
 /** A short text that stands for a longer one in a name. */
 export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, DIGEST_DIGITS);
@@ -80,7 +97,10 @@ export function digestOf(text: string): string {
 
 /** The name itself if it can be one. The specification allows 128 bytes of nearly any text. */
 function fitted(name: string): string {
-  if (name.length <= NAME_MAX && checkVolumeName(name) === undefined) return name;
+  return name.length <= NAME_MAX && checkVolumeName(name) === undefined ? name : shortened(name);
+}
+
+function shortened(name: string): string {
   const head = name.replaceAll(/[^\w.-]/g, '_').replace(/^[_.-]*/, '');
   return `${head.slice(0, NAME_MAX - DIGEST_DIGITS - 1) || 'csi'}-${digestOf(name)}`;
 }

@@ -7,6 +7,7 @@ import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
 import type { Log } from '@holdfast/waiting';
+import { watchCopies } from './controller/abandoned-copies.ts';
 import { type CallAdmin, ClusterVolumes } from './controller/cluster-volumes.ts';
 import { controllerAnswers } from './controller/controller.ts';
 import { identityAnswers, registrationAnswers } from './identity.ts';
@@ -59,6 +60,7 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
   const reporter = new Reporter({ ...route, source: 'csi-driver', outbox, measure });
   reporter.start();
   closers.push(
+    watchCopies(cluster, log),
     () => watch.close(),
     () => reporter.close(),
   );

@@ -19,6 +19,8 @@ export interface StatusFacts {
   readonly nodes: readonly Pick<PeerRecord, 'name' | 'state' | 'isWitness'>[];
   readonly shards: readonly { readonly shard: number; readonly leader: number }[];
   readonly builds: readonly Pick<RunningBuild, 'host'>[];
+  /** Volumes whose filling was killed. */
+  readonly leftVolumes: readonly { readonly volume: string }[];
 }
 
 /** A snapshot with the volume that has it. */
@@ -39,6 +41,14 @@ export class ClusterVolumes {
 
   status(): Promise<StatusFacts> {
     return this.#admin('GET', '/v1/status');
+  }
+
+  /** Whether somebody fills the volume now. */
+  async isBeingFilled({ name }: VolumeRecord): Promise<boolean> {
+    const path = `/v1/volumes/${name}/completeness`;
+    if ((await this.#admin<{ incomplete?: string }>('GET', path)).incomplete === undefined)
+      return false;
+    return (await this.status()).leftVolumes.every(({ volume }) => volume !== name);
   }
 
   /** The volume of an id, also if it was deleted and is kept for its snapshots. */

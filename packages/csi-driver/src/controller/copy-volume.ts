@@ -5,7 +5,7 @@ import { copyTree, VolumeSource } from '@holdfast/tree';
 import { fillVolume } from '@holdfast/volume-jobs/fill-volume';
 import { withSnapshot } from '@holdfast/volume-jobs/snapshot-hold';
 import type { Log } from '@holdfast/waiting';
-import { digestOf } from '../names.ts';
+import { digestOf, unfinishedNameOf } from '../names.ts';
 import type { ClusterVolumes, OwnedSnapshot } from './cluster-volumes.ts';
 import { TRASH_MS_MIN } from './wanted-volume.ts';
 
@@ -28,30 +28,49 @@ export interface WantedCopy {
   readonly sourceId: string;
 }
 
+const COPY_MARK = 'empty-before-copy-';
+
 /** The snapshot by which a copy remembers its source, for a repeated call. It is taken while the volume is empty. */
 export function copyMarkOf(sourceId: string): string {
-  return `empty-before-copy-${digestOf(sourceId)}`;
+  return `${COPY_MARK}${digestOf(sourceId)}`;
 }
 
 /**
  * The volume gets its name when it is complete. A call that was interrupted is made good by the next one, which starts again.
- * Throws ENOSPC, EDQUOT, EINTR and outages.
+ * Throws ENOSPC, EDQUOT, EINTR, outages, and as {@link removeUnfinished}.
  */
 export async function copyVolume(parts: CopyingParts, wanted: WantedCopy): Promise<VolumeRecord> {
   const { cluster, log } = parts;
   const { volumes, snapshots } = cluster.client;
   const { name, from, sourceId } = wanted;
   log.info({ event: 'csi.copying', volume: name, from: sourceId, bytes: from.snapshot.usedBytes });
-  const unfinishedName = `${name}.copying`;
+  const unfinishedName = unfinishedNameOf(name);
   const left = await volumes.get(unfinishedName);
-  if (left !== undefined) await volumes.remove(left, { force: true, forGood: true });
+  if (left !== undefined) await removeUnfinished(cluster, left);
   const policy = { ...inheritedFrom(from.volume.policy), ...wanted.policy };
   if (policy.trashMs === 0) policy.trashMs = TRASH_MS_MIN;
   const unfinished = await volumes.create(unfinishedName, policy);
-  await snapshots.create(unfinished, copyMarkOf(sourceId));
-  await fill(parts, unfinishedName, from);
+  try {
+    await snapshots.create(unfinished, copyMarkOf(sourceId));
+    await fill(parts, unfinishedName, from);
+  } catch (error) {
+    // The caller may give up for good. If this fails too, abandoned-copies.ts does it later.
+    await removeUnfinished(cluster, unfinished).catch(() => {});
+    throw error;
+  }
   await cluster.trash(unfinished);
   return cluster.untrash(unfinished, name);
+}
+
+/** Deletes an unfinished copy for good. Its name alone is no proof: ENOTEMPTY for a volume that has files and no copy's mark. */
+export async function removeUnfinished(
+  { client }: ClusterVolumes,
+  volume: VolumeRecord,
+): Promise<void> {
+  const force = (await client.snapshots.list(volume)).some(({ name }) =>
+    name.startsWith(COPY_MARK),
+  );
+  await client.volumes.remove(volume, { force, forGood: true });
 }
 
 /** What a clone would inherit. The number of durable copies follows from that of all, which may be another one. */

@@ -14,7 +14,7 @@ it.each<[PeerRecord['state'][], number, boolean]>([
   'with peers that are %j and the leader %i, a volume is abnormal: %s',
   (states, leader, abnormal) => {
     const nodes = states.map((state) => ({ name: 'h', state }));
-    const status = { nodes, shards: [{ shard: 1, leader }], builds: [] };
+    const status = { nodes, shards: [{ shard: 1, leader }], builds: [], leftVolumes: [] };
     expect(conditionOf(VOLUME, status)).toMatchObject({ abnormal });
   },
 );
