@@ -74,7 +74,12 @@ async function addProgram(root: string, source: string, target: string): Promise
 async function addLibraries(root: string, program: string): Promise<void> {
   // Each line: "libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x...)" or "/lib64/ld-linux... (0x...)".
   const { stdout } = await run(['ldd', program], { check: false });
-  for (const [library] of stdout.matchAll(/\/[^ )]+/g)) place(root, library, library);
+  for (const [library] of stdout.matchAll(/\/[^ )]+/g)) {
+    place(root, library, library);
+    // Every real base has all parts of the C library. Addons of Node need this one, and Node itself does not.
+    const realTime = library.replace(/libc\.so\.6$/, 'librt.so.1');
+    if (realTime !== library) place(root, realTime, realTime);
+  }
 }
 
 function place(root: string, source: string, target: string): void {
