@@ -204,7 +204,10 @@ describe('a tree', () => {
     ];
     const valid = {
       ...plain,
-      xattrs: [{ name: Buffer.from('user.über').toString('latin1'), value: Buffer.from([0, 255]) }],
+      xattrs: [
+        { name: Buffer.from('user.über').toString('latin1'), value: Buffer.from([0, 255]) },
+        ...plain.xattrs,
+      ],
     };
     const read = decodeTree(encodeTree([valid, ...others]));
     expect(read.map(({ name }) => name)).toEqual(['a', 'b', 'c', '\xff']);

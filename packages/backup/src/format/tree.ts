@@ -78,6 +78,13 @@ function targetFields(target: string): object {
   return { linktarget: bytes.toString('utf8'), ...raw };
 }
 
+/** restic has no form for a name that is not UTF-8. It ignores `name_raw`, as earlier versions of Holdfast do. */
+function xattrFields({ name, value }: Xattr): object {
+  const bytes = Buffer.from(name, 'latin1');
+  const raw = isUtf8(bytes) ? {} : { name_raw: base64(bytes) };
+  return { name: nameText(name), ...raw, value: base64(value) };
+}
+
 function nodeDocument(node: TreeNode): unknown {
   const { kind, links, xattrs } = node;
   return {
@@ -96,10 +103,7 @@ function nodeDocument(node: TreeNode): unknown {
     ...targetFields(node.target),
     ...(xattrs.length > 0
       ? {
-          extended_attributes: xattrs.map(({ name, value }) => ({
-            name: nameText(name),
-            value: base64(value),
-          })),
+          extended_attributes: xattrs.map(xattrFields),
         }
       : {}),
     ...(node.rdev > 0n ? { device: node.rdev } : {}),
@@ -129,8 +133,12 @@ function targetOf(fields: Record<string, unknown>): string {
 function xattrsOf(value: unknown): Xattr[] {
   return listOf(value, 'extended attributes').map((item) => {
     const fields = fieldsOf(item, 'an extended attribute');
+    const raw = fields['name_raw'];
     return {
-      name: nameBytes(textOf(fields['name'], 'an extended attribute')),
+      name:
+        raw === undefined
+          ? nameBytes(textOf(fields['name'], 'an extended attribute'))
+          : bytesOf(raw, 'an extended attribute').toString('latin1'),
       value: bytesOf(fields['value'], 'an extended attribute'),
     };
   });
