@@ -177,6 +177,25 @@ it.each(Object.entries(MOMENTS))('a receive fails and keeps a rollback %s', asyn
   expect(await namesIn('w')).toEqual(['d', 't', 'u']);
 });
 
+it('others cannot write while a change is received, so the receive loses nothing of theirs', async () => {
+  await prepareChange();
+  let refusal: unknown;
+  before(client.fileSystem(), 'removeDirectory', async () => {
+    refusal = await makeFile('w', 'during').catch((error: unknown) => error);
+  });
+  await JOBS.receive();
+  expect(refusal).toMatchObject({ code: 'EROFS' });
+  await makeFile('w', 'after');
+  expect(await namesIn('w')).toEqual(['d', 't', 'u', 'after']);
+});
+
+it('a receive is refused for what was written just before it sealed the volume', async () => {
+  await prepareChange();
+  before(ReceiveHold.prototype, 'seal', () => makeFile('w', 'late'));
+  await expect(JOBS.receive()).rejects.toThrow('was changed since');
+  expect(await namesIn('w')).toEqual(['d', 't', 'late']);
+});
+
 it('a receive of a whole snapshot leaves nothing after a rollback at its first step', async () => {
   await JOBS.send();
   await admin.snapshots.create(await admin.volumes.create('w'), 'empty');

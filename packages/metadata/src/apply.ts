@@ -27,6 +27,7 @@ import { attributesOf, inodeOf } from './namespace/inodes.ts';
 import { isLeftToOthers } from './namespace/orphan-inodes.ts';
 import { answerWithCaching } from './no-cache/subtrees.ts';
 import { shardLevel } from './operations/levels.ts';
+import { refuseSealed } from './operations/seal.ts';
 import { checkReplayed, openSessionOf } from './operations/sessions.ts';
 import { checkDelegation, exclusiveHolder } from './operations/volumes.ts';
 import { perform } from './perform.ts';
@@ -426,6 +427,7 @@ function checkDoor(context: Context, operation: Operation): void {
   if (volumeOf(context).isClosed) throw new HoldfastError('ESTALE', 'the volume was rolled back');
   if (!isInternal && op !== 'acknowledge-rollback') checkGcWatermark(context);
   if (isHolderGone(context)) skipLostNumbers(context);
+  refuseSealed(context, operation);
   useVolume(context, operation);
   // Most reads change no access time and should recall nothing, so `noteAccesses` checks the
   // delegations itself.

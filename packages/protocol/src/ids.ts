@@ -57,6 +57,8 @@ export const HOLDS_FROM = 2 ** 50;
 export const RECEIVES_AT = HOLDS_FROM + 2 ** 45;
 /** The byte that an in-place restore of the volume locks in the same way. */
 export const RESTORES_AT = RECEIVES_AT + 2;
+/** While a session has locked this byte, no other one can change the volume. From feature level 3 on. */
+export const SEALED_AT = RECEIVES_AT + 4;
 export const PARTITION_COUNT = 16_384;
 
 const CHUNK_ID_PATTERN = /^[0-3][0-9a-f]{31}$/;

@@ -216,16 +216,22 @@ export class Snapshots {
   /**
    * What changed between the snapshots of two generations, in pages and without paths. The cost is
    * in proportion to the change, unless the volume was rolled back in between. ESTALE if one of the
-   * snapshots is gone.
+   * snapshots is gone. Without `to` it compares with the live volume, and may miss concurrent changes.
    */
   async *changes(
     volume: VolumeRecord,
-    { from, to }: { readonly from: number; readonly to: number },
+    { from, to }: { readonly from: number; readonly to: number | undefined },
     signal?: AbortSignal,
   ): AsyncGenerator<readonly InodeDifference[]> {
     const count = LIMITS.differencesMax;
     for (let after: string | undefined = ''; after !== undefined; ) {
-      const view = { view: 'difference', from, after, count, at: to } as const;
+      const view = {
+        view: 'difference',
+        from,
+        after,
+        count,
+        ...(to !== undefined && { at: to }),
+      } as const;
       const page: ViewAnswers['difference'] = await this.#options.view(volume, view, signal);
       yield page.changes;
       after = page.next;

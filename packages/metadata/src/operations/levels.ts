@@ -8,6 +8,7 @@ import { checkNothingDelegated } from '../delegation/delegated-directories.ts';
 import { changeCounters, countersOf } from '../sessions/counters.ts';
 import type { StateReader } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
+import { isSealed } from './seal.ts';
 import { acquireDelegation, checkDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
@@ -26,13 +27,14 @@ export function prepareLevel(
   return {};
 }
 
-/** 'acquire-delegation', which grants no write delegation while a level is prepared. */
+/** 'acquire-delegation', which grants no write delegation while a level is prepared, or the volume is sealed. */
 export function acquireUnlessRaising(
   context: Context,
   operation: Of<'acquire-delegation'>,
 ): OperationAnswer {
   const { level, nextLevel } = countersOf(context.transaction);
-  if (nextLevel > level && operation.mode === 'write') return { delegation: { granted: false } };
+  if (operation.mode === 'write' && (nextLevel > level || isSealed(context)))
+    return { delegation: { granted: false } };
   return acquireDelegation(context, operation);
 }
 

@@ -5,7 +5,7 @@
  * volume's root. So where there is such a snapshot and no lock, the receive was killed: what it has written
  * does not count, and the volume goes back to the snapshot.
  *
- * People can write to the volume under the mount at any time. So a receive is undone only while the root has its
+ * A receive of a change seals the volume. But people can write to it once that has died, or before feature level 3. So a receive is undone only while the root has its
  * hidden directory, and whatever may be their work is kept as a snapshot.
  */
 import { randomBytes } from 'node:crypto';
@@ -16,6 +16,7 @@ import {
   RECEIVE_SNAPSHOTS,
   RECEIVES_AT,
   ROLLBACK_SNAPSHOTS,
+  SEALED_AT,
   type Snapshot,
   STAGE_COMPLETE,
   STAGE_PREFIX,
@@ -40,6 +41,12 @@ export class ReceiveHold {
     this.#warn = warn;
     this.#client = client;
     this.#volume = volume;
+  }
+
+  /** Has the changes of all others refused until the receive ends. The next snapshot has what they have written before. */
+  async seal(): Promise<void> {
+    const lock = { start: SEALED_AT, type: 'write' } as const;
+    await setLock(this.#client.fileSystem(), presentOf(this.#volume), lock);
   }
 
   /** Takes the snapshot to go back to. */
@@ -229,7 +236,8 @@ export async function withReceiveHold<T>(
   try {
     return await task(new ReceiveHold(client, volume, warn));
   } finally {
-    await setLock(fileSystem, root, { start: RECEIVES_AT, type: 'unlock' }).catch(() => {});
+    for (const start of [SEALED_AT, RECEIVES_AT])
+      await setLock(fileSystem, root, { start, type: 'unlock' }).catch(() => {});
   }
 }
 

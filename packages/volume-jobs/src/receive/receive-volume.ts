@@ -402,7 +402,10 @@ async function receiveChange(
         now,
         `--force rolled it back to ${now}@${base.name}; what it was before is kept as ${now}@${kept}`,
       );
-    throw await undone(withQuotaAdvice(whyStopped(error, signal), now), hold, mark, own);
+    const reason = withQuotaAdvice(whyStopped(error, signal), now);
+    // The seal has ended with the session, so others may have written to the same files since.
+    const isUnsealed = reason instanceof HoldfastError && reason.code === 'SESSION_EXPIRED';
+    throw await undone(reason, hold, mark, isUnsealed ? undefined : own);
   }
 }
 
@@ -416,28 +419,20 @@ async function refuseInUse({ client, volume, request }: Receiving): Promise<void
   );
 }
 
-/** Marks the volume when it is as the base; by force it is made so. */
+/** Seals and marks the volume when it is as the base; by force it is made so. */
 async function markAtBase(
-  { client, volume, incoming, request, report }: Receiving,
+  receiving: Receiving,
   hold: ReceiveHold,
   base: Snapshot,
 ): Promise<{ readonly mark: Snapshot; readonly kept?: string }> {
+  const { incoming, request, report } = receiving;
+  // Before the seal: a stream that is refused must not disturb those who write to the volume.
+  if (await mustGoBack(receiving, base)) await refuseDamagedFile(request.input, report.signal);
+  await hold.seal();
   const origin = incoming.header.snapshot.id;
   const mark = await hold.mark(base, origin);
   try {
-    const span = { from: base.generation, to: mark.generation };
-    let isChanged = false;
-    for await (const page of client.snapshots.changes(volume, span, report.signal))
-      isChanged ||= page.some(isRealChange);
-    const { attachedTo } = (await client.volumes.getAgain(volume)) ?? volume;
-    // Who has files open there must not go on with them.
-    if (!isChanged && attachedTo.length === 0) return { mark };
-    if (!request.force)
-      throw new HoldfastError(
-        'CONFLICT',
-        `volume '${volume.name}' was changed since ${volume.name}@${base.name}, which the stream is based on; --force rolls it back to that first, and keeps what it is now as a snapshot ('holdfast snapshot diff ${volume.name}@${base.name}' shows the change)`,
-      );
-    await refuseDamagedFile(request.input, report.signal);
+    if (!(await mustGoBack(receiving, base, mark))) return { mark };
     const { name: kept } = await hold.goBack(base.name, true);
     await hold.unmark(mark);
     return { mark: await hold.mark(base, origin), kept };
@@ -445,4 +440,24 @@ async function markAtBase(
     await hold.unmark(mark).catch(() => {});
     throw error;
   }
+}
+
+/** Whether the volume has to be rolled back to the base, as it is now or was at `mark`. CONFLICT when that is not forced. */
+async function mustGoBack(
+  { client, volume, request, report }: Receiving,
+  base: Snapshot,
+  mark?: Snapshot,
+): Promise<boolean> {
+  const span = { from: base.generation, to: mark?.generation };
+  let isChanged = false;
+  for await (const page of client.snapshots.changes(volume, span, report.signal))
+    isChanged ||= page.some(isRealChange);
+  const { attachedTo } = (await client.volumes.getAgain(volume)) ?? volume;
+  // Who has files open there must not go on with them.
+  if (!isChanged && attachedTo.length === 0) return false;
+  if (request.force) return true;
+  throw new HoldfastError(
+    'CONFLICT',
+    `volume '${volume.name}' was changed since ${volume.name}@${base.name}, which the stream is based on; --force rolls it back to that first, and keeps what it is now as a snapshot ('holdfast snapshot diff ${volume.name}@${base.name}' shows the change)`,
+  );
 }
