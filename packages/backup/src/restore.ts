@@ -1,6 +1,6 @@
 /** Restores a snapshot, or a path of one, into a sink. */
 import { HoldfastError, nameText } from '@holdfast/protocol';
-import { isSafeName, type SinkDirectory, type TreeSink } from '@holdfast/tree';
+import { isSafeName, type Present, type SinkDirectory, type TreeSink } from '@holdfast/tree';
 import { Semaphore } from '@holdfast/waiting';
 import { FileFiller } from './file-filler.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
@@ -63,6 +63,8 @@ export interface RestoreOptions {
    * file that is put there.
    */
   readonly path?: string;
+  /** The name that a single file or link gets, latin1; its own without it. */
+  readonly entryName?: string | undefined;
   /** What becomes of what is there already; 'if-changed' without it. */
   readonly overwrite?: Overwrite;
   /** Removes what the backup does not have, below the directories that it has. EINVAL for a single file. */
@@ -114,6 +116,8 @@ class RestoreRun {
   readonly #filler: FileFiller;
   /** Whether a file may be kept though it differs. The next attempt would then keep half a file, too. */
   readonly #mayKeep: boolean;
+  /** Whether just one file is restored. Programs may be using its directory, so it gets its name only when it is whole. */
+  #isSingle = false;
 
   constructor(
     repository: Repository,
@@ -147,7 +151,13 @@ class RestoreRun {
       if (node === undefined) throw new HoldfastError('NOT_FOUND', `the backup has no ${path}`);
     }
     const isFile = node !== undefined && node.kind !== 'directory';
-    const nodes = isFile ? [node!] : tree === undefined ? [] : await this.#reader.readTree(tree);
+    this.#isSingle = isFile;
+    const name = this.#options.entryName ?? node?.name ?? '';
+    const nodes = isFile
+      ? [{ ...node!, name }]
+      : tree === undefined
+        ? []
+        : await this.#reader.readTree(tree);
     if (isFile && this.#options.isExact === true)
       throw new HoldfastError(
         'EINVAL',
@@ -360,10 +370,12 @@ class RestoreRun {
     // What is there must stay whole if the file is left out.
     const isAtRisk =
       this.#options.onProblem !== undefined && (await into.look(node.name)) !== undefined;
-    const partName = this.#mayKeep || isAtRisk ? partNameOf(node) : undefined;
+    const isAside = this.#isSingle && (compare || !isAlike(await into.look(node.name), node));
+    const fresh = this.#mayKeep || isAside;
+    const partName = fresh || isAtRisk || this.#isSingle ? partNameOf(node) : undefined;
     const file = await into.file(node, {
       compare,
-      fresh: this.#mayKeep,
+      fresh,
       partName,
       trusts: (there) => this.#trusts(node, there),
     });
@@ -391,6 +403,8 @@ class RestoreRun {
       // Half a file under its name would be taken for the whole one.
       const isLeftOut = this.#options.onProblem !== undefined && isDamage(error);
       if (isLeftOut && file.isNew) await into.remove(partName ?? node.name);
+      // What cannot be removed now, the next attempt replaces.
+      else if (isAside) await into.remove(partNameOf(node)).catch(() => {});
       throw error;
     }
     await file.finish();
@@ -402,6 +416,10 @@ class RestoreRun {
 /** The same in each attempt, so that the next one replaces what was left. */
 function partNameOf({ name }: TreeNode): string {
   return `.holdfast-part-${storageIdOf(Buffer.from(name, 'latin1'))}`;
+}
+
+function isAlike(there: Present | undefined, { size, mtimeNs }: TreeNode): boolean {
+  return there?.kind === 'file' && there.size === size && there.mtimeNs === mtimeNs;
 }
 
 function isDamage(error: unknown): error is HoldfastError {

@@ -124,10 +124,13 @@ function dropXattrs(path: string, wanted: readonly Xattr[]): void {
 }
 
 class Attributes {
+  /** Whether a file's bytes go to disk before it gets the times that say that it is complete. */
+  readonly syncsFirst: boolean;
   readonly #problem: AttributeProblem;
 
-  constructor(problem: AttributeProblem) {
+  constructor(problem: AttributeProblem, syncsFirst: boolean) {
     this.#problem = problem;
+    this.syncsFirst = syncsFirst;
   }
 
   /** Owner first (it clears set-id bits and capabilities), times last. `chmod` is not used on links. */
@@ -215,6 +218,8 @@ class OpenFile implements SinkFile {
   async finish(): Promise<void> {
     try {
       await guarded(this.#entry.name, () => this.#handle.truncate(this.#entry.size));
+      if (this.#attributes.syncsFirst)
+        await guarded(this.#entry.name, () => this.#handle.datasync());
       await this.#attributes.set(this.#path, this.#entry, (mode) => this.#handle.chmod(mode));
     } finally {
       await this.#handle.close();
@@ -423,10 +428,17 @@ export class DirectorySink implements TreeSink {
   readonly #root: string;
   readonly #attributes: Attributes;
 
-  /** `root`: absolute path. Without `onAttributeProblem` such problems pass silently. */
-  constructor(root: string, onAttributeProblem: AttributeProblem = () => {}) {
+  /**
+   * `root`: absolute path. Without `onAttributeProblem` such problems pass silently. `syncsFiles` is for work that goes on
+   * after a power cut: without it, a file may then have its size and time, and lack its bytes.
+   */
+  constructor(
+    root: string,
+    onAttributeProblem: AttributeProblem = () => {},
+    { syncsFiles = false } = {},
+  ) {
     this.#root = root;
-    this.#attributes = new Attributes(onAttributeProblem);
+    this.#attributes = new Attributes(onAttributeProblem, syncsFiles);
   }
 
   root(): Promise<SinkDirectory> {

@@ -14,6 +14,7 @@ export { isWithin, mountOf, ownMounts } from './mount-points.ts';
 export { bytesOf, withDirectory } from './open-directory.ts';
 export type {
   AttributeProblem,
+  Present,
   SinkDirectory,
   SinkEntry,
   SinkFile,

@@ -1,9 +1,9 @@
 /** Copies files and directories out of snapshots, into directories of this host or into volumes. */
 
-import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { ClusterClient } from '@holdfast/client';
 import {
+  type FileKind,
   type FileSystem,
   HoldfastError,
   type NodeReference,
@@ -30,6 +30,7 @@ import {
   withBlockFolder,
 } from './block/image-files.ts';
 import { openSnapshotFiles } from './block/snapshot-source.ts';
+import { type Destination, goesInto, isDirectoryFor } from './destination.ts';
 import { CLUSTER_ADDRESS, isHarmedByRemoving, locationOf } from './locations.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { rootOf } from './volume-root.ts';
@@ -121,7 +122,10 @@ interface Prepared {
 interface PlaceOptions {
   /** Of what is copied. */
   readonly name: string;
+  readonly kind: FileKind;
   readonly isDirectory: boolean;
+  /** The destination is the path that it had in its volume. */
+  readonly isOwnPlace: boolean;
   readonly overwrite: boolean;
   readonly onAttributeProblem: AttributeProblem;
   readonly signal: AbortSignal;
@@ -131,15 +135,34 @@ function noDirectory(shown: string): HoldfastError {
   return new HoldfastError('NOT_FOUND', `there is no directory ${shown}`);
 }
 
+/** As {@link goesInto}. BAD_REQUEST where a whole directory would be replaced that may only be meant to take the copy. */
+function isInto(
+  { name, isDirectory, isOwnPlace }: PlaceOptions,
+  destination: Destination,
+): boolean {
+  if (goesInto(name, destination)) return true;
+  if (!destination.isDirectory || (isDirectory && isOwnPlace)) return false;
+  throw new HoldfastError(
+    'BAD_REQUEST',
+    `the destination is a directory '${name}' itself; end it with a slash to copy into it${isDirectory ? ', or name the directory above it, with --overwrite, to replace it' : ''}`,
+  );
+}
+
 async function prepareOnHost(
   { path, mustBeDirectory }: CopyDestination & { where: 'host' },
-  { name, isDirectory, overwrite, onAttributeProblem }: PlaceOptions,
+  options: PlaceOptions,
   dataDirectory: string | undefined,
 ): Promise<Prepared> {
-  const isInto = (await stat(path).catch(() => undefined))?.isDirectory() === true;
-  if (!isInto && mustBeDirectory) throw noDirectory(path);
-  const directory = isInto ? path : dirname(path);
-  const called = isInto ? name : basename(path);
+  const { name, kind, isDirectory, overwrite, onAttributeProblem } = options;
+  const isThere = await isDirectoryFor(kind, mustBeDirectory ? `${path}/` : path);
+  if (!isThere && mustBeDirectory) throw noDirectory(path);
+  const [directory, called] = isInto(options, {
+    name: basename(path),
+    mustBeDirectory,
+    isDirectory: isThere,
+  })
+    ? [path, name]
+    : [dirname(path), basename(path)];
   const to = resolve(directory, called);
   if ((await locationOf(directory, await ownMounts()))?.address === CLUSTER_ADDRESS)
     throw new HoldfastError(
@@ -159,18 +182,20 @@ async function prepareOnHost(
 async function prepareInVolume(
   client: ClusterClient,
   { volume, names, mustBeDirectory }: CopyDestination & { where: 'volume' },
-  { name, isDirectory, overwrite, onAttributeProblem, signal }: PlaceOptions,
+  options: PlaceOptions,
 ): Promise<Prepared> {
+  const { isDirectory, overwrite, onAttributeProblem, signal } = options;
   const fileSystem = client.fileSystem();
   const root = await rootOf(fileSystem, volume);
-  const last = await directoryAt(fileSystem, root, names);
+  const last = await directoryAt(fileSystem, root, names.map(nameBytes));
   const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
   if (last === undefined && mustBeDirectory) throw noDirectory(shown(names));
-  const above = names.slice(0, -1);
-  const directory = last ?? (await directoryAt(fileSystem, root, above));
-  if (directory === undefined) throw noDirectory(shown(above));
-  const into = last === undefined ? above : names;
-  const called = last === undefined ? (names.at(-1) ?? name) : name;
+  const { into, called } = placeIn(names, options, {
+    mustBeDirectory,
+    isDirectory: last !== undefined,
+  });
+  const directory = await directoryAt(fileSystem, root, into.map(nameBytes));
+  if (directory === undefined) throw noDirectory(shown(into));
   const locked = client.untilSessionEnds(root.volume, signal);
   const place = await VolumeCopyPlace.begin(fileSystem, directory, {
     target: { name: nameBytes(called), overwrite, isDirectory },
@@ -183,8 +208,20 @@ async function prepareInVolume(
   return { place, inVolume: root.volume, locked, to: shown([...into, called]) };
 }
 
-/** The directory at a path of a volume, without following links; `undefined` when there is none. */
-async function directoryAt(
+/** The directory of a volume that takes the copy, and its name there. */
+function placeIn(
+  names: readonly string[],
+  options: PlaceOptions,
+  destination: Omit<Destination, 'name'>,
+): { readonly into: readonly string[]; readonly called: string } {
+  const name = names.at(-1);
+  return name === undefined || isInto(options, { ...destination, name })
+    ? { into: names, called: options.name }
+    : { into: names.slice(0, -1), called: name };
+}
+
+/** The directory at a path of a volume, in latin1 names, without following links; `undefined` when there is none. */
+export async function directoryAt(
   fileSystem: FileSystem,
   root: NodeReference,
   names: readonly string[],
@@ -193,7 +230,7 @@ async function directoryAt(
   let node = root;
   for (const name of names) {
     try {
-      const found = await fileSystem.lookup(node, nameBytes(name), context);
+      const found = await fileSystem.lookup(node, name, context);
       if (found.attributes.kind !== 'directory') return undefined;
       node = found.node;
     } catch (error) {
@@ -209,19 +246,29 @@ async function directoryAt(
 async function prepareInFolder(
   folder: string,
   { volume, names, mustBeDirectory }: CopyDestination & { where: 'volume' },
-  { name, isDirectory, overwrite, onAttributeProblem }: PlaceOptions,
+  options: PlaceOptions,
 ): Promise<Prepared> {
+  const { isDirectory, overwrite, onAttributeProblem } = options;
   const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
   const isThere = (to: readonly string[]) => isDirectoryIn(folder, nameBytes(to.join('/')));
-  const isInto = await isThere(names);
-  const into = isInto || mustBeDirectory ? names : names.slice(0, -1);
+  const { into, called } = placeIn(names, options, {
+    mustBeDirectory,
+    isDirectory: await isThere(names),
+  });
   if (!(await isThere(into))) throw noDirectory(shown(into));
-  const called = isInto ? name : (names.at(-1) ?? name);
   const target = { name: nameBytes(called), overwrite, isDirectory };
   const place = await withDirectory(folder, nameBytes(into.join('/')), (directory) =>
     DirectoryCopyPlace.begin(directory, { target, onAttributeProblem }),
   );
   return { place, to: shown([...into, called]) };
+}
+
+function isOwnPlace({ from, to }: SnapshotCopyRequest): boolean {
+  return (
+    to.where === 'volume' &&
+    to.volume === from.volume &&
+    to.names.join('/') === from.names.join('/')
+  );
 }
 
 /** Runs a copy with its place. */
@@ -242,7 +289,7 @@ async function withPlace<T>(
 
 /**
  * Copies out of a snapshot, all or nothing: the copy has its name when it is complete. Into a
- * directory that exists it goes under its own name. NOT_FOUND, EEXIST, EISDIR, ENOTDIR, CONFLICT.
+ * directory that exists it goes under its own name, unless that is its former self. NOT_FOUND, EEXIST, EISDIR, ENOTDIR, CONFLICT.
  */
 export async function copyFromSnapshot(
   client: ClusterClient,
@@ -266,7 +313,9 @@ export async function copyFromSnapshot(
       if (path === '') onExpected({ bytes, files: files.usedInodes ?? usedInodes });
       const options = {
         name: from.names.at(-1) ?? `${from.volume}@${from.snapshot}`,
+        kind: entry.kind,
         isDirectory: entry.kind === 'directory',
+        isOwnPlace: isOwnPlace(wanted),
         overwrite,
         signal,
         onAttributeProblem: attributeWarning(onWarning),

@@ -6,10 +6,12 @@ import {
   type Repository,
   type RestoreCounts,
 } from '@holdfast/backup';
+import type { ClusterClient } from '@holdfast/client';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import {
   type RestoredVolume,
+  type RestoreRequest,
   restoreIntoVolume,
   restoreToDirectory,
   restoreToVolume,
@@ -26,6 +28,8 @@ import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { previewRestore } from '@holdfast/volume-jobs/restore/preview';
 import { refuseHarm } from '@holdfast/volume-jobs/restore/refuse-harm';
 import { parseRestoreTarget, type RestoreTarget } from '@holdfast/volume-jobs/restore/restore-over';
+import { placeSingleEntry } from '@holdfast/volume-jobs/restore/single-entry';
+import { hasContent, presentOf } from '@holdfast/volume-jobs/snapshot-hold';
 import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import { restoredSoFar } from '@holdfast/volume-jobs/work-done';
@@ -61,10 +65,10 @@ export function addRestore(backup: Command): void {
     )
     .requiredOption(
       '--to <place>',
-      'a volume; a directory in one, as VOLUME:/PATH; or a directory of this host, which is a name with a / in it',
+      'a volume; a directory in one, as VOLUME:/PATH; or a directory of this host, which is a name with a / in it. For a single file it is the new path, or a directory that exists or ends with a /',
     )
     .option('--volume <name>', 'with latest: the latest backup of this volume')
-    .option('--path <path>', 'only what lies at this path of the volume')
+    .option('--path <path>', 'only the directory, file or link at this path of the volume')
     .option(
       '--include <pattern>',
       "only what matches; paths count from what is restored. restic's patterns: *, ?, [a-z], ** for any directories, a / in front for the top; may be given several times",
@@ -79,7 +83,7 @@ export function addRestore(backup: Command): void {
       ).choices(OVERWRITE),
     )
     .option('--delete', 'remove what the backup does not have, below the directory restored to')
-    .option('--force', 'restore into a volume that has files even while hosts use it')
+    .option('--force', 'restore over a directory of a volume even while hosts use it')
     .option(
       '--skip-damaged',
       'restore everything except files that the repository has lost a part of, and name those',
@@ -204,7 +208,7 @@ async function restoreTo(
     repository,
     place,
     snapshot,
-    target,
+    target: named,
     options,
   }: {
     readonly repository: Repository;
@@ -216,9 +220,9 @@ async function restoreTo(
   report: WorkReport<RestoreCounts>,
   dataDirectory: string,
 ): Promise<Restored> {
-  const { path, overwrite, force = false } = options;
+  const { path, overwrite } = options;
   const filter = filterOf(options);
-  const request = {
+  const asked = {
     snapshot,
     lockWaitMs: lockWait(options),
     isExact: options.delete === true,
@@ -230,6 +234,8 @@ async function restoreTo(
       ? {}
       : { overwrite: overwrite === true ? 'if-changed' : overwrite }),
   } as const;
+  const given = { request: asked, target: named, dataDirectory };
+  const { request, target } = await placeSingleEntry(repository, given, report.signal);
   const needed = pathsOfPlace(place, options);
   await refuseHarm(repository, { request, target, needed, dataDirectory }, report.signal);
   if (options.dryRun === true) {
@@ -240,26 +246,49 @@ async function restoreTo(
     const { directory } = target;
     return { counts: await restoreToDirectory(repository, { ...request, directory }, report) };
   }
-  const { volume, names } = target;
-  const policy = policyAsked(options);
   const client = await connectToCluster(dataDirectory);
   try {
-    const isThere = (await client.volumes.get(volume)) !== undefined;
-    if (names.length > 0 || (overwrite !== undefined && isThere)) {
-      if (Object.keys(policy).length > 0)
-        throw new HoldfastError(
-          'BAD_REQUEST',
-          "--type, --size and --replicas do not go with --overwrite or a path in a volume; change the volume with 'holdfast volume set'",
-        );
-      const over = { ...request, volume, names, force };
-      return await restoreIntoVolume(client, repository, over, report);
-    }
-    const withPolicy = options.withoutPolicy !== true;
-    const fill = { ...request, name: volume, policy, withPolicy, isForNew: false };
-    return await restoreToVolume(client, repository, fill, report);
+    return await restoreInCluster(client, { repository, request, target, options }, report);
   } finally {
     await client.close();
   }
+}
+
+/** Fills a new or empty volume, or restores into one as it is. */
+async function restoreInCluster(
+  client: ClusterClient,
+  {
+    repository,
+    request,
+    target: { volume, names },
+    options,
+  }: {
+    readonly repository: Repository;
+    readonly request: RestoreRequest;
+    readonly target: RestoreTarget & { where: 'volume' };
+    readonly options: RestoreCommandOptions;
+  },
+  report: WorkReport<RestoreCounts>,
+): Promise<Restored> {
+  const { overwrite, force = false } = options;
+  const policy = policyAsked(options);
+  const found = await client.volumes.get(volume);
+  const isBesideOthers =
+    found !== undefined &&
+    request.entryName !== undefined &&
+    (found.attachedTo.length > 0 || (await hasContent(client.fileSystem(), presentOf(found))));
+  if (names.length > 0 || isBesideOthers || (overwrite !== undefined && found !== undefined)) {
+    if (Object.keys(policy).length > 0)
+      throw new HoldfastError(
+        'BAD_REQUEST',
+        "--type, --size and --replicas do not go with --overwrite or a path in a volume; change the volume with 'holdfast volume set'",
+      );
+    const over = { ...request, volume, names, force };
+    return restoreIntoVolume(client, repository, over, report);
+  }
+  const withPolicy = options.withoutPolicy !== true;
+  const fill = { ...request, name: volume, policy, withPolicy, isForNew: false };
+  return restoreToVolume(client, repository, fill, report);
 }
 
 /** Files and bytes as progress shows them. */

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, readdir } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import {
   type BackupCounts,
   type BackupOptions,
@@ -21,6 +21,7 @@ import {
 import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
+  nameText,
   replacedText,
   type Snapshot,
   type VolumeNumber,
@@ -39,7 +40,7 @@ import type { OnThisHost } from '../block/image-files.ts';
 import { openSnapshotFiles } from '../block/snapshot-source.ts';
 import { fillOrGoOn } from '../fill-volume.ts';
 import { type PolicyOfThen, policyOfThen } from '../restore/policy.ts';
-import { restoreOver } from '../restore/restore-over.ts';
+import { nameTaken, restoreOver } from '../restore/restore-over.ts';
 import { type TakeSnapshot, withBackupSnapshot } from '../snapshot-hold.ts';
 import {
   decodeRecord,
@@ -191,6 +192,8 @@ export interface RestoreRequest extends OnThisHost {
   readonly snapshot: BackupSnapshot;
   /** A path below the volume's root; all without it. */
   readonly path?: string;
+  /** Set when `path` leads to no directory: the name that the entry gets, latin1. Only that name has to be free. */
+  readonly entryName?: string;
   /** What becomes of what is there; without it nothing may be. */
   readonly overwrite?: Overwrite;
   /** Removes what the backup does not have. */
@@ -267,6 +270,7 @@ export async function restoreInto(
   };
   const rules = {
     isExact,
+    entryName: request.entryName,
     ...(overwrite !== undefined && { overwrite }),
     ...(filter !== undefined && { filter }),
     ...(skipsDamaged && { onProblem }),
@@ -281,8 +285,12 @@ export async function restoreInto(
 }
 
 /** The same for every attempt to restore the same: what one of them did is of use to the next. */
-function stageIdOf({ snapshot, filter }: RestoreRequest, { path }: BackupContent): string {
-  const what = JSON.stringify([snapshot.id, path, filter?.texts ?? {}]);
+function stageIdOf(
+  { snapshot, filter, entryName }: RestoreRequest,
+  { path }: BackupContent,
+): string {
+  const named = entryName === undefined ? [] : [entryName];
+  const what = JSON.stringify([snapshot.id, path, filter?.texts ?? {}, ...named]);
   return createHash('sha256').update(what).digest('hex').slice(0, STAGE_ID_DIGITS);
 }
 
@@ -349,8 +357,8 @@ export async function restoreIntoVolume(
   },
   report: WorkReport<RestoreCounts>,
 ): Promise<{ readonly counts: RestoreCounts; readonly kept: string }> {
-  const { volume, names, force, mounts } = request;
-  const over = { volume, names, force, mounts, mayOverwrite: request.overwrite !== undefined };
+  const { volume, names, entryName, force, mounts, overwrite } = request;
+  const over = { volume, names, entryName, force, mounts, mayOverwrite: overwrite !== undefined };
   try {
     const found = await lookInto(repository, request, report.signal);
     const { result, kept } = await restoreOver(client, over, report, (sink, isNewRoot) =>
@@ -369,11 +377,14 @@ export async function restoreToDirectory(
   report: WorkReport<RestoreCounts>,
 ): Promise<RestoreCounts> {
   const directory = resolve(request.directory);
-  const there = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
+  const there = await readdir(directory, 'latin1').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw new HoldfastError('BAD_REQUEST', `cannot restore to ${directory}: ${error.message}`);
   });
-  if (there !== undefined && there.length > 0 && request.overwrite === undefined)
+  const { entryName, overwrite } = request;
+  if (entryName !== undefined && there?.includes(entryName) && overwrite === undefined)
+    throw nameTaken(join(directory, nameText(entryName)));
+  if (entryName === undefined && there !== undefined && there.length > 0 && overwrite === undefined)
     throw new HoldfastError(
       'CONFLICT',
       `${directory} is not empty; --overwrite replaces what has the same names, and goes on with a restore that was interrupted`,
@@ -381,7 +392,8 @@ export async function restoreToDirectory(
   let handle: FileHandle | undefined;
   const sink: TreeSink = {
     async root() {
-      const root = await new DirectorySink(directory, attributeWarning(report.onWarning)).root();
+      const onProblem = attributeWarning(report.onWarning);
+      const root = await new DirectorySink(directory, onProblem, { syncsFiles: true }).root();
       // Now: the mode that it gets in the end may forbid this.
       handle ??= await open(directory, 'r');
       return root;

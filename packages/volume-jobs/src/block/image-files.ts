@@ -1,5 +1,5 @@
 /** Writes files into block volumes. Only the kernel can do that, so the host needs a mount of the cluster. */
-import { mkdir, open, readdir, rm } from 'node:fs/promises';
+import { mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PrivateMount } from '@holdfast/attachment/image/private-mount';
 import type { ClusterClient } from '@holdfast/client';
@@ -122,12 +122,6 @@ export async function isDirectory(folder: string, path: string): Promise<boolean
     if (isPathGone(error)) return false;
     throw error;
   });
-}
-
-/** Whether there is such a directory, with something in it. */
-export async function hasEntries(folder: string, path: string): Promise<boolean> {
-  if (!(await isDirectory(folder, path))) return false;
-  return (await withDirectory(folder, path, (directory) => readdir(directory))).length > 0;
 }
 
 /** Makes the directories that lead to a place below a folder, and the place. Resolves to whether that is new. Follows no link. */

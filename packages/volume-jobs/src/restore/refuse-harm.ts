@@ -106,7 +106,7 @@ async function isWritten(
   const { path } = await lookInto(repository, request, signal);
   const content = await SnapshotContent.open(repository, request.snapshot, signal);
   const top = await content.find(path);
-  const isThatFile = top?.kind !== 'directory' && top?.name === bytes;
+  const isThatFile = top?.kind !== 'directory' && (request.entryName ?? top?.name) === bytes;
   const node = isThatFile ? top : await content.find(`${path}/${way}`);
   if (node === undefined) return false;
   return content.isMeant(node, bytes.split('/'), { filter: request.filter, signal });

@@ -1,5 +1,6 @@
 /** Restores into a volume that is not empty, or into a place in one. */
 
+import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
 import {
@@ -21,7 +22,7 @@ import {
   withDirectory,
 } from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
-import { hasEntries, makePlace, type OnThisHost, withBlockFolder } from '../block/image-files.ts';
+import { isDirectory, makePlace, type OnThisHost, withBlockFolder } from '../block/image-files.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
 import { presentName } from '../present-name.ts';
 import { withQuotaAdvice } from '../quota-advice.ts';
@@ -32,27 +33,32 @@ import { whyStopped } from '../why-stopped.ts';
 const PAUSE_MS = 1_000;
 
 /** Where a restore goes. */
-export type RestoreTarget =
+export type RestoreTarget = (
   | { readonly where: 'host'; readonly directory: string }
   /** `names`: of a directory of the volume; none: its root. */
-  | { readonly where: 'volume'; readonly volume: string; readonly names: readonly string[] };
+  | { readonly where: 'volume'; readonly volume: string; readonly names: readonly string[] }
+) & {
+  /** It ends with a slash: a single file goes into it, and does not take its name. */
+  readonly mustBeDirectory?: boolean;
+};
 
 /** VOLUME, VOLUME:/PATH, or a directory of this host, told by a / in it. BAD_REQUEST. */
 export function parseRestoreTarget(text: string): RestoreTarget {
   if (text.startsWith(':/'))
     throw new HoldfastError('BAD_REQUEST', `'${text}' names no volume; give VOLUME:/PATH`);
+  const mustBeDirectory = /(^|\/)\.{0,2}$/.test(text);
   const [, volume, path] = /^([^/:]+):(\/.*)$/s.exec(text) ?? [];
   if (volume !== undefined && path !== undefined) {
     const names = path.split('/').filter((name) => name !== '' && name !== '.');
     if (names.includes('..'))
       throw new HoldfastError('BAD_REQUEST', `a path in a volume has no '..': '${path}'`);
     const latin1 = names.map(nameBytes);
-    return { where: 'volume', volume, names: latin1 };
+    return { where: 'volume', volume, names: latin1, mustBeDirectory };
   }
   const isDirectory = text.includes('/') || /^\.{1,2}$/.test(text);
   return isDirectory
-    ? { where: 'host', directory: text }
-    : { where: 'volume', volume: text, names: [] };
+    ? { where: 'host', directory: text, mustBeDirectory }
+    : { where: 'volume', volume: text, names: [], mustBeDirectory };
 }
 
 /** A directory that is made on the way: what it is in the backup comes at the end, if it is in there. */
@@ -92,6 +98,8 @@ export class PlaceInVolume implements TreeSink {
 export interface OverRequest extends OnThisHost {
   readonly volume: string;
   readonly names: readonly string[];
+  /** Of the one file or link that is restored into the place. It is replaced in one step, so hosts may use the volume. */
+  readonly entryName?: string | undefined;
   /** Whether it may have something in it. */
   readonly mayOverwrite: boolean;
   /** Also while hosts have it attached. */
@@ -100,26 +108,21 @@ export interface OverRequest extends OnThisHost {
 
 /**
  * Runs a restore into a volume as it is. What it was before is kept as a snapshot, told as VOLUME@NAME
- * with the result. Until it ends nobody takes the volume for whole. NOT_FOUND; CONFLICT while hosts use it
- * and it is not forced, while somebody else fills it, or when something is there and may not be overwritten.
+ * with the result. Until it ends nobody takes the volume for whole. NOT_FOUND; CONFLICT while hosts may use
+ * the place and it is not forced, while somebody else fills it, or when something is there and may not be overwritten.
  */
 export async function restoreOver<T>(
   client: ClusterClient,
-  { volume, names, mayOverwrite, force, mounts }: OverRequest,
+  request: OverRequest,
   report: {
     readonly onWarning: (path: string, text: string) => void;
     readonly signal: AbortSignal;
   },
   write: (sink: TreeSink, isNewRoot: boolean) => Promise<T>,
 ): Promise<{ readonly result: T; readonly kept: string }> {
+  const { volume, names, mounts } = request;
   const record = await client.volumes.get(volume);
   if (record === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${volume}'`);
-  if (record.attachedTo.length > 0 && !force)
-    throw new HoldfastError(
-      'CONFLICT',
-      `volume '${volume}' is in use on ${record.attachedTo.join(', ')}; stop what uses it first, or force it (--force)`,
-      { detail: { attachedTo: record.attachedTo } },
-    );
   const fileSystem = client.fileSystem();
   const root = presentOf(record);
   const signal = client.untilSessionEnds(record.number, report.signal);
@@ -139,17 +142,20 @@ export async function restoreOver<T>(
   if (record.policy.type === 'block') {
     const path = names.join('/');
     return withBlockFolder(client, record, { mounts }, async (folder) => {
-      if (!mayOverwrite && (await hasEntries(folder, path))) throw notEmpty({ volume, names });
+      const there = (await isDirectory(folder, path))
+        ? await withDirectory(folder, path, (place) => readdir(place, 'latin1'))
+        : undefined;
+      refuseLoss(request, record, there);
       return keeping(async () => {
         const isNewRoot = await makePlace(folder, names);
         return withDirectory(folder, path, (place) =>
-          write(new DirectorySink(place, onAttributeProblem), isNewRoot),
+          write(new DirectorySink(place, onAttributeProblem, { syncsFiles: true }), isNewRoot),
         );
       });
     });
   }
   const sink = new VolumeSink(fileSystem, root, { signal, linksFrom: names, onAttributeProblem });
-  if (!mayOverwrite) await refuseContent(sink, { volume, names });
+  refuseLoss(request, record, await namesAt(sink, request));
   return keeping(async () => {
     const isNewRoot = (await directoryAt(sink, names)) === undefined;
     return client.inBulk(record.number, () => write(new PlaceInVolume(sink, names), isNewRoot));
@@ -216,19 +222,47 @@ async function directoryAt(
   return at;
 }
 
-async function refuseContent(
+/** The names in the place that can be in the way; undefined when there is no such place. */
+async function namesAt(
   sink: TreeSink,
-  { volume, names }: Pick<OverRequest, 'volume' | 'names'>,
-): Promise<void> {
+  { names, entryName, mayOverwrite }: OverRequest,
+): Promise<readonly string[] | undefined> {
   const at = await directoryAt(sink, names);
-  if (at === undefined || (await at.names()).length === 0) return;
-  throw notEmpty({ volume, names });
+  if (at === undefined) return undefined;
+  if (mayOverwrite) return [];
+  if (entryName === undefined) return at.names();
+  return (await at.look(entryName)) === undefined ? [] : [entryName];
 }
 
-function notEmpty({ volume, names }: Pick<OverRequest, 'volume' | 'names'>): HoldfastError {
-  const path = nameText(names.join('/'));
+/** CONFLICT unless the restore may go to a place with these names. A place that is not there yet is in nobody's use. */
+function refuseLoss(
+  { volume, names, entryName, mayOverwrite, force }: OverRequest,
+  { attachedTo }: VolumeRecord,
+  there: readonly string[] | undefined,
+): void {
+  if (there === undefined) return;
+  const shown = (path: readonly string[]): string => `${volume}:/${nameText(path.join('/'))}`;
+  if (entryName !== undefined) {
+    if (!mayOverwrite && there.includes(entryName)) throw nameTaken(shown([...names, entryName]));
+    return;
+  }
+  if (attachedTo.length > 0 && !force)
+    throw new HoldfastError(
+      'CONFLICT',
+      `volume '${volume}' is in use on ${attachedTo.join(', ')}; stop what uses it first, restore one file (--path) or into a new directory, or force it (--force)`,
+      { detail: { attachedTo } },
+    );
+  if (!mayOverwrite && there.length > 0)
+    throw new HoldfastError(
+      'CONFLICT',
+      `${shown(names)} is not empty; say with --overwrite what happens to its files (always, if-changed, if-newer, never)`,
+    );
+}
+
+/** The refusal of a single entry whose name is taken. */
+export function nameTaken(shown: string): HoldfastError {
   return new HoldfastError(
     'CONFLICT',
-    `${volume}:/${path} is not empty; say with --overwrite what happens to its files (always, if-changed, if-newer, never)`,
+    `${shown} exists already; replace it with --overwrite, give another name, or end a directory with a slash to restore into it`,
   );
 }
