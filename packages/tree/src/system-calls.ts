@@ -14,21 +14,32 @@ const cSetXattr = libc.func(
   'int lsetxattr(const uint8_t *path, const uint8_t *name, const uint8_t *value, size_t size, int flags)',
 );
 const cRemoveXattr = libc.func('int lremovexattr(const uint8_t *path, const uint8_t *name)');
-const cMknod = libc.func('int mknod(const uint8_t *path, uint32_t mode, uint64_t device)');
+// glibc has a function for mknod only from 2.33 on.
+const cMknodAt = libc.func('syscall', 'int', [
+  'long',
+  'long',
+  'const uint8_t *',
+  'long',
+  'uint64_t',
+]);
 const cUtimens = libc.func(
   'int utimensat(int directory, const uint8_t *path, const uint8_t *times, int flags)',
+);
+const cRename = libc.func(
+  'int renameat2(int from, const uint8_t *fromPath, int to, const uint8_t *toPath, uint32_t flags)',
 );
 const cFlock = libc.func('int flock(int fd, int operation)');
 const cSyncfs = libc.func('int syncfs(int fd)');
 const cFallocate = libc.func('int fallocate(int fd, int mode, int64_t offset, int64_t length)');
 const cSeek = libc.func('int64_t lseek(int fd, int64_t offset, int whence)');
 
+/** asm/unistd_64.h, and asm-generic/unistd.h for arm64. */
+const SYS_MKNODAT = process.arch === 'arm64' ? 33 : 259;
 const AT_FDCWD = -100;
 const AT_SYMLINK_NOFOLLOW = 0x100;
 const ENXIO = 6;
 const LOCK_EX_NB = 2 | 4;
 const PUNCH_HOLE_KEEP_SIZE = 2 | 1;
-const ENOSYS = 38;
 const RENAME_FLAGS = { noreplace: 1, exchange: 2 } as const;
 const SEEK_DATA = 3;
 const SEEK_HOLE = 4;
@@ -71,7 +82,7 @@ export function removeXattr(path: string, name: string): number {
 
 /** mknod(2), `mode` with the type: 0 or the negative errno. */
 export function makeNode(path: string, mode: number, device: bigint): number {
-  return orErrno(cMknod(cString(path), mode, device));
+  return orErrno(cMknodAt(SYS_MKNODAT, AT_FDCWD, cString(path), mode, device));
 }
 
 /** utimensat(2) on the name itself, nanoseconds since the epoch: 0 or the negative errno. */
@@ -123,17 +134,8 @@ export function punchHole(fd: number, offset: number, length: number): Promise<b
   });
 }
 
-let cRename: ReturnType<typeof libc.func> | undefined;
-
-/** renameat2(2) with a flag: 0 or the negative errno, ENOSYS where the C library does not know it. */
+/** renameat2(2) with a flag: 0 or the negative errno. */
 export function renameWith(from: string, to: string, flag: keyof typeof RENAME_FLAGS): number {
-  try {
-    cRename ??= libc.func(
-      'int renameat2(int from, const uint8_t *fromPath, int to, const uint8_t *toPath, uint32_t flags)',
-    );
-  } catch {
-    return -ENOSYS;
-  }
   const paths = [AT_FDCWD, cString(from), AT_FDCWD, cString(to)] as const;
   return orErrno(cRename(...paths, RENAME_FLAGS[flag]));
 }
