@@ -22,17 +22,30 @@ export const HEARTBEAT: PluginCall = { method: 'GET', path: '/front', body: '' }
 /** Answered by the driver itself, without the cluster. */
 export const HEALTH_CHECK: PluginCall = { method: 'GET', path: '/healthz', body: '' };
 
+const AS_DOCKER = { accept: 'application/vnd.docker.plugins.v1.2+json' };
+
 /** A server that does not listen yet. */
 export function callServer(answer: (call: PluginCall) => Promise<PluginReply>): Server {
   return createServer((asked, response) => {
     text(asked)
       .then((body) => answer({ method: asked.method ?? '', path: asked.url ?? '', body }))
       .then(
-        ({ status, type, body }) =>
-          response.writeHead(status, { 'content-type': type, connection: 'close' }).end(body),
+        (reply) =>
+          response
+            .writeHead(statusFor(asked, reply), { 'content-type': reply.type, connection: 'close' })
+            .end(reply.body),
         () => response.destroy(), // the caller has gone
       );
   });
+}
+
+/**
+ * Docker shows the text of an error alone when it comes with status 200. Podman, which names no media type, looks for an error
+ * only behind another status (libpod/plugin/volume_api.go).
+ */
+function statusFor({ headers }: IncomingMessage, { status, body }: PluginReply): number {
+  const isDocker = headers.accept?.startsWith('application/vnd.docker.plugins.') === true;
+  return status === 200 && !isDocker && body.startsWith('{"Err":') ? 500 : status;
 }
 
 /** Undefined: nobody listens, or who did has ended before the answer. */
@@ -43,7 +56,7 @@ export async function sendCall(
 ): Promise<PluginReply | undefined> {
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request({ socketPath, method, path, agent: false, signal }, resolve)
+      request({ socketPath, method, path, headers: AS_DOCKER, agent: false, signal }, resolve)
         .on('error', reject)
         .end(body);
     });

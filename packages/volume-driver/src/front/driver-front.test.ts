@@ -1,6 +1,12 @@
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingMessage,
+  request,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -48,6 +54,30 @@ describe('the socket in front of the volume driver', () => {
     front.close();
     await driver.close();
     rmSync(folder, { recursive: true });
+  });
+
+  it('gives errors to Docker with status 200, and to Podman, which would take that for success, with 500', async () => {
+    await Promise.all([startFront(), startDriver()]);
+    const socketPath = join(folder, 'front.sock');
+    const asPodman = async (Name: string) => {
+      const asked = request({
+        socketPath,
+        method: 'POST',
+        path: '/VolumeDriver.Get',
+        agent: false,
+      });
+      const [response] = (await once(asked.end(JSON.stringify({ Name })), 'response')) as [
+        IncomingMessage,
+      ];
+      return { status: response.statusCode, body: JSON.parse(await text(response)) as object };
+    };
+    const refused = await callPlugin(socketPath, '/VolumeDriver.Get', { Name: 'absent' });
+    expect(refused).toMatchObject({
+      status: 200,
+      body: { Err: expect.stringContaining('absent') },
+    });
+    expect(await asPodman('absent')).toEqual({ status: 500, body: refused.body });
+    expect(await asPodman('old')).toMatchObject({ status: 200, body: { Volume: { Name: 'old' } } });
   });
 
   it('answers an engine that boots, and keeps for the driver what only that knows', async () => {
