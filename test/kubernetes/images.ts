@@ -17,7 +17,9 @@ const PACK_MS = 300_000;
 
 /** What docker/Dockerfile makes, on busybox. */
 export function holdfastImage(kubernetes: Kubernetes): Promise<void> {
-  const programs = ['mkfs.ext4', 'e2fsck', 'resize2fs'].map((name) => `/usr/sbin/${name}`);
+  const programs = ['mkfs.ext4', 'e2fsck', 'resize2fs', 'tune2fs'].map(
+    (name) => `/usr/sbin/${name}`,
+  );
   return withRoot(kubernetes, async (root, tar) => {
     await packRootfs(tar, { node: 'libraries', programs });
     const copy = [process.execPath, COPY_PRODUCT, join(root, 'opt/holdfast'), '--own-node'];

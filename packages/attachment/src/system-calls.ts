@@ -57,6 +57,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
   'mkfs.ext4': 'e2fsprogs',
   e2fsck: 'e2fsprogs',
   resize2fs: 'e2fsprogs',
+  tune2fs: 'e2fsprogs',
 };
 
 /** Additions to a program's environment. */

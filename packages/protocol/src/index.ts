@@ -58,6 +58,7 @@ export * from './versions.ts';
 export * from './volumes/block-volumes.ts';
 export * from './volumes/databases.ts';
 export type * from './volumes/fsck.ts';
+export * from './volumes/image-geometry.ts';
 export {
   FREEZE_MS_MAX,
   type FreezeRequest,

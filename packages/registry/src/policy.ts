@@ -52,7 +52,7 @@ export function whyTypeRefuses(policy: VolumePolicy, image?: VolumePolicy): stri
   if (policy.access !== 'single')
     return 'a block volume is for one host at a time; a volume that hosts share has type=file';
   if (policy.quotaInodes > 0)
-    return 'a block volume takes no limit of inodes: it has one for each 16 KiB of its size';
+    return 'a block volume takes no limit of inodes: it has one for each of its blocks';
   return undefined;
 }
 

@@ -19,8 +19,10 @@ import {
   codeOf,
   FILE_SYSTEM_TYPE,
   HoldfastError,
+  hasToGrow,
   IMAGE_FILES,
   IMAGE_NAME,
+  imageBytesOf,
   imageDirectoryName,
   type MountEntry,
   type VolumeNumber,
@@ -29,21 +31,18 @@ import {
 import { mountAt, mountTable, unmountAll } from '../mount-table.ts';
 import { runProgram, tryProgram } from '../system-calls.ts';
 import { thaw } from './freeze.ts';
-import { canGrowMounted, growMounted, growUnmounted, isSmallerThan } from './grow.ts';
-import { BLOCK_BYTES, hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from './loop-device.ts';
+import {
+  betterJournal,
+  canGrowMounted,
+  geometryOf,
+  growMounted,
+  growUnmounted,
+  hasRoomToGrow,
+  replaceJournal,
+} from './grow.ts';
+import { hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from './loop-device.ts';
+import { makeFileSystem } from './make.ts';
 
-/** All are named, because an image moves between hosts: a newer e2fsprogs would choose some that an older host refuses. */
-const FEATURES =
-  'none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum';
-/** An inode of 256 bytes for each 16 KiB, and no space that only root may use. */
-const MAKE = `mkfs.ext4 -q -F -F -b ${BLOCK_BYTES} -I 256 -i 16384 -m 0 -O ${FEATURES}`.split(' ');
-/**
- * To learn whether a file is mounted, mkfs asks every loop device for its image, and so waits for each volume that has an outage.
- * This variable gives it an answer instead, which the second -F overrides.
- */
-const WITHOUT_SEARCH = { EXT2FS_PRETEND_RO_MOUNT: '1' };
-/** A new image reads as zeros, so neither the journal nor the inode tables are written, now or later. */
-const LAZILY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
 /** As mount(8) takes them. The journal is ext4's usual one: docs/decisions/0040-files-out-of-images.md. */
 export const MOUNT_OPTIONS = 'errors=remount-ro,noinit_itable';
 /** The options of e2fsck(8). The last repairs without asking whether that is safe. */
@@ -69,9 +68,9 @@ export async function makeImage(path: string, bytes: number): Promise<void> {
   // The mkfs of a killed process may still be writing into it.
   await rm(unfinished, { force: true });
   await using image = await open(unfinished, 'wx', 0o600);
-  await image.truncate(bytes - (bytes % BLOCK_BYTES));
+  await image.truncate(imageBytesOf(bytes));
   // By its descriptor, or a mkfs that starts late could find the next one's file.
-  await runProgram([...MAKE, '-E', LAZILY, `/proc/${process.pid}/fd/${image.fd}`], WITHOUT_SEARCH);
+  await makeFileSystem(`/proc/${process.pid}/fd/${image.fd}`, imageBytesOf(bytes));
   await image.sync();
   await rename(unfinished, path);
   await syncDirectory(dirname(path));
@@ -112,10 +111,12 @@ export async function mountImage(
     onDevice(device.use);
     if (await isListed(growthMark(path))) await repairGrowth(path, device.path);
     await checkFileSystem(device.path, 'usual');
-    const isToGrow = await isSmallerThan(device.path, policy.quotaBytes);
+    const geometry = await geometryOf(device.path);
+    const isToGrow = hasToGrow(geometry, policy.quotaBytes);
     // A mounted file system grows through its journal, which is the safer way.
-    const growsNow = isToGrow && !canGrowMounted();
-    if (growsNow) await growMarked(path, device.path, policy.quotaBytes, onNotGrown);
+    const growsNow = isToGrow && !(canGrowMounted() && hasRoomToGrow(geometry, policy.quotaBytes));
+    if (growsNow || betterJournal(geometry) !== undefined)
+      await growMarked(path, device.path, growsNow ? policy.quotaBytes : undefined, onNotGrown);
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     await runProgram(['mount', '-t', 'ext4', '-o', MOUNT_OPTIONS, device.path, directory]);
     // If this fails, the watch tries again and tells why.
@@ -127,26 +128,30 @@ export async function mountImage(
   return makeFolder(directory, policy);
 }
 
-/** An empty file beside an image, for as long as resize2fs may have left it half grown. */
+/** An empty file beside an image, for as long as resize2fs or tune2fs may have left it half grown. */
 function growthMark(path: string): string {
   return `${path}.growing`;
 }
 
-/** resize2fs has no journal. What it leaves when it is cut off fails the usual check, and the mark tells that from other damage. */
+/**
+ * Grows the file system to `bytes`, if given, and its journal. The programs for that use no journal. What they leave when they are cut off
+ * fails the usual check, and the mark tells that from other damage.
+ */
 async function growMarked(
   path: string,
   device: string,
-  bytes: number,
+  bytes: number | undefined,
   onNotGrown: MountReport['onNotGrown'],
 ): Promise<void> {
   await checkFileSystem(device, 'full');
   await writeFile(growthMark(path), '', { flush: true });
   await syncDirectory(dirname(path));
   try {
-    await growUnmounted(path, device, bytes);
+    if (bytes !== undefined) await growUnmounted(path, device, bytes);
+    await replaceJournal(device);
   } catch (error) {
-    if (codeOf(error) !== 'CONFLICT') throw error;
-    // A size cannot be taken back, so one that ext4 cannot have must not lock the files away.
+    if (codeOf(error) !== 'CONFLICT' && codeOf(error) !== 'ENOTSUP') throw error;
+    // A size cannot be taken back, so neither a refusal nor a missing program may lock the files away.
     await repairGrowth(path, device);
     return onNotGrown(error);
   }
@@ -155,6 +160,7 @@ async function growMarked(
 
 async function repairGrowth(path: string, device: string): Promise<void> {
   await checkFileSystem(device, 'afterGrowth');
+  if ((await geometryOf(device)).journalBytes === 0) await replaceJournal(device);
   await removeGrowthMark(path);
 }
 

@@ -3,7 +3,7 @@ import { constants, existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { constants as system } from 'node:os';
 import { basename } from 'node:path';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, IMAGE_BLOCK_BYTES } from '@holdfast/protocol';
 import { ioctl, tryProgram } from '../system-calls.ts';
 import { limitDirtyPages } from './dirty-limit.ts';
 
@@ -17,9 +17,6 @@ const FLAGS = 4 | 16;
 const TRIES_MAX = 64;
 
 const { EBUSY } = system.errno;
-
-/** Bytes of a block, of the device and of its file system. */
-export const BLOCK_BYTES = 4096;
 
 /**
  * A block device over an image. The kernel ends it when it is neither open nor mounted, so a killed process leaves none behind.
@@ -43,7 +40,7 @@ export class LoopDevice {
     const config = Buffer.alloc(CONFIG.bytes);
     const words = new Uint32Array(config.buffer, config.byteOffset, CONFIG.bytes / 4);
     words[0] = image.fd;
-    words[CONFIG.blockSizeAt / 4] = BLOCK_BYTES;
+    words[CONFIG.blockSizeAt / 4] = IMAGE_BLOCK_BYTES;
     words[CONFIG.flagsAt / 4] = FLAGS;
     let result = -EBUSY;
     for (let tries = 0; tries < TRIES_MAX && result === -EBUSY; tries++) {

@@ -28,21 +28,24 @@ export class TrimTrigger {
     return Math.min(this.#earlierBytes, wasteBytes) - this.#stayingBytes >= GAIN_BYTES_MIN;
   }
 
-  /** Takes the waste that is left after that trim. */
-  trimmed(wasteBytes: number): void {
+  /** Takes the waste that is left after that trim, and the bytes by which the image has shrunk. */
+  trimmed(wasteBytes: number, gainedBytes: number): void {
     const recentBytes = Math.max(0, this.#lastBytes - this.#earlierBytes);
-    this.#stayingBytes = Math.min(wasteBytes, this.#lastBytes) - recentBytes;
+    // What is left may be of files that were deleted meanwhile. Only a trim that gains nothing shows that it stays.
+    if (gainedBytes < GAIN_BYTES_MIN / 4)
+      this.#stayingBytes = Math.min(wasteBytes, this.#lastBytes) - recentBytes;
     this.#lastBytes = wasteBytes;
   }
 }
 
-/** The bytes that an image takes beyond the files in it, and its size. */
+/** The bytes that an image takes, how many of them are beyond the files in it, and its size. */
 export async function measureImage(
   image: string,
   directory: string,
-): Promise<{ wasteBytes: number; bytes: number }> {
+): Promise<Record<'storedBytes' | 'wasteBytes' | 'bytes', number>> {
   const [stored, { blocks, bfree, bsize }] = await Promise.all([stat(image), statfs(directory)]);
-  return { wasteBytes: stored.blocks * 512 - (blocks - bfree) * bsize, bytes: stored.size };
+  const storedBytes = stored.blocks * 512;
+  return { storedBytes, wasteBytes: storedBytes - (blocks - bfree) * bsize, bytes: stored.size };
 }
 
 /** Punches holes into the image for the free blocks of one step, which begins at `offset`. Throws CONFLICT. */

@@ -6,6 +6,7 @@ import {
   FREEZE_MS_MAX,
   type FreezeRequest,
   HoldfastError,
+  hasToGrow,
   type ImageNews,
   type ImageReport,
   type VolumeNumber,
@@ -13,7 +14,7 @@ import {
 import { type Log, Rounds } from '@holdfast/waiting';
 import { ioctl, syncFileSystem } from '../system-calls.ts';
 import { FIFREEZE, FITHAW } from './freeze.ts';
-import { canGrowMounted, growMounted, isSmallerThan } from './grow.ts';
+import { canGrowMounted, geometryOf, growMounted, hasRoomToGrow } from './grow.ts';
 import { imagePath } from './image.ts';
 import { nodeOfLoopDevice, useOfLoopDevice } from './loop-device.ts';
 import { measureImage, TRIM_STEP_BYTES, TrimTrigger, trimStep } from './trim.ts';
@@ -56,7 +57,7 @@ interface ImageState {
 /** The freeze of one volume, for all who ask for it. */
 interface Freeze {
   readonly over: AbortController;
-  readonly done: Promise<void>;
+  readonly done: Promise<unknown>;
   isFrozen: boolean;
 }
 
@@ -141,7 +142,7 @@ export class ImageUpkeep {
         this.#news.abort();
       };
       const done = this.#with(image, 'image.not-frozen', () =>
-        keepFrozen(image, over.signal, onFrozen),
+        keepFrozen(image, over.signal, onFrozen, this.#parts.log),
       );
       const freeze: Freeze = { over, done, isFrozen: false };
       this.#freezes.set(image.number, freeze);
@@ -156,9 +157,13 @@ export class ImageUpkeep {
     const { volume, number, directory } = image;
     void this.#with(image, 'image.not-grown', async () => {
       const device = await nodeOfLoopDevice(image.device);
-      if (!(await isSmallerThan(device, bytes))) return;
-      if (!canGrowMounted()) {
-        const message = `it grows to ${bytesText(bytes)} when it is attached the next time: Holdfast lacks CAP_SYS_RESOURCE on this host`;
+      const geometry = await geometryOf(device);
+      if (!hasToGrow(geometry, bytes)) return;
+      if (!canGrowMounted() || !hasRoomToGrow(geometry, bytes)) {
+        const why = canGrowMounted()
+          ? 'a mounted file system cannot grow that far'
+          : 'Holdfast lacks CAP_SYS_RESOURCE on this host';
+        const message = `it grows to ${bytesText(bytes)} when it is attached the next time: ${why}`;
         return log.warn({ event: 'image.grows-later', volume, message });
       }
       await growMounted({ image: imagePath(mountRoot, number), device, directory }, bytes);
@@ -180,14 +185,13 @@ export class ImageUpkeep {
     const measure = () => measureImage(path, image.directory).catch(() => undefined);
     const before = await measure();
     if (before === undefined || !trim.looked(before.wasteBytes)) return;
-    for (
-      let offset = 0;
-      offset < before.bytes && !this.#closed.signal.aborted;
-      offset += TRIM_STEP_BYTES
-    )
-      await this.#with(image, 'image.not-trimmed', () => trimStep(image.directory, offset));
+    for (let offset = 0; offset < before.bytes; offset += TRIM_STEP_BYTES) {
+      const step = () => trimStep(image.directory, offset);
+      if (this.#closed.signal.aborted || !(await this.#with(image, 'image.not-trimmed', step)))
+        return;
+    }
     const after = await measure();
-    if (after !== undefined) trim.trimmed(after.wasteBytes);
+    if (after !== undefined) trim.trimmed(after.wasteBytes, before.storedBytes - after.storedBytes);
   }
 
   #stateOf(image: MountedImage): ImageState {
@@ -196,13 +200,19 @@ export class ImageUpkeep {
     return state;
   }
 
-  /** Runs work under the volume's lock if the image is still mounted then. A failure is logged as `event`. */
-  async #with(image: MountedImage, event: string, work: () => Promise<void>): Promise<void> {
+  /** Runs work under the volume's lock if the image is still mounted then. After a failure, it logs `event` and resolves to false. */
+  async #with(image: MountedImage, event: string, work: () => Promise<void>): Promise<boolean> {
     const { locked, images, log } = this.#parts;
     const { volume, number, device } = image;
-    await locked(volume, async () => {
-      if (images().some((one) => one.number === number && one.device === device)) await work();
-    }).catch((error: unknown) => log.warn({ event, volume, reason: String(error) }));
+    try {
+      await locked(volume, async () => {
+        if (images().some((one) => one.number === number && one.device === device)) await work();
+      });
+      return true;
+    } catch (error) {
+      log.warn({ event, volume, reason: String(error) });
+      return false;
+    }
   }
 }
 
@@ -212,9 +222,10 @@ function keyOf({ number, device }: MountedImage): string {
 
 /** Freezes a file system until `over` fires, and for FREEZE_MS_MAX at most. */
 async function keepFrozen(
-  { directory }: MountedImage,
+  { volume, directory }: MountedImage,
   over: AbortSignal,
   onFrozen: (isFrozen: boolean) => void,
+  log: Log,
 ): Promise<void> {
   if (over.aborted) return;
   await using root = await open(directory);
@@ -227,6 +238,7 @@ async function keepFrozen(
     onFrozen(true);
     const limit = AbortSignal.timeout(FREEZE_MS_MAX);
     if (!over.aborted) await Promise.race([once(over, 'abort'), once(limit, 'abort')]);
+    if (!over.aborted) log.warn({ event: 'image.thawed-early', volume });
   } finally {
     onFrozen(false);
     await ioctl(root.fd, FITHAW);
