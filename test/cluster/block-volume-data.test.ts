@@ -304,6 +304,7 @@ describe('a block volume', () => {
 
   it('grows while it is mounted where the host may do that, and else at the next attach', async () => {
     await createWith('grown', 'kept');
+    await holdfast('snapshot', 'create', 'grown@small');
     const isLarge = async (folder: string): Promise<boolean> => {
       const { blocks, bsize } = await fs.statfs(folder);
       return blocks * bsize > 900 * MIB;
@@ -320,6 +321,17 @@ describe('a block volume', () => {
     await using volume = await mounted('grown', other);
     expect(await isLarge(volume.folder)).toBe(true);
     expect(await fs.readFile(join(volume.folder, 'file'), 'utf8')).toBe('kept');
+  });
+
+  it('is cloned at the size that it had before it grew, and at no size that ext4 cannot have', async () => {
+    const clone = (size: string) => create('as-before', { from: 'grown@small', size });
+    await expect(clone('200M')).rejects.toThrow(/not shrink below its 256 MiB/);
+    await expect(clone('17T')).rejects.toThrow(/at most 16 TiB/);
+    await clone('256M');
+    expect(await textIn('as-before', 'file')).toBe('kept');
+    await expect(holdfast('volume', 'set', 'as-before', 'size=17T')).rejects.toThrow(
+      /at most 16 TiB/,
+    );
   });
 
   it('gives the space of deleted files back', LONG, async () => {

@@ -135,6 +135,8 @@ export type RegistryChange =
       readonly name: string;
       readonly policy: Partial<VolumePolicy>;
       readonly from?: Omit<VolumeOrigin, 'volumeName' | 'shard'>;
+      /** A size that holds the image of that snapshot, where its block volume is larger by now. Since feature level 3. */
+      readonly snapshotBytes?: number;
       readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean };
       /** Which shard keeps it; chosen when absent. */
       readonly shard?: ShardId;

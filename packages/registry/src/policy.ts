@@ -2,6 +2,7 @@
 import {
   bytesText,
   DEFAULT_POLICY,
+  IMAGE_BYTES_MAX,
   IMAGE_BYTES_MIN,
   POLICY_FIELDS,
   POLICY_KEYS,
@@ -41,14 +42,22 @@ export function completePolicy(
 
 /**
  * Why the type of a volume does not allow its policy, as a sentence; undefined when it does. `image` is the policy under which
- * the volume's image was made, if it may have one already.
+ * the volume's image was made, if it may have one already. `level` is the cluster's feature level.
  */
-export function whyTypeRefuses(policy: VolumePolicy, image?: VolumePolicy): string | undefined {
+export function whyTypeRefuses(
+  policy: VolumePolicy,
+  image: VolumePolicy | undefined,
+  level: number,
+): string | undefined {
   if (policy.type !== 'block') return undefined;
   if (policy.quotaBytes < IMAGE_BYTES_MIN)
     return `a block volume needs a size of at least ${bytesText(IMAGE_BYTES_MIN)}, such as size=20G; only what is written takes space`;
   if (image?.type === 'block' && policy.quotaBytes < image.quotaBytes)
     return `a block volume can grow, but not shrink below its ${bytesText(image.quotaBytes)}; bring its files into a smaller one`;
+  // One that is larger from before the limit keeps its size.
+  const mostBytes = Math.max(IMAGE_BYTES_MAX, image?.type === 'block' ? image.quotaBytes : 0);
+  if (level >= 3 && policy.quotaBytes > mostBytes)
+    return `a block volume has a size of at most ${bytesText(IMAGE_BYTES_MAX)}; a volume with type=file can be larger`;
   if (policy.access !== 'single')
     return 'a block volume is for one host at a time; a volume that hosts share has type=file';
   if (policy.quotaInodes > 0)

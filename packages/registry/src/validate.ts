@@ -220,6 +220,7 @@ const CHANGES: {
     name: text,
     policy,
     from: optional(origin),
+    snapshotBytes: FIELD_CHECKS.since(3, maybeNumber),
     restore: optional(object({ source, withPolicy: flag })),
     shard: maybeNumber,
     token: FIELD_CHECKS.since(3, maybeText),

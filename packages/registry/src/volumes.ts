@@ -5,6 +5,7 @@ import {
   checkVolumeName,
   differingFields,
   LIMITS,
+  levelOf,
   POLICY_FIELDS,
   type PolicyKey,
   policyField,
@@ -57,7 +58,7 @@ export function createVolume(
     unknownRepository(records, policy) ??
     lacksBucket(records, policy) ??
     (change.from === undefined ? undefined : checkParent(parent, change)) ??
-    refuseForType(policy, parent?.record.policy);
+    refuseForType(records, policy, parent && policyOfImage(parent.record, change));
   if (refusal !== undefined) return refusal;
   const shard = change.shard ?? chosenShard(records, parent?.record.shard);
   if (change.shard !== undefined && !volumeShards(records).has(change.shard)) {
@@ -131,8 +132,20 @@ function checkParent(
   );
 }
 
-function refuseForType(policy: VolumePolicy, image?: VolumePolicy): RegistryResult | undefined {
-  const why = whyTypeRefuses(policy, image);
+/** The policy that the image of a clone was made under, as far as the type's rules ask. */
+function policyOfImage(
+  { policy }: VolumeRecord,
+  { snapshotBytes }: ChangeOf<'create-volume'>,
+): VolumePolicy {
+  return { ...policy, quotaBytes: snapshotBytes ?? policy.quotaBytes };
+}
+
+function refuseForType(
+  records: RegistryRecords,
+  policy: VolumePolicy,
+  image?: VolumePolicy,
+): RegistryResult | undefined {
+  const why = whyTypeRefuses(policy, image, levelOf(records.cluster));
   return why === undefined ? undefined : refuse('BAD_REQUEST', why);
 }
 
@@ -414,7 +427,7 @@ export function setPolicy(
   }
   const refusal =
     changesRoot(volume, policy) ??
-    refuseForType(policy, volume.record.policy) ??
+    refuseForType(records, policy, volume.record.policy) ??
     unknownRepository(records, policy) ??
     lacksBucket(records, policy) ??
     usedByMany(volume, policy);

@@ -20,7 +20,13 @@ import { createVolume } from './create-volume.ts';
 import { deleteVolume } from './delete-volume.ts';
 import { conditionOf } from './health.ts';
 import { pageOf } from './pages.ts';
-import { bytesIn, differenceOf, fitsRange, policyOfParameters } from './wanted-volume.ts';
+import {
+  bytesIn,
+  differenceOf,
+  fitsRange,
+  policyOfParameters,
+  refuseTooLarge,
+} from './wanted-volume.ts';
 
 type OfVolume = { readonly volumeId: string };
 
@@ -66,6 +72,7 @@ export class VolumeCalls {
           'OUT_OF_RANGE',
           `the size of volume '${volume.name}' is ${valueText('quotaBytes', quotaBytes)}, and it cannot shrink`,
         );
+      refuseTooLarge(volume.policy, wanted);
       await this.#parts.cluster.update(volume, { quotaBytes: wanted });
       return { capacityBytes: wanted };
     });

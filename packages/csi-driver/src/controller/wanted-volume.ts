@@ -1,5 +1,6 @@
 /** Turns a CreateVolume into the policy of a volume, and compares that with one that exists. */
 import {
+  IMAGE_BYTES_MAX,
   IMAGE_BYTES_MIN,
   POLICY_FIELDS,
   POLICY_KEYS,
@@ -41,7 +42,14 @@ export function wantedPolicy(request: CreateVolumeRequest): Partial<VolumePolicy
     if (!fitsRange(quotaBytes, capacityRange))
       throw new CsiRefusal('OUT_OF_RANGE', `a block volume has at least ${quotaBytes} bytes`);
   }
+  refuseTooLarge(asked, quotaBytes);
   return { access: isShared ? 'many' : 'single', ...asked, ...(quotaBytes > 0 && { quotaBytes }) };
+}
+
+/** Throws OUT_OF_RANGE for a size that a volume of that type cannot have. */
+export function refuseTooLarge({ type }: Partial<VolumePolicy>, bytes: number): void {
+  if (type === 'block' && bytes > IMAGE_BYTES_MAX)
+    throw new CsiRefusal('OUT_OF_RANGE', `a block volume has at most ${IMAGE_BYTES_MAX} bytes`);
 }
 
 /** The least size in the range, or its limit if it has only that; 0 without either. Throws INVALID_ARGUMENT and OUT_OF_RANGE. */

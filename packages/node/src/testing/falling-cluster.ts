@@ -128,6 +128,7 @@ export class FallingCluster {
       },
       run: this.run,
       snapshots: {
+        sizeForClone: async () => undefined,
         origin: async (volumeName, snapshot) => {
           const record = this.registry.volumeNamed(volumeName)?.record;
           const found = (await this.snapshots()).find(({ name }) => name === snapshot);

@@ -6,6 +6,9 @@ import {
   codeOf,
   describeFailure,
   HoldfastError,
+  IMAGE_BYTES_MIN,
+  IMAGE_NAME,
+  imageBytesOf,
   type LockRequest,
   type MeantVolume,
   nameAndNumber,
@@ -339,6 +342,31 @@ export class VolumeSnapshots {
     const record = await this.#volume(volume);
     const { generation } = await this.#getWhole(record, name);
     return { volume: record.number, volumeName: record.name, snapshot: name, generation };
+  }
+
+  /**
+   * For a clone that is to be smaller than its block volume is now: `wantedBytes` if that holds the snapshot's image, and else a size that
+   * does. Undefined for all other clones. NOT_FOUND, ESTALE.
+   */
+  async sizeForClone(
+    { volume, volumeName, generation }: VolumeOrigin,
+    wantedBytes: number,
+  ): Promise<number | undefined> {
+    const { shard, policy } = await this.#volume({ name: volumeName, number: volume });
+    if (
+      policy.type !== 'block' ||
+      wantedBytes >= policy.quotaBytes ||
+      wantedBytes < IMAGE_BYTES_MIN
+    )
+      return undefined;
+    const view = { view: 'lookup', parent: ROOT_INODE, name: IMAGE_NAME, at: generation } as const;
+    const image = await this.#options.look(shard, volume, view).catch((error: unknown) => {
+      if (codeOf(error) !== 'ENOENT') throw error;
+    });
+    const imageBytes = image?.attributes.size ?? 0;
+    return imageBytesOf(wantedBytes) >= imageBytes
+      ? wantedBytes
+      : Math.min(imageBytes, policy.quotaBytes);
   }
 
   async #volume(meant: MeantVolume): Promise<VolumeRecord> {

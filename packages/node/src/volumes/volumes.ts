@@ -32,7 +32,7 @@ const GONE: ReadonlySet<string> = new Set(['ENOENT', 'ESTALE']);
 export interface VolumeLifecycleParts {
   readonly registry: Pick<Registry, 'execute' | 'view'>;
   readonly run: RunInShard;
-  readonly snapshots: Pick<VolumeSnapshots, 'origin'>;
+  readonly snapshots: Pick<VolumeSnapshots, 'origin' | 'sizeForClone'>;
 }
 
 /** When a change was asked for. */
@@ -60,7 +60,7 @@ export interface VolumeBeginning extends AskedSince {
 export class VolumeLifecycle {
   readonly #registry: Pick<Registry, 'execute' | 'view'>;
   readonly #run: RunInShard;
-  readonly #snapshots: Pick<VolumeSnapshots, 'origin'>;
+  readonly #snapshots: Pick<VolumeSnapshots, 'origin' | 'sizeForClone'>;
 
   constructor(parts: VolumeLifecycleParts) {
     this.#registry = parts.registry;
@@ -80,14 +80,15 @@ export class VolumeLifecycle {
   ): Promise<VolumeRecord> {
     const since = await this.#since(when);
     const asked = writtenPolicy(policy);
-    const origin = from === undefined ? undefined : await this.#origin(name, from);
+    const origin =
+      from === undefined ? undefined : await this.#origin(name, from, asked.quotaBytes);
     const made = recordOf(
       await this.#registry.execute({
         op: 'create-volume',
         name,
         policy: asked,
         since,
-        ...(origin !== undefined && { from: origin }),
+        ...origin,
         ...(restore !== undefined && { restore }),
         ...(shard !== undefined && { shard: shard as ShardId }),
         ...(token !== undefined && { token }),
@@ -100,18 +101,23 @@ export class VolumeLifecycle {
     return since ?? (await this.#registry.view({ view: 'revision' })).revision;
   }
 
-  async #origin(name: string, from: string): Promise<Omit<VolumeOrigin, 'volumeName'>> {
+  async #origin(
+    name: string,
+    from: string,
+    wantedBytes: number | undefined,
+  ): Promise<{ from: Omit<VolumeOrigin, 'volumeName'>; snapshotBytes?: number }> {
     const { volume, name: snapshot } = parseWholeSnapshotName(from);
     const { volume: existing } = await this.#registry.view({ view: 'volume', name });
     const known = existing?.from;
     // Made before: the snapshot may have lost its name since.
     const isKnown = known?.volumeName === volume && known.snapshot === snapshot;
-    const {
-      volumeName: _,
-      shard: _shard,
-      ...origin
-    } = isKnown ? known : await this.#snapshots.origin(volume, snapshot);
-    return origin;
+    const found = isKnown ? known : await this.#snapshots.origin(volume, snapshot);
+    const { volumeName: _, shard: _shard, ...origin } = found;
+    const snapshotBytes =
+      isKnown || wantedBytes === undefined
+        ? undefined
+        : await this.#snapshots.sizeForClone(found, wantedBytes);
+    return { from: origin, ...(snapshotBytes !== undefined && { snapshotBytes }) };
   }
 
   async #finishCreate(volume: VolumeRecord): Promise<VolumeRecord> {
