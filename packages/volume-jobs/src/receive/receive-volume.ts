@@ -193,10 +193,14 @@ function refuseOtherType(
       `the stream is of a block volume of ${bytesText(sentBytes)}; give '${request.volume}' at least that size`,
     );
   if (found !== undefined && found.attachedTo.length > 0)
-    throw new HoldfastError(
-      'CONFLICT',
-      `block volume '${found.name}' is in use on ${found.attachedTo.join(', ')}, and a mounted file system cannot receive, not even by force; stop what uses it first`,
-    );
+    throw mountedSomewhere(found.name, found.attachedTo);
+}
+
+function mountedSomewhere(name: string, hosts: readonly string[]): HoldfastError {
+  return new HoldfastError(
+    'CONFLICT',
+    `block volume '${name}' is in use on ${hosts.join(', ')}, and a mounted file system cannot receive, not even by force; stop what uses it first`,
+  );
 }
 
 /** The snapshot that shows what one shows that is told by its id. */
@@ -411,7 +415,9 @@ async function receiveChange(
 
 async function refuseInUse({ client, volume, request }: Receiving): Promise<void> {
   const { name, attachedTo } = (await client.volumes.getAgain(volume)) ?? volume;
-  if (attachedTo.length === 0 || request.force) return;
+  if (attachedTo.length === 0) return;
+  if (volume.policy.type === 'block') throw mountedSomewhere(name, attachedTo);
+  if (request.force) return;
   throw new HoldfastError(
     'CONFLICT',
     `volume '${name}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
