@@ -23,6 +23,9 @@ import {
 import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/waiting';
 import pino from 'pino';
 import { withBlockVolumes } from './block-volumes/block-volumes.ts';
+import { answeringImageCommands } from './block-volumes/image-commands.ts';
+import { ImageReserve } from './block-volumes/image-reserve.ts';
+import { ImageWatch } from './block-volumes/image-watch.ts';
 import { KnownImages } from './block-volumes/known-images.ts';
 import { syncImages } from './block-volumes/sync-images.ts';
 import { DatabaseServers, RunningServers, type ServerFile } from './daemon/database-servers.ts';
@@ -151,6 +154,7 @@ async function run(options: DaemonOptions): Promise<number> {
   });
   if (!isSuccessor) await refuseOldBuild(client);
   watchCertificate(client, options);
+  const blocks = blockVolumesOf(options, client, () => server);
   const reports = startReports(client, mountpoint, log);
   const metrics = new MountMetrics(() => ({
     openFiles: server.openFiles,
@@ -160,12 +164,11 @@ async function run(options: DaemonOptions): Promise<number> {
   const fences =
     options.volumesPath === undefined ? undefined : new VolumeFences(options.volumesPath);
   const staleVolumes = new StaleVolumes(() => server.staleFiles, client, options, reports.log);
-  const images = new KnownImages(join(stateDirectory, STATE_FILE.images));
   const server: MountServer = inherited(() =>
     MountServer.start({
       descriptor: options.descriptor,
       mountpoint,
-      ...namespaceOf(client, images, () => server),
+      ...namespaceOf(client, blocks, () => server),
       stateDirectory,
       backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
       fences,
@@ -174,7 +177,7 @@ async function run(options: DaemonOptions): Promise<number> {
     }),
   );
   neverHangAtExit(server);
-  if (fences !== undefined) fenceLostVolumes(fences, server, client, images);
+  if (fences !== undefined) fenceLostVolumes(fences, server, client, blocks.images);
   if (options.volumesPath !== undefined) showForContainers(options.volumesPath, options);
   staleVolumes.changed(); // those of an earlier daemon
   if (isSuccessor)
@@ -184,25 +187,39 @@ async function run(options: DaemonOptions): Promise<number> {
   // Programs are using the mount, so it must not exit just because another process took the port during a restart.
   const failed = (error: Error): void => log.error({ event: 'metrics.failed', error });
   if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
-  await serveMetrics(stateDirectory, metrics).catch(failed);
+  await serveMetrics(stateDirectory, metrics, answeringImageCommands(blocks)).catch(failed);
   reports.log.info({ event: 'mount.served', mountpoint, openFiles: server.openFiles });
-  const status = await end(server, client, images);
+  const status = await end(server, client, blocks.images);
   if (status === 0) noteSent(stateDirectory);
   return status;
 }
 
-function namespaceOf(client: ClusterClient, images: KnownImages, server: () => MountServer) {
+function blockVolumesOf(
+  { stateDirectory, mountpoint }: DaemonOptions,
+  client: ClusterClient,
+  server: () => MountServer,
+) {
+  const images = new KnownImages(join(stateDirectory, STATE_FILE.images));
+  const watch = new ImageWatch({ mountpoint, images, server, client });
+  return { images, watch, reserve: new ImageReserve() };
+}
+
+function namespaceOf(
+  client: ClusterClient,
+  blocks: { images: KnownImages; reserve: ImageReserve },
+  server: () => MountServer,
+) {
   const list = { volume: ROOT_VOLUME, ino: ROOT_INODE };
   const fileSystem = withBlockVolumes(client.fileSystem(), {
     volumes: client.volumes,
-    images,
+    ...blocks,
     mayMount: callerMayMount,
     dropName: (name) => {
       const failed = (error: unknown): void => log.warn({ event: 'name.kept', name, error });
       server().dropName(list, name).catch(failed);
     },
   });
-  return { fileSystem, hasImage: (volume: VolumeNumber) => images.has(volume) };
+  return { fileSystem, hasImage: (volume: VolumeNumber) => blocks.images.has(volume) };
 }
 
 /**

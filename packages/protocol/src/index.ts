@@ -59,6 +59,7 @@ export * from './volumes/block-volumes.ts';
 export * from './volumes/databases.ts';
 export type * from './volumes/fsck.ts';
 export * from './volumes/image-geometry.ts';
+export * from './volumes/image-trouble.ts';
 export {
   FREEZE_MS_MAX,
   type FreezeRequest,

@@ -43,6 +43,8 @@ import {
 import { hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from './loop-device.ts';
 import { makeFileSystem } from './make.ts';
 
+export { hasImageFailed as hasFailed } from '@holdfast/protocol';
+
 /** As mount(8) takes them. The journal is ext4's usual one: docs/decisions/0040-files-out-of-images.md. */
 export const MOUNT_OPTIONS = 'errors=remount-ro,noinit_itable';
 /** The options of e2fsck(8). The last repairs without asking whether that is safe. */
@@ -184,11 +186,6 @@ export async function makeFolder(directory: string, policy: ImagePolicy): Promis
   await rename(unfinished, files);
   await syncDirectory(directory);
   return files;
-}
-
-/** Whether the kernel has given up on a mounted image after an error. Newer kernels have words of their own for that. */
-export function hasFailed({ fileSystemOptions }: MountEntry): boolean {
-  return fileSystemOptions.some((option) => ['ro', 'emergency_ro', 'shutdown'].includes(option));
 }
 
 /**

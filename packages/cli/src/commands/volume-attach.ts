@@ -6,6 +6,7 @@ import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import type { VolumeHere } from '../stalled-volume.ts';
 
 /** A host has one use by command of each volume, however often it is attached. */
 const USE = 'host';
@@ -20,10 +21,15 @@ export function addVolumeAttach(volume: Command): void {
       "take a volume for this host, and show a block volume's files at /mnt/cluster/NAME",
     )
     .action((name: string, _options: unknown, command: Command) =>
-      withAttachments(command, async (attachments, mountPath) => {
+      withAttachments(command, { name }, async (here) => {
         const { output } = contextOf(command);
-        await attachPatiently(attachments, name, (line) => output.progress(line));
-        const path = join(mountPath, name);
+        const { grantReserve, unlessStalled } = await import('../stalled-volume.ts');
+        await grantReserve(here);
+        await unlessStalled(
+          here,
+          attachPatiently(here.attachments, name, (line) => output.progress(line)),
+        );
+        const path = join(here.mountPath, name);
         output.result({ attached: name, path }, () => [`volume ${name} is attached at ${path}`]);
       }),
     );
@@ -32,34 +38,42 @@ export function addVolumeAttach(volume: Command): void {
     .description(
       "undo 'volume attach': store what was written, and let other hosts have the volume",
     )
-    .action((name: string, _options: unknown, command: Command) =>
-      withAttachments(
-        command,
-        async (attachments, _mountPath, elsewhere) => {
-          // Also those that a killed restore has left.
-          const ids = attachments.uses(name).map(({ id }) => id);
-          for (const id of new Set([USE, ...ids])) await attachments.detach(name, id);
-          const users = [...new Set(attachments.uses(name).map(({ user }) => user))];
-          const gone =
-            elsewhere.length === 0
-              ? `volume ${name} is detached`
-              : `volume ${name} is not attached here, but on ${elsewhere.join(', ')}; detach it there`;
-          contextOf(command).output.result({ detached: name, stillUsedBy: users }, () => [
-            users.length === 0
-              ? gone
-              : `volume ${name} stays on this host while its containers use it (${users.join(', ')})`,
-          ]);
-        },
-        name,
-      ),
+    .option(
+      '--force',
+      'if a block volume is stalled, give up what was not synced, as a power cut would, and end its containers',
+    )
+    .action((name: string, { force = false }: { force?: boolean }, command: Command) =>
+      withAttachments(command, { name, mustExist: true }, async (here, elsewhere) => {
+        const { attachments } = here;
+        const { output } = contextOf(command);
+        const { unlessStalled, writeBackOrGiveUp } = await import('../stalled-volume.ts');
+        const isGivenUp = await writeBackOrGiveUp(here, force);
+        if (isGivenUp)
+          output.progress(`volume ${name} was stalled: what was not synced is given up`);
+        // Also those that a killed restore has left.
+        const ids = attachments.uses(name).map(({ id }) => id);
+        for (const id of new Set([USE, ...ids]))
+          await unlessStalled(here, attachments.detach(name, id));
+        const users = [...new Set(attachments.uses(name).map(({ user }) => user))];
+        const gone =
+          elsewhere.length === 0
+            ? `volume ${name} is detached`
+            : `volume ${name} is not attached here, but on ${elsewhere.join(', ')}; detach it there`;
+        const until = isGivenUp ? 'until its containers are ended' : 'while its containers use it';
+        output.result({ detached: name, stillUsedBy: users }, () => [
+          users.length === 0
+            ? gone
+            : `volume ${name} stays on this host ${until} (${users.join(', ')})`,
+        ]);
+      }),
     );
 }
 
-/** `existing` is the name of a volume that has to exist. If nobody uses it here, `elsewhere` has the hosts that do. */
+/** If the volume `mustExist` and nobody uses it here, `elsewhere` has the hosts that do. */
 async function withAttachments(
   command: Command,
-  work: (attachments: Attachments, mountPath: string, elsewhere: string[]) => Promise<void>,
-  existing?: string,
+  { name, mustExist = false }: { readonly name: string; readonly mustExist?: boolean },
+  work: (here: VolumeHere, elsewhere: string[]) => Promise<void>,
 ): Promise<void> {
   const { dataDirectory, output } = contextOf(command);
   if (process.getuid?.() !== 0)
@@ -75,12 +89,13 @@ async function withAttachments(
       output.progress(typeof message === 'string' ? message : event);
     const log = { debug() {}, info() {}, warn: tell, error: tell };
     const attachments = hostAttachments({ client, mountPath, user, log });
-    const isUnknown = existing !== undefined && attachments.uses(existing).length === 0;
-    const record = isUnknown ? await client.volumes.get(existing) : undefined;
+    const isUnknown = mustExist && attachments.uses(name).length === 0;
+    const record = isUnknown ? await client.volumes.get(name) : undefined;
     if (isUnknown && record === undefined)
-      throw new HoldfastError('NOT_FOUND', `there is no volume '${existing}'`);
-    const elsewhere = record?.attachedTo.filter((host) => host !== client.cluster.identity.name);
-    await work(attachments, mountPath, elsewhere ?? []);
+      throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
+    const host = client.cluster.identity.name;
+    const elsewhere = record?.attachedTo.filter((one) => one !== host) ?? [];
+    await work({ name, host, mountPath, attachments }, elsewhere);
   } finally {
     await client.close();
     endSoon();

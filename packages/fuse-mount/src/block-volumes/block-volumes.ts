@@ -6,6 +6,7 @@
 import type { Volumes } from '@holdfast/client';
 import {
   checkVolumeName,
+  codeOf,
   type FileSystem,
   HoldfastError,
   LIMITS,
@@ -19,6 +20,7 @@ import {
   type VolumeRecord,
   volumeOfImageDirectory,
 } from '@holdfast/protocol';
+import type { ImageReserve } from './image-reserve.ts';
 import type { KnownImages } from './known-images.ts';
 import { noteOf, standIn, standsFor } from './stand-ins.ts';
 
@@ -28,6 +30,7 @@ const LIST: NodeReference = { volume: ROOT_VOLUME, ino: ROOT_INODE };
 export interface BlockVolumesOptions {
   readonly volumes: Pick<Volumes, 'byName' | 'byNumber' | 'get' | 'getAgain' | 'knownByNumber'>;
   readonly images: KnownImages;
+  readonly reserve: ImageReserve;
   /** Whether a thread may mount file systems on this host. */
   readonly mayMount: (pid: number) => boolean;
   /** Makes the kernel forget a volume's name, and unmount what any mount namespace has there. */
@@ -187,8 +190,23 @@ class BlockVolumes implements Partial<FileSystem> {
 
   readonly release: FileSystem['release'] = (node, options) => {
     if (standsFor(node) !== undefined) return Promise.resolve();
-    if (options.write) this.#options.images.count(node.volume, -1);
+    const { images, reserve } = this.#options;
+    const name = images.nameOfOpen(node.volume);
+    if (options.write) images.count(node.volume, -1);
+    if (name !== undefined && images.nameOfOpen(node.volume) === undefined) reserve.end(name);
     return this.#inner.release(node, options);
+  };
+
+  readonly write: FileSystem['write'] = (node, offset, bytes, options, context) => {
+    const { images, reserve } = this.#options;
+    const writing = this.#inner.write(node, offset, bytes, options, context);
+    const name = images.nameOfOpen(node.volume);
+    if (name === undefined || !reserve.has(name)) return writing;
+    return writing.catch(async (error: unknown) => {
+      if (codeOf(error) !== 'ENOSPC') throw error;
+      if (await reserve.write(this.#inner, { name, node }, offset, bytes)) return offset;
+      throw error;
+    });
   };
 
   readonly read: FileSystem['read'] = (node, offset, length, context) => {

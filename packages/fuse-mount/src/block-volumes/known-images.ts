@@ -45,6 +45,11 @@ export class KnownImages {
     return this.#opens.size > 0;
   }
 
+  /** The names of the volumes whose image is open. */
+  open(): ReadonlyMap<VolumeNumber, string> {
+    return new Map([...this.#names].filter(([volume]) => this.#opens.has(volume)));
+  }
+
   /** The name of a volume whose image is open. */
   nameOfOpen(volume: VolumeNumber): string | undefined {
     return this.#opens.has(volume) ? this.#names.get(volume) : undefined;

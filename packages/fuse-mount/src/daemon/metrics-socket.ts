@@ -1,7 +1,9 @@
-/** Serves a mount's metrics on a socket in its state directory. */
+/** Serves a mount's metrics, and the commands for its images, on a socket in its state directory. */
 import { chmodSync, closeSync, openSync, rmSync } from 'node:fs';
-import { get } from 'node:http';
+import { type RequestListener, request } from 'node:http';
 import { join } from 'node:path';
+import { LIMITS } from '@holdfast/protocol';
+import type { AnswerImageCommand, ImageCommands } from '../block-volumes/image-commands.ts';
 import { STATE_FILE } from '../restart/restart.ts';
 import type { MountMetrics } from './metrics.ts';
 
@@ -9,20 +11,61 @@ import type { MountMetrics } from './metrics.ts';
 const ANSWER_MS_MAX = 2_000;
 
 /** Serves the metrics, to root only, until the process ends. Resolves when the socket is listening. */
-export async function serveMetrics(stateDirectory: string, metrics: MountMetrics): Promise<void> {
+export async function serveMetrics(
+  stateDirectory: string,
+  metrics: MountMetrics,
+  answer?: AnswerImageCommand,
+): Promise<void> {
   const path = join(stateDirectory, STATE_FILE.metrics);
   // Remove the socket of an earlier daemon.
   rmSync(path, { force: true });
-  await throughDescriptor(stateDirectory, (short) => metrics.serve({ path: short }));
+  await throughDescriptor(stateDirectory, (short) =>
+    metrics.serve({ path: short }, answer && listenerOf(answer)),
+  );
   chmodSync(path, 0o600);
 }
 
+function listenerOf(answer: AnswerImageCommand): RequestListener {
+  return ({ method, url = '' }, response) => {
+    const [, command, name] = /^\/images\/(\w+)\/([^/]+)$/.exec(url) ?? [];
+    if (method !== 'POST' || command === undefined || name === undefined)
+      response.writeHead(404).end();
+    else
+      answer(command, name).then(
+        (result) => response.end(JSON.stringify(result)),
+        () => response.writeHead(500).end(),
+      );
+  };
+}
+
+/** Has the daemon do a command for a block volume. Undefined while no daemon responds, and from one of an earlier build. */
+export async function askOfImage<Command extends keyof ImageCommands>(
+  stateDirectory: string,
+  command: Command,
+  name: string,
+): Promise<ImageCommands[Command] | undefined> {
+  // An abort waits for the tries that are under way.
+  const waitMs = command === 'abort' ? 2 * LIMITS.operationWaitMs : ANSWER_MS_MAX;
+  const path = `/images/${command}/${encodeURIComponent(name)}`;
+  const text = await unlessSilent(stateDirectory, (socketPath) =>
+    textAt(socketPath, path, AbortSignal.timeout(waitMs), 'POST'),
+  );
+  return text ? (JSON.parse(text) as ImageCommands[Command]) : undefined;
+}
+
 /** Reads the metrics that {@link serveMetrics} serves. Undefined while no daemon responds, for example during a restart. */
-export async function readMetrics(stateDirectory: string): Promise<string | undefined> {
+export function readMetrics(stateDirectory: string): Promise<string | undefined> {
+  return unlessSilent(stateDirectory, (socketPath) =>
+    textAt(socketPath, '/metrics', AbortSignal.timeout(ANSWER_MS_MAX)),
+  );
+}
+
+async function unlessSilent(
+  stateDirectory: string,
+  ask: (socketPath: string) => Promise<string>,
+): Promise<string | undefined> {
   try {
-    return await throughDescriptor(stateDirectory, (socketPath) =>
-      getText(socketPath, '/metrics', AbortSignal.timeout(ANSWER_MS_MAX)),
-    );
+    return await throughDescriptor(stateDirectory, ask);
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'ABORT_ERR'].includes(code)) return undefined;
@@ -32,7 +75,7 @@ export async function readMetrics(stateDirectory: string): Promise<string | unde
 
 /** Whether a daemon answers at that socket before the signal aborts. It is asked for no metrics, which cost time. */
 export function daemonAnswers(stateDirectory: string, signal: AbortSignal): Promise<boolean> {
-  return throughDescriptor(stateDirectory, (socketPath) => getText(socketPath, '/', signal)).then(
+  return throughDescriptor(stateDirectory, (socketPath) => textAt(socketPath, '/', signal)).then(
     () => true,
     () => false,
   );
@@ -51,11 +94,18 @@ async function throughDescriptor<T>(
   }
 }
 
-function getText(socketPath: string, path: string, signal: AbortSignal): Promise<string> {
+function textAt(
+  socketPath: string,
+  path: string,
+  signal: AbortSignal,
+  method = 'GET',
+): Promise<string> {
   return new Promise((resolve, reject) => {
-    get({ socketPath, path, agent: false, signal }, (response) => {
+    request({ socketPath, path, method, agent: false, signal }, (response) => {
       response.setEncoding('utf8');
       response.toArray().then((parts) => resolve(parts.join('')), reject);
-    }).on('error', reject);
+    })
+      .on('error', reject)
+      .end();
   });
 }

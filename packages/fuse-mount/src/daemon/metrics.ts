@@ -1,5 +1,5 @@
 /** Metrics of a mount. */
-import { createServer, type Server } from 'node:http';
+import { createServer, type RequestListener, type Server } from 'node:http';
 import type { ListenOptions } from 'node:net';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { MountObserver } from '../server/dispatcher.ts';
@@ -147,11 +147,14 @@ export class MountMetrics implements MountObserver {
     if (event === 'request.failed') this.#failures.inc({ op: String(fields['op']) });
   }
 
-  /** Answers GET /metrics at a host and port, or at the path of a unix socket; resolves when it listens. */
-  async serve(address: Pick<ListenOptions, 'host' | 'port' | 'path'>): Promise<Server> {
+  /** Answers GET /metrics at a host and port, or at the path of a unix socket; resolves when it listens. `others` gets all other requests. */
+  async serve(
+    address: Pick<ListenOptions, 'host' | 'port' | 'path'>,
+    others: RequestListener = (_request, response) => response.writeHead(404).end(),
+  ): Promise<Server> {
     const server = createServer((request, response) => {
       if (request.method !== 'GET' || request.url !== '/metrics') {
-        response.writeHead(404).end();
+        others(request, response);
         return;
       }
       void this.registry.metrics().then((text) => {

@@ -173,6 +173,7 @@ describe.each([
   it.each([
     { failure: 'NO_QUORUM', session: 'lives', errno: 0, writes: 2 },
     { failure: 'ENOSPC', session: 'lives', errno: 0, writes: 2 },
+    { failure: 'BUCKET_FAILED', session: 'lives', errno: 0, writes: 2 },
     { failure: 'NO_QUORUM', session: 'ends', errno: ERRNO['ESTALE'], writes: 1 },
   ] as const)(
     'wait out $failure on an image, and only while the session lives: it $session',

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errnoOf, HoldfastError, type NodeReference, type VolumeNumber } from '@holdfast/protocol';
 import { BodyBuffers } from '@holdfast/wire';
+import { IMAGE_IO, stallCauseOf } from '../block-volumes/stalls.ts';
 import type { ServerFile } from '../daemon/database-servers.ts';
 import { BusyWait } from '../device/busy-wait.ts';
 import type { Channel, ChannelListener, Reply } from '../device/channel.ts';
@@ -295,7 +296,7 @@ export class Dispatcher implements ChannelListener {
   }
 
   /**
-   * Repeats I/O on an image through outages and while the peers are full: one error would end the journal of its file system.
+   * Repeats I/O on an image through outages, also of the bucket, and while the peers are full: one error would end the journal of its file system.
    * It is repeated here, and not below, because each try must find its handle valid. Otherwise a write of a session that has
    * ended could land in the next one, over the work of another host.
    */
@@ -308,9 +309,8 @@ export class Dispatcher implements ChannelListener {
       try {
         return await handler(body as never, request, this.#state());
       } catch (error) {
-        const isPassing =
-          error instanceof HoldfastError && (error.kind === 'outage' || error.code === 'ENOSPC');
-        if (!isPassing) throw error;
+        request.waitsFor = stallCauseOf(error);
+        if (request.waitsFor === undefined) throw error;
         if (tries === 0) this.#observer.onProblem?.('request.postponed', { op: body.op, error });
         await sleep(MOUNT_LIMITS.imageRetryMs);
         if (this.#channel.isClosed || request.signal.aborted) throw error;
@@ -369,14 +369,6 @@ const BACKGROUND: ReadonlySet<RequestName> = new Set<RequestName>([
   'write',
   'release',
   'releasedir',
-]);
-
-/** What a loop device asks of its image. */
-const IMAGE_IO: ReadonlySet<RequestName> = new Set<RequestName>([
-  'read',
-  'write',
-  'fsync',
-  'fallocate',
 ]);
 
 /** Whether pages of a mapping are written back. */

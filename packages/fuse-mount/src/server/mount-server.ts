@@ -262,6 +262,11 @@ export class MountServer {
     return this.#handles.staleFiles;
   }
 
+  /** Makes the files that are open in a volume stale, as the end of its session would. */
+  makeStale(volume: VolumeNumber): void {
+    this.#handles.markAllStale(volume, 'taken');
+  }
+
   async #invalidate(what: Invalidation): Promise<void> {
     if (what.what === 'handles') {
       this.#mappedPages.shared(what.volume);

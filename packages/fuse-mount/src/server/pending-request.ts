@@ -1,5 +1,10 @@
 /** A request that was read and is not answered yet. */
-import { HoldfastError, type NodeReference, type RequestContext } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  type NodeReference,
+  type RequestContext,
+  type StallCause,
+} from '@holdfast/protocol';
 import type { RequestHeader, RequestName } from '../kernel/requests.ts';
 
 /**
@@ -20,6 +25,8 @@ export class PendingRequest implements RequestContext {
   doneReading: Promise<void> | undefined;
   asOwner: number | undefined;
   leavesDelegations: boolean | undefined;
+  /** Of I/O on an image that has failed, and is being repeated. */
+  waitsFor: StallCause | undefined;
   #abort: AbortController | undefined;
   #second: SecondStep | undefined;
   #isInterrupted = false;

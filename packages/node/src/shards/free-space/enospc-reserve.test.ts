@@ -6,6 +6,8 @@ it('keeps the reserve for removals, and for writes that programs were already to
   const write = { op: 'write-extents' };
   const operations = [write, { op: 'unlink' }, { op: 'batch', steps: [{ operation: write }] }];
   expect((operations as Operation[]).map(takesSpace)).toEqual([true, false, false]);
+  const allocations = ['zero', 'punch'].map((mode) => ({ op: 'fallocate', mode }));
+  expect((allocations as Operation[]).map(takesSpace)).toEqual([true, false]);
 });
 
 it('lets a MiB of small mapped stores pass a full disk, and more only after it had free space', async () => {

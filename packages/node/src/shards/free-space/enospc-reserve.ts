@@ -20,6 +20,8 @@ const TAKES_SPACE: ReadonlySet<OperationName> = new Set<OperationName>([
  * removals would queue behind them. Mounts stop making batches long before a disk is full.
  */
 export function takesSpace(operation: Operation): boolean {
+  // A hole is how a block volume gives space back.
+  if (operation.op === 'fallocate' && operation.mode === 'punch') return false;
   return TAKES_SPACE.has(operation.op);
 }
 
