@@ -152,6 +152,17 @@ describe('what if a host died', () => {
     });
   });
 
+  it('ends large writes as soon as a higher min-replicas is set', async () => {
+    await create('raised');
+    const write = (): Promise<void> =>
+      writeFile(join(cluster.peer(0).mountPath, 'raised', 'new'), randomBytes(MIB), {
+        flush: true,
+      });
+    await write();
+    await call('PATCH', '/v1/volumes/raised', { policy: { minReplicas: 3 } });
+    await expect(write()).rejects.toThrow(/ETIMEDOUT|EIO/);
+  });
+
   it('is answered without a quorum, as are the sizes', async () => {
     const said = await forecast(cluster.peer(0), '--without', 'h2');
     expect(said).toMatchObject({ alreadyAway: ['h3'], stoppedShards: [0, 1, 2] });

@@ -69,6 +69,11 @@ export class Catalogue {
     this.#known = new Map(content.map((volume) => [volume.name, volume]));
   }
 
+  /** The volumes as they were last known, by their names. */
+  get known(): ReadonlyMap<string, VolumeInfo> {
+    return this.#known;
+  }
+
   /** Keeps what is known up to date. */
   start(): void {
     this.#rounds.start();

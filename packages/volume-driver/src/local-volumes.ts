@@ -1,8 +1,9 @@
-/** Finds local Docker volumes of this host, so that a volume of the cluster can take over their content. */
+/** Finds local Docker volumes of this host: a volume of the cluster can take over their content, and they can hide one. */
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { HoldfastError } from '@holdfast/protocol';
+import type { HiddenVolume } from '@holdfast/history/reports/report';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
 import type { EngineApi } from './engine-api.ts';
 
@@ -84,6 +85,22 @@ export class LocalVolumes {
     return listed.data?.Volumes.map(({ Name }) => Name) ?? [];
   }
 
+  /** Each of these volumes, with a container that runs with it. Throws UNREACHABLE or DEADLINE when no engine answers. */
+  async withUsers(names: readonly string[]): Promise<HiddenVolume[]> {
+    const running = await this.#running();
+    return names.map((volume) => {
+      const user = running.find(({ Mounts }) => Mounts?.some(({ Name }) => Name === volume));
+      return { volume, ...(user && { container: nameOf(user).slice(0, 256) }) };
+    });
+  }
+
+  /** Has the engine look a volume up, after which it makes no local one of that name. Throws as {@link withUsers}. */
+  async reserve(name: string): Promise<void> {
+    await this.#volume(name).catch((error: unknown) => {
+      if (codeOf(error) !== 'NOT_FOUND') throw error;
+    });
+  }
+
   /** Whether a directory of the host is seen here. A container may have another one of the name that somebody chose. */
   async #isSeen(directory: string, isChosen: boolean): Promise<boolean> {
     try {
@@ -121,9 +138,13 @@ function mayWrite(
   );
 }
 
-function inUse(volume: string, { Id, Names, Labels }: RunningContainer): HoldfastError {
-  const container = Names?.[0]?.replace('/', '') ?? Id.slice(0, 12);
-  const service = Labels?.['com.docker.swarm.service.name'];
+function nameOf({ Id, Names }: RunningContainer): string {
+  return Names?.[0]?.replace('/', '') ?? Id.slice(0, 12);
+}
+
+function inUse(volume: string, writer: RunningContainer): HoldfastError {
+  const container = nameOf(writer);
+  const service = writer.Labels?.['com.docker.swarm.service.name'];
   const stop =
     service === undefined ? `docker stop ${container}` : `docker service scale ${service}=0`;
   return new HoldfastError(

@@ -6,7 +6,7 @@ import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
 import { Reporter, type ReportRoute } from '@holdfast/history/reports/reporter';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, levelOf } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
 import { leaveAbsenceNote } from './absence-note.ts';
 import type { VolumeBackend } from './backend.ts';
@@ -28,6 +28,7 @@ import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { Reconciliation } from './reconcile.ts';
 import { StrandedContainers } from './stranded-containers.ts';
+import { VolumeNames } from './volume-names.ts';
 
 /** Options of {@link startVolumeDriver}. */
 export interface VolumeDriverOptions {
@@ -78,7 +79,7 @@ export async function startVolumeDriver(
   await claimSocket(socketPath);
   const name = basename(socketPath, '.sock');
   const local = engineSocket === '' ? undefined : localEngine(engineSocket, name, options.log);
-  const { server, mounts, reconciliation, watches } = assemble(options, local);
+  const { server, mounts, reconciliation, names, watches } = assemble(options, local);
   await listen(server, socketPath);
   if (options.notesDirectory !== undefined)
     leaveAbsenceNote(options.notesDirectory, name, options.log);
@@ -91,6 +92,7 @@ export async function startVolumeDriver(
       : introduceToEngines(local.engine, options.log, stop.signal, {
           onIntroduced() {
             local.givenUp.request();
+            names?.engineChanged();
             reconciliation.request();
           },
           onGone: () => mounts.engineGone(),
@@ -134,6 +136,7 @@ interface Assembly {
   readonly server: ReturnType<typeof pluginServer>;
   readonly mounts: Mounts;
   readonly reconciliation: Reconciliation;
+  readonly names: VolumeNames | undefined;
   readonly watches: readonly { start(): void; close(): Promise<void> }[];
 }
 
@@ -187,9 +190,19 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   );
   const stranded = local ? [new StrandedContainers({ engine: local.engine, mountRoot, log })] : [];
   server.addHook('onClose', async () => populating.close());
-  const reporters = options.reports ? [reporterOf(options.reports, outbox, local, mounts)] : [];
-  const watches = [quorum, catalogue, containers, ...stranded, ...reporters];
-  return { server, mounts, reconciliation, watches };
+  const names = local && new VolumeNames({ catalogue, localVolumes: local.localVolumes, log });
+  const reporters = options.reports
+    ? [reporterOf(options.reports, outbox, { local, mounts, names })]
+    : [];
+  const watches = [
+    quorum,
+    catalogue,
+    containers,
+    ...stranded,
+    ...(names ? [names] : []),
+    ...reporters,
+  ];
+  return { server, mounts, reconciliation, names, watches };
 }
 
 function watchOf(attachments: Attachments, containers: FencedContainers): Assembly['watches'][0] {
@@ -205,11 +218,17 @@ function watchOf(attachments: Attachments, containers: FencedContainers): Assemb
 function reporterOf(
   route: ReportRoute,
   outbox: EventOutbox,
-  local: LocalEngine | undefined,
-  mounts: Mounts,
+  {
+    local,
+    mounts,
+    names,
+  }: Pick<Assembly, 'mounts' | 'names'> & { readonly local: LocalEngine | undefined },
 ): Reporter {
   const uses = local && new ContainerUses(local.engine, mounts);
-  const measure = async () => (uses ? { containers: await uses.list() } : {});
+  const measure = async () => ({
+    ...(uses && { containers: await uses.list() }),
+    ...(names && levelOf(route.map()) >= 3 && { hidden: names.hidden }),
+  });
   return new Reporter({ ...route, source: 'volume-driver', outbox, measure });
 }
 
