@@ -121,12 +121,6 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} finds chunks on no peer that answers"
           description: start the peers that are down
-      - alert: HoldfastTrashEmptiedEarly
-        expr: increase(holdfast_trash_deleted_early_total[1h]) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "removed volumes were deleted before their time, because space was short"
-          description: add disks or peers, or remove files
       - alert: HoldfastDiskFailed
         expr: holdfast_chunks_disk_failed == 1
         labels: { severity: critical }

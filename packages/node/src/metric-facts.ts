@@ -10,7 +10,7 @@ import { InlineMetrics } from './inline/metrics.ts';
 import { BackupJobMetrics } from './jobs/backup-job-metrics.ts';
 import { BackupWatch } from './jobs/overdue-backups.ts';
 import { ScheduleMetrics } from './jobs/schedule-metrics.ts';
-import { TrashMetrics } from './jobs/trash-metrics.ts';
+import { registerTrashMetrics } from './jobs/trash-metrics.ts';
 import { createLog } from './process/log.ts';
 import { StateGuard } from './shards/integrity/state-guard.ts';
 import { observeSpace } from './space/metrics.ts';
@@ -60,7 +60,7 @@ export function peerMetricFacts(): readonly MetricFacts[] {
     log: createLog('silent'),
   });
   new ScheduleMetrics(registry, () => []);
-  new TrashMetrics(registry, () => undefined);
+  registerTrashMetrics(registry, () => undefined);
   const nobody = { isLeader: false, applied: () => new RegistryState() };
   new BackupWatch({
     registry: nobody,

@@ -9,6 +9,7 @@ import { HoldfastError } from './errors/errors.ts';
  * 2. Block volumes and close-to-open; disk classes, compression and the archive; rights by volume, witnesses and added shards.
  * 3. Peers remember how far each other had come, and two peers both keep all metadata.
  *    Volumes count for the restricted token that made them.
+ *    A volume that receives a change is sealed against other writers.
  */
 export const FEATURE_LEVEL: number = 3;
 

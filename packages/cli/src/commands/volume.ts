@@ -180,16 +180,14 @@ function copyingText({
   return `${'copying:'.padEnd(FACT_COLUMNS)}all data is to have ${countText(copies, 'copy', 'copies')}: ${parts.join(', ')}`;
 }
 
-function removedLines(name: string, { snapshots, until, atRiskFrom }: RemovedVolume): string[] {
+function removedLines(name: string, { snapshots, until, isSpaceLow }: RemovedVolume): string[] {
   if (until === undefined) return [`volume ${name} is deleted for good${withSnapshots(snapshots)}`];
   return [
     `volume ${name} is in the trash${withSnapshots(snapshots)}`,
-    `'holdfast trash restore ${name}' brings it back, until ${atRiskFrom ?? until}`,
-    ...(atRiskFrom === undefined
-      ? []
-      : [
-          "space is short: after that it may be deleted at any time; 'holdfast trash empty' frees space now",
-        ]),
+    `'holdfast trash restore ${name}' brings it back, until ${until}`,
+    ...(isSpaceLow
+      ? ["space is short, and the trash frees none until then; 'holdfast trash empty' does so now"]
+      : []),
   ];
 }
 

@@ -173,7 +173,7 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
   const fate =
     trashMs === 0
       ? 'The volume has no trash, so its files and snapshots are deleted for good.'
-      : `The volume disappears from every host, with its files and snapshots. You can bring it back from the trash for ${durationText(trashMs)}, unless space runs short.`;
+      : `The volume disappears from every host, with its files and snapshots. You can bring it back from the trash for ${durationText(trashMs)}.`;
   const inUse = `Containers on ${attachedTo.join(', ')} use it. Stop them first.`;
   return (
     <Action label={label} title={`${label} ${name}`} icon={Trash2}>

@@ -1640,8 +1640,8 @@ export interface paths {
                             snapshots: number;
                             /** @description ISO 8601: it can be brought back until then; absent when it is gone for good */
                             until?: string;
-                            /** @description ISO 8601, while space is short: it may be deleted from then on already */
-                            atRiskFrom?: string;
+                            /** @description space is short, and the volume keeps its own in the trash */
+                            isSpaceLow?: boolean;
                         };
                     };
                 };
@@ -4915,7 +4915,7 @@ export interface components {
                     volume: string;
                     until: string;
                 };
-                /** @description volumes may have to be deleted before their time */
+                /** @description space is short, and emptying the trash would help */
                 isSpaceLow: boolean;
             };
         };
@@ -5952,7 +5952,7 @@ export interface components {
                     volume: string;
                     until: string;
                 };
-                /** @description volumes may have to be deleted before their time */
+                /** @description space is short, and emptying the trash would help */
                 isSpaceLow: boolean;
             };
         };

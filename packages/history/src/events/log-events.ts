@@ -104,10 +104,6 @@ const OF_PEERS: Readonly<Record<string, Wording>> = {
     'info',
     ({ volume }) => `volume '${volume}' was deleted for good at the end of its time in the trash`,
   ],
-  'trash.deleted-early': [
-    'warning',
-    ({ volume }) => `volume '${volume}' was deleted from the trash early, because space is short`,
-  ],
 };
 
 function jobText({ volume, kind, repository }: Words): string {

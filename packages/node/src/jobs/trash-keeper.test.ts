@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from 'vitest';
 import type { QueryShard } from '../leaders/shard-calls.ts';
 import { FIRST_PEER } from '../testing/first-peer.ts';
 import { TrashKeeper } from './trash-keeper.ts';
-import { type PeerDataSpace, spacesOf, withRisk } from './trash-space.ts';
+import { type PeerDataSpace, spacesOf, withSpaceLow } from './trash-space.ts';
 
 const GIB = 2 ** 30;
 const DAY_MS = 86_400_000;
@@ -17,8 +17,6 @@ class World {
   spaces: readonly PeerDataSpace[] = [{ totalBytes: 1_000 * GIB, freeBytes: 500 * GIB }];
   /** How often the keeper has asked for space. */
   looks = 0;
-  /** What others do while it waits for the answer. */
-  meanwhile = (): void => {};
   readonly warn = vi.fn<(fields: object) => void>();
   readonly keeper: TrashKeeper;
   #commands = 0;
@@ -36,7 +34,6 @@ class World {
       queryShard: (async () => ({ bytes: 10 * GIB })) as unknown as QueryShard,
       spaces: async () => {
         this.looks += 1;
-        this.meanwhile();
         return this.spaces;
       },
       now: () => this.day * DAY_MS,
@@ -96,13 +93,6 @@ class World {
     await vi.waitUntil(() => this.looks > before + 1);
     await this.keeper.close();
   }
-
-  /** Lets it look now, and two minutes later. */
-  async lookForLong(): Promise<void> {
-    await this.look();
-    this.day += 120_000 / DAY_MS;
-    await this.look();
-  }
 }
 
 describe('the trash', () => {
@@ -122,107 +112,45 @@ describe('the trash', () => {
     expect(world.left).toEqual(['c']);
   });
 
-  it('warns first, and keeps what was just removed, when there are too many volumes', async () => {
+  it('keeps a volume for its whole time when the disks are full, and warns once', async () => {
     const world = new World(['a', 'b']);
-    using _limit = vi.spyOn(REGISTRY_LIMITS, 'volumesMax', 'get').mockReturnValue(0 as never);
-    world.day = 1;
+    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
     await world.look();
-    expect(world.keeper.status()).toMatchObject({ volumes: 2, isSpaceLow: true });
-    await world.lookForLong();
-    expect(world.left).toEqual(['b']);
+    world.day = 6.99;
+    await world.look();
+    expect(world.left).toEqual(['b', 'a']);
+    expect(world.keeper.status()).toMatchObject({ isSpaceLow: true });
+    expect(world.warn.mock.calls).toMatchObject([[{ event: 'trash.space-low', oldest: 'a' }]]);
   });
 
-  it('makes no space on a peer that is drained', () => {
+  it('warns, and deletes nothing, when there are too many volumes', async () => {
+    const world = new World(['a', 'b']);
+    using _limit = vi.spyOn(REGISTRY_LIMITS, 'volumesMax', 'get').mockReturnValue(0 as never);
+    await world.look();
+    world.day = 6;
+    await world.look();
+    expect(world.keeper.status()).toMatchObject({ volumes: 2, isSpaceLow: true });
+  });
+
+  it('keeps a volume beyond its time while it has a clone', async () => {
+    const world = new World(['a', 'b'], 'a');
+    world.day = 30;
+    await world.look();
+    expect(world.left).toEqual(['a']);
+  });
+
+  it('does not count the space of a peer that is drained', () => {
     const space = { totalBytes: GIB, freeBytes: 0 };
     expect(spacesOf([{ space, isDrained: true }, { space }, {}])).toEqual([space]);
   });
 
-  it('warns first, when a volume is removed while space is short already', async () => {
-    const world = new World(['a', 'b']);
-    world.spaces = Array.from({ length: 9 }, () => ({ totalBytes: 1_000 * GIB, freeBytes: 0 }));
-    world.day = 1; // 'b' has just been removed
-    await world.lookForLong();
-    expect(world.left).toEqual(['b']);
-    expect(world.keeper.status()).toMatchObject({ isSpaceLow: true });
-  });
-
-  it('warns first, in the log too, when space gets short all at once', async () => {
-    const world = new World(['a', 'b']);
-    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: GIB }];
-    await world.look();
-    expect(world.left).toEqual(['b', 'a']);
-    await world.lookForLong();
-    expect(world.warn.mock.calls).toMatchObject([
-      [{ event: 'trash.space-low', oldest: 'a' }],
-      [{ event: 'trash.deleted-early', volume: 'a' }],
-    ]);
-  });
-
-  it('keeps a volume that was brought back and removed again while it asked for space', async () => {
-    const world = new World(['a']);
-    const volume = 1 as VolumeNumber;
-    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
-    await world.look();
-    world.day += 120_000 / DAY_MS;
-    world.meanwhile = () => {
-      world.meanwhile = () => {};
-      world.do({ op: 'restore-trash', volume, name: 'a' });
-      world.do({ op: 'volume-ready', volume });
-      world.remove('a', volume);
-      world.day -= 1;
-    };
-    world.keeper.start();
-    const { looks } = world;
-    await vi.waitUntil(() => world.looks > looks);
-    await world.keeper.close();
-    expect(world.left).toEqual(['a']);
-  });
-
-  it('frees space of a volume whose clone is removed, too, and has no data of its own', async () => {
-    const world = new World(['a', 'b'], 'a');
-    const clone = 2 as VolumeNumber;
-    world.do({ op: 'volume-ready', volume: clone });
-    world.remove('clone', clone);
-    for (const volume of [clone, 3 as VolumeNumber])
-      world.do({ op: 'measure-trash', volume, bytes: 0 });
-    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
-    await world.lookForLong();
-    expect(world.left).toEqual(['b']);
-  });
-
-  it('frees space again soon, when that of a small volume is used up', async () => {
-    const world = new World(['a', 'b', 'c']);
-    world.do({ op: 'measure-trash', volume: 1 as VolumeNumber, bytes: GIB / 8 });
-    world.spaces = [{ totalBytes: GIB, freeBytes: 0 }];
-    await world.lookForLong();
-    expect(world.left).toEqual(['c', 'b']);
-    world.day += 180_000 / DAY_MS;
-    await world.look();
-    expect(world.left).toEqual(['c']);
-  });
-
-  it('promises its whole time only while there is space', () => {
+  it('tells who removes a volume that its space is needed', () => {
     const removed = { snapshots: 0, until: '1970-01-08T00:00:00.000Z' };
     const spaces = (free: number): PeerDataSpace[] => [
       { totalBytes: 1_000 * GIB, freeBytes: free * GIB },
     ];
-    expect(withRisk(removed, spaces(500), 0)).toEqual(removed);
-    expect(withRisk(removed, spaces(15), 0).atRiskFrom).toBe('1970-01-01T00:10:00.000Z');
-    expect(withRisk({ snapshots: 0 }, spaces(15), 0)).toEqual({ snapshots: 0 });
-  });
-
-  it('frees space when a peer has little, the oldest first, and no more than is needed', async () => {
-    const world = new World(['a', 'b', 'c', 'd'], 'a');
-    await world.look();
-    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 15 * GIB }];
-    await world.lookForLong();
-    expect(world.keeper.status()).toMatchObject({ isSpaceLow: true, volumes: 4 });
-    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 5 * GIB }];
-    await world.look();
-    // The space of 'b' is on its way back: nothing else has to go for it.
-    expect(world.left).toEqual(['d', 'c', 'a']);
-    world.spaces = [{ totalBytes: 1_000 * GIB, freeBytes: 0 }];
-    await world.look();
-    expect(world.left).toEqual(['d', 'c', 'a']);
+    expect(withSpaceLow(removed, spaces(500))).toEqual(removed);
+    expect(withSpaceLow(removed, spaces(15)).isSpaceLow).toBe(true);
+    expect(withSpaceLow({ snapshots: 0 }, spaces(15))).toEqual({ snapshots: 0 });
   });
 });

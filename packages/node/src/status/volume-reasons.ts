@@ -181,14 +181,14 @@ export function blocked(volumes: readonly BlockedVolume[]): readonly StatusReaso
   return shortened(code, reasons);
 }
 
-/** Removed volumes that may not have the time that they were to have. */
+/** Removed volumes that hold space which is needed. */
 export function crowdedOut(trash: TrashStatus | undefined): readonly StatusReason[] {
   if (trash?.isSpaceLow !== true) return [];
   const { oldest } = trash;
   return [
     {
       code: 'trash.space-low',
-      message: `space gets short: removed volumes are soon deleted before their time, the oldest first ('${oldest?.volume}'); the trash has ${trashText(trash)}`,
+      message: `space gets short, and removed volumes keep theirs: the trash has ${trashText(trash)}, and the oldest ('${oldest?.volume}') stays until ${oldest?.until}`,
       command: 'holdfast trash ls',
       fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add space",
     },

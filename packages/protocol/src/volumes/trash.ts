@@ -18,7 +18,7 @@ export type TrashOperation =
 /** A volume's time in the trash. Times are ISO 8601. */
 export interface TrashRecord {
   readonly removedAt: string;
-  /** When it is deleted for good; earlier when space is short. */
+  /** When it is deleted for good. */
   readonly until: string;
   /** Snapshots that it has. */
   readonly snapshots: number;
@@ -34,8 +34,8 @@ export interface RemovedVolume {
   readonly snapshots: number;
   /** ISO 8601: until when it can be brought back; absent when it is gone for good. */
   readonly until?: string;
-  /** ISO 8601. Set by the admin API while space is short: the earliest time it may be deleted. */
-  readonly atRiskFrom?: string;
+  /** Set by the admin API while space is short: in the trash, the volume frees none. */
+  readonly isSpaceLow?: boolean;
 }
 
 /** What the trash has, such as '2 volumes, 5 GiB'. `unmeasured`: how many of them are not in `bytes` yet. */

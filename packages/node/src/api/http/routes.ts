@@ -14,7 +14,7 @@ import type { FindAbsentData } from '@holdfast/repair';
 import { isSerial } from '@holdfast/rpc/certificates';
 import type { BucketSettings } from '../../bucket/bucket-settings.ts';
 import type { ClusterWebhook } from '../../history/cluster-webhook.ts';
-import { type PeerDataSpace, withRisk } from '../../jobs/trash-space.ts';
+import { type PeerDataSpace, withSpaceLow } from '../../jobs/trash-space.ts';
 import type { QueryShard } from '../../leaders/shard-calls.ts';
 import type { Registry } from '../../membership/registry.ts';
 import { type CreateToken, defaultExpiry } from '../../membership/tokens.ts';
@@ -270,11 +270,10 @@ function addVolumes(api: Api, { registry, map, volumes, space, spaces }: AdminOp
     response: schemas.answers(schemas.REMOVED),
   };
   api.delete('/v1/volumes/:name', { schema: remove }, async (request) => {
-    const nowMs = Date.now();
     const { force, since } = request.query;
     const removed = await volumes.remove(request.params.name, force, { since });
     // It is removed, whether or not the peers tell their space.
-    return withRisk(removed, await spaces().catch(() => []), nowMs);
+    return withSpaceLow(removed, await spaces().catch(() => []));
   });
 }
 

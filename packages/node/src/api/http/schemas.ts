@@ -430,7 +430,7 @@ export const STATUS = z
         bytes: COUNT.describe('that come back when it is emptied, once for all copies'),
         unmeasured: COUNT.describe('volumes that were removed just now, and are not in bytes yet'),
         oldest: z.object({ volume: z.string(), until: z.string() }).optional(),
-        isSpaceLow: z.boolean().describe('volumes may have to be deleted before their time'),
+        isSpaceLow: z.boolean().describe('space is short, and emptying the trash would help'),
       })
       .optional()
       .describe('removed volumes that can be brought back; absent while nobody leads'),
@@ -553,10 +553,10 @@ export const REMOVED = z.object({
     .string()
     .optional()
     .describe('ISO 8601: it can be brought back until then; absent when it is gone for good'),
-  atRiskFrom: z
-    .string()
+  isSpaceLow: z
+    .boolean()
     .optional()
-    .describe('ISO 8601, while space is short: it may be deleted from then on already'),
+    .describe('space is short, and the volume keeps its own in the trash'),
 });
 
 const TOKEN = z
