@@ -118,6 +118,21 @@ describe('volumes as archives', () => {
     expect(await done('volume', 'import', 'unzipped', file)).toMatch(/24 entries/);
   });
 
+  it('come in without their top directory, and with names that began with a slash', async () => {
+    const file = join(scratch, 'top.tar.xz');
+    await runProgram('tar', [
+      '-cJPf',
+      file,
+      '--transform=s,^,/,',
+      '-C',
+      mounted('original'),
+      'deep',
+    ]);
+    await done('volume', 'import', 'stripped', file, '--strip-components', '1');
+    expect(readdirSync(mounted('stripped'))).toEqual(readdirSync(mounted('original/deep')));
+    await done('volume', 'rm', '--force', 'stripped');
+  });
+
   it('go through a pipe', async () => {
     const data = cluster.peer(0).dataDirectory;
     const line = `"$1" --data "$2" volume export original --format tar -o - |

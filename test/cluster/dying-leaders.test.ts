@@ -388,7 +388,9 @@ describe('commands whose leaders die in the middle', { timeout: 600_000 * ROUNDS
     expect(await snapshots(`fresh-${round}`)).toEqual(kept);
     expect(await snapshots(`over-${round}`)).toEqual(before);
     expect(await snapshots(`got-${round}`)).toEqual(['base']);
-    expect(await snapshots(`became-${round}`)).toEqual(['a', 'b']);
+    // A receive that has lost its session keeps what it undoes, since others may have written meanwhile.
+    const received = await snapshots(`became-${round}`);
+    expect(received.filter((name) => !name.startsWith('before-rollback-'))).toEqual(['a', 'b']);
     for (const name of ['beside', 'into', 'new', 'out'])
       expect(await snapshots(`${name}-${round}`), name).toEqual([]);
     // Of three mounts with two shards each; sessions of commands, and what they had locked, are gone.

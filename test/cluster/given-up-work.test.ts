@@ -18,6 +18,7 @@ import {
   parseCopyDestination,
   parseCopySource,
 } from '../../packages/volume-jobs/src/snapshot-copy.ts';
+import { presentOf } from '../../packages/volume-jobs/src/snapshot-hold.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { endSession } from './end-session.ts';
 
@@ -248,15 +249,31 @@ describe('a receive that does not end', () => {
     expect(await keptIn('half', 'old')).toBe('mine');
   });
 
-  it('keeps in a snapshot what was written while a change arrived that fails', async () => {
+  it('refuses writes under the mount while a change arrives, and takes them when it has failed', async () => {
     await receive('cut', 'whole');
-    before('new', async () => {
-      await writeFile(at('cut', 'old'), 'mine');
-      throw new HoldfastError('CORRUPT', 'cut off');
-    });
-    await expect(receive('cut', 'change')).rejects.toThrow('cut off');
+    before('new', () => writeFile(at('cut', 'old'), 'mine'));
+    await expect(receive('cut', 'change')).rejects.toThrow('EROFS');
     expect(await readFile(at('cut', 'old'), 'utf8')).toBe('old');
-    expect(await keptIn('cut', 'old')).toBe('mine');
+    await writeFile(at('cut', 'old'), 'mine');
+  });
+
+  it('keeps in a snapshot what was written to its own files after its session had ended', async () => {
+    await receive('unsealed', 'whole');
+    const loseSession = sessionEnder();
+    vi.spyOn(client.fileSystem(), 'write').mockImplementationOnce(async () => {
+      await client
+        .fileSystem()
+        .sync(
+          presentOf((await client.volumes.get('unsealed'))!),
+          { dataOnly: false },
+          { uid: 0, gid: 0, pid: 0, requestId: 0 },
+        );
+      await loseSession();
+      await writeFile(at('unsealed', 'new'), 'mine');
+      throw new HoldfastError('SESSION_EXPIRED');
+    });
+    await expect(receive('unsealed', 'change')).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    expect(await keptIn('unsealed', 'new')).toBe('mine');
   });
 
   it('leaves the volume alone when its session has ended and a later receive is done', async () => {
