@@ -12,7 +12,7 @@ import {
   type Store,
 } from '@holdfast/object-store';
 import { mapInParallel } from '@holdfast/waiting';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { lacksConda } from '../../scripts/conda-programs.ts';
 import { startTestAzure } from '../azure/server.ts';
 import { sharedAccessSignature } from '../azure/signature.ts';
@@ -131,10 +131,12 @@ async function keepsTheContract(store: Store, { isConditional = true } = {}): Pr
   await store.delete('data/ab/abc');
   await store.delete('data/ab/abc');
   expect(await listed(store, 'data/')).toEqual(all.slice(1));
-  const puts = await Promise.all(Array.from({ length: 4 }, () => store.put('same', bytes)));
+  // A put that is repeated takes an object with its own bytes for its own.
+  const puts = await Promise.all([0, 1, 2, 3].map((at) => store.put('same', Buffer.of(at))));
   const winners = puts.filter((outcome) => outcome === 'created').length;
   expect(isConditional ? [1] : [1, 2, 3, 4]).toContain(winners);
-  expect(Buffer.from(await store.get('same'))).toEqual(bytes);
+  const [kept = -1] = await store.get('same');
+  expect(puts[kept]).toBe('created');
 }
 
 describe('an object store in a directory', () => {
@@ -341,6 +343,64 @@ describe('a bucket of S3', () => {
     });
     return { server, store };
   }
+
+  it.each<Fault>([
+    { what: 'status', status: 400, code: 'RequestTimeout' },
+    { what: 'status', status: 400, code: 'ExpiredToken' },
+    { what: 'status', status: 520, code: '' },
+  ])('repeats a put that meets %j', async (fault) => {
+    const { server, store } = await opened();
+    let left = 3;
+    server.behaviour.fault = ({ method }) => (method === 'PUT' && left-- > 0 ? fault : undefined);
+    expect(await store.put('a', Buffer.from('1'))).toBe('created');
+  });
+
+  it('shows its own explanation, which the answer to a HEAD lacks', async () => {
+    const { server, store } = await opened();
+    const message = 'All access to this object has been disabled.';
+    server.behaviour.fault = () => ({ what: 'status', status: 403, code: 'Disabled', message });
+    await expect(store.put('a', Buffer.from('1'))).rejects.toThrow(
+      '403 Disabled for a ("All access to this object has been disabled")',
+    );
+  });
+
+  it.each([
+    ['s3.eu-west-2.amazonaws.com', BUCKET, [`${BUCKET}.s3.eu-west-2.amazonaws.com`], 1],
+    ['s3-eu-west-2.amazonaws.com', 'my.backups', ['s3-eu-west-2.amazonaws.com'], 1],
+    ['s3.amazonaws.com', 'my.backups', ['s3.amazonaws.com', 's3.eu-west-2.amazonaws.com'], 2],
+  ])('finds its region at %s as %s', async (host, bucket, hosts, requests) => {
+    const server = await startTestS3({ bucket, ...KEYS });
+    server.behaviour.region = 'eu-west-2';
+    vi.stubEnv('no_proxy', '*').stubEnv('HOLDFAST_BACKUP_PROXY', undefined);
+    const asked: string[] = [];
+    const store = new S3Store({
+      endpoint: `http://${host}:${server.port}`,
+      bucket,
+      credentials: fixedCredentials(KEYS),
+      surroundings,
+      lookup: (name, options, done) => {
+        asked.push(name);
+        lookup?.(name, options, done);
+      },
+    });
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      return server.close();
+    });
+    expect(await store.size('a')).toBeUndefined();
+    expect([asked, server.requests.length]).toEqual([hosts, requests]);
+  });
+
+  it('says why none of the addresses of its host answers', async () => {
+    const { server } = await opened();
+    await server.close();
+    const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }));
+    const store = s3(server, {
+      endpoint: `http://localhost:${server.port}`,
+      lookup: (_name, _options, done) => process.nextTick(done, null, addresses),
+    });
+    await expect(store.get('a')).rejects.toThrow(/ECONNREFUSED 127.0.0.1.*ECONNREFUSED 127.0.0.2/);
+  });
 
   it('without conditional puts looks before it writes', async () => {
     const server = await startTestS3({ bucket: BUCKET, ...KEYS });

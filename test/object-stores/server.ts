@@ -9,7 +9,12 @@ import type { AddressInfo, Socket } from 'node:net';
 /** What goes wrong with a request. */
 export type Fault =
   /** Answers with this status and does nothing. */
-  | { readonly what: 'status'; readonly status: number; readonly code: string }
+  | {
+      readonly what: 'status';
+      readonly status: number;
+      readonly code: string;
+      readonly message?: string;
+    }
   /** Does what was asked and cuts the connection before the answer. */
   | { readonly what: 'lost-answer' }
   /** Sends half of the answer's body and cuts the connection. */
@@ -35,6 +40,10 @@ export interface ServerBehaviour {
   clockAheadMs: number;
   /** Obeys `If-None-Match`; else it answers such a put with 501, as old stores do. */
   isConditional: boolean;
+  /** As AWS with a default retention: a put needs its MD5, and a deletion leaves a marker. */
+  hasObjectLock?: boolean;
+  /** As AWS: it refuses requests that are signed for another region, and names this one. */
+  region?: string;
   /** Objects on a page of a listing. */
   pageLength: number;
 }
@@ -75,7 +84,7 @@ export interface ArrivedRequest {
 export interface ServerDialect {
   seenOf(request: IncomingMessage): SeenRequest | undefined;
   answer(server: ObjectServer, arrived: ArrivedRequest): StubAnswer;
-  refusal(status: number, code: string): StubAnswer;
+  refusal(status: number, code: string, message?: string): StubAnswer;
 }
 
 /** Text as it stands in XML. */
@@ -114,7 +123,7 @@ async function handle(
   const nowMs = Date.now() + server.behaviour.clockAheadMs;
   const answer =
     fault?.what === 'status'
-      ? dialect.refusal(fault.status, fault.code)
+      ? dialect.refusal(fault.status, fault.code, fault.message)
       : dialect.answer(server, { request, seen, body: Buffer.concat(parts), nowMs });
   if (fault?.what === 'lost-answer') return void response.destroy();
   send(response, answer, {

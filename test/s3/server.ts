@@ -31,8 +31,8 @@ export interface TestS3Options {
   readonly tls?: ServerTls;
 }
 
-function refusal(status: number, code: string): StubAnswer {
-  const xml = `<?xml version="1.0"?><Error><Code>${code}</Code><Message>${code}</Message></Error>`;
+function refusal(status: number, code: string, message = code): StubAnswer {
+  const xml = `<?xml version="1.0"?><Error><Code>${code}</Code><Message>${escapeXml(message)}</Message></Error>`;
   return { status, body: Buffer.from(xml), headers: { 'content-type': 'application/xml' } };
 }
 
@@ -103,6 +103,11 @@ function objectRequest(
   if ([...query.keys()].some((name) => name !== 'x-id')) return refusal(501, 'NotImplemented');
   const bytes = server.objects.get(key);
   if (method === 'PUT') {
+    const md5 = headers['content-md5'];
+    if (md5 === undefined && server.behaviour.hasObjectLock)
+      return refusal(400, 'InvalidRequest', 'Object Lock needs a checksum');
+    if (md5 !== undefined && md5 !== createHash('md5').update(body).digest('base64'))
+      return refusal(400, 'BadDigest');
     const isConditional = headers['if-none-match'] !== undefined;
     if (isConditional && !server.behaviour.isConditional) return refusal(501, 'NotImplemented');
     if (isConditional && bytes !== undefined) return refusal(412, 'PreconditionFailed');
@@ -111,7 +116,8 @@ function objectRequest(
   }
   if (method === 'DELETE') {
     server.objects.delete(key);
-    return { status: 204 };
+    const marker = server.behaviour.hasObjectLock ? { 'x-amz-delete-marker': 'true' } : {};
+    return { status: 204, headers: marker };
   }
   if (method !== 'GET' && method !== 'HEAD') return refusal(501, 'NotImplemented');
   return bytes === undefined ? refusal(404, 'NoSuchKey') : read(bytes, headers.range);
@@ -133,6 +139,11 @@ function answerOf(
   { request, seen, body, nowMs }: ArrivedRequest,
 ): StubAnswer {
   const { method = '', url: target = '', headers } = request;
+  const { region } = server.behaviour;
+  if (region !== undefined && !headers.authorization?.includes(`/${region}/`)) {
+    const answer = refusal(400, 'AuthorizationHeaderMalformed');
+    return { ...answer, headers: { 'x-amz-bucket-region': region } };
+  }
   const verdict = checkSignature({ method, target, headers, body }, { ...options, nowMs });
   if ('refusal' in verdict) return refusal(403, verdict.refusal);
   if (seen === undefined) return refusal(404, 'NoSuchBucket');

@@ -7,7 +7,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
 import type { AzureAccount } from './azure-account.ts';
-import { errorCodeOf, parseContainerListing } from './documents.ts';
+import { errorOf, parseContainerListing } from './documents.ts';
 import type { HttpAnswer, HttpRequest } from './http.ts';
 import type { ObjectRange, PutOptions, Store, StoredObject } from './store.ts';
 import {
@@ -107,7 +107,7 @@ class AzureDialect implements StoreDialect {
 
   reasonOf({ headers, body }: HttpAnswer): string {
     const code = headers['x-ms-error-code'];
-    return typeof code === 'string' ? code : errorCodeOf(body);
+    return typeof code === 'string' ? code : errorOf(body).code;
   }
 
   isTransient(status: number, reason: string): boolean {

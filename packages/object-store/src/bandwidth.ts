@@ -34,6 +34,9 @@ export function limitBandwidth(
   const toSend = passingThrough(new RateLimiter(sendBytesPerSecond), surroundings);
   const toFetch = passingThrough(fetching, surroundings);
   return {
+    get keepsVersions() {
+      return store.keepsVersions === true;
+    },
     put: async (key: string, bytes: Uint8Array, options?: PutOptions) => {
       await toSend(bytes.length, options?.signal);
       return store.put(key, bytes, options);

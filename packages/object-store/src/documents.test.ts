@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { errorCodeOf, parseBucketListing, parseContainerListing } from './documents.ts';
+import { errorOf, parseBucketListing, parseContainerListing } from './documents.ts';
 
 const OBJECT = '<Contents><Key>snapshots/a</Key><Size>1</Size></Contents>';
 const BLOB =
@@ -48,5 +48,5 @@ it.each([
   ['<html><body>Bad Gateway<hr></body></html>', ''],
   ['', ''],
 ])('finds the code of an error, if there is one: %j', (body, code) => {
-  expect(errorCodeOf(Buffer.from(body))).toBe(code);
+  expect(errorOf(Buffer.from(body)).code).toBe(code);
 });

@@ -83,8 +83,17 @@ export function parseContainerListing(xml: string): ObjectPage {
   return { objects, next: textOf(listing, 'NextMarker') || undefined };
 }
 
-/** The code of an error document; '' when there is none (HEAD). */
-export function errorCodeOf(body: Uint8Array): string {
+/** Characters of a store's explanation that are shown. */
+const MESSAGE_MAX = 400;
+
+/** The code of an error document, and its explanation on one line; '' for what is missing (HEAD). */
+export function errorOf(body: Uint8Array): { readonly code: string; readonly message: string } {
   const [error] = childrenOf(parse(Buffer.from(body).toString('utf8')), 'Error');
-  return textOf(error, 'Code') ?? '';
+  // Azure adds lines with the request's id and time.
+  const [line = ''] = (textOf(error, 'Message') ?? '').trim().split('\n');
+  const message = line
+    .replace(/\p{C}/gu, ' ')
+    .slice(0, MESSAGE_MAX)
+    .replace(/[.\s]+$/, '');
+  return { code: textOf(error, 'Code') ?? '', message };
 }

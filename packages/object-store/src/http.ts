@@ -54,6 +54,9 @@ const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
 /** Bytes of a body that are written at once. */
 const PIECE_BYTES = 128 * 1024;
 
+/** Milliseconds for each address of a host but the last. The 250 of Node.js are too few for another continent. */
+const ADDRESS_MS = 2_000;
+
 const SWITCHED = 'it switches to another protocol (101)';
 
 /** Keeps connections for the requests of one store. */
@@ -66,7 +69,11 @@ export class HttpClient {
   constructor(options: HttpOptions) {
     this.#options = options;
     this.#gate = new Semaphore(options.connectionsMax);
-    const shared = { keepAlive: true, proxyEnv: options.proxy?.env };
+    const shared = {
+      keepAlive: true,
+      proxyEnv: options.proxy?.env,
+      autoSelectFamilyAttemptTimeout: ADDRESS_MS,
+    };
     const lookup = options.lookup === undefined ? {} : { lookup: options.lookup };
     const ca = options.ca === undefined ? {} : { ca: options.ca };
     this.#agents = [
@@ -164,6 +171,8 @@ function limitTunnel(
 
 /** OpenSSL's own words for a server without TLS are a line of its source code. */
 function whyNoAnswer(cause: unknown): string {
+  // One error for each address of the host, and no message of its own.
+  if (cause instanceof AggregateError) return cause.errors.map(whyNoAnswer).join(', ');
   const text = String(cause);
   return /wrong version number|packet length too long/.test(text)
     ? 'it does not speak HTTPS; if it has no certificate, begin its address with http://'

@@ -1,3 +1,4 @@
+export { refusalAdvice, VERSIONS_ADVICE } from './advice.ts';
 export { type AzureOptions, AzureStore } from './azure.ts';
 export { type AzureAccount, azureAccount } from './azure-account.ts';
 export {
@@ -15,5 +16,5 @@ export {
 export { DirectoryStore } from './directory.ts';
 export { bucketAdvice, type PlacedOptions, storeAt } from './place.ts';
 export { RETRY_POLICY, type RetryPolicy, type RetrySurroundings } from './retry.ts';
-export { type S3Options, S3Store } from './s3.ts';
+export { regionIn, type S3Options, S3Store } from './s3.ts';
 export type { PutOptions, Store, StoredObject } from './store.ts';

@@ -5,6 +5,8 @@ export interface RetryPolicy {
   readonly attempts: number;
   readonly firstPauseMs: number;
   readonly pauseMsMax: number;
+  /** When the attempts are used up, it goes on until so long after the first. */
+  readonly outageMs?: number;
 }
 
 /** About half a minute in all, for a store that answers 503 or not at all. */
@@ -14,6 +16,7 @@ export const RETRY_POLICY: RetryPolicy = { attempts: 8, firstPauseMs: 250, pause
 export interface RetrySurroundings {
   /** A number in [0, 1). */
   readonly random: () => number;
+  readonly nowMs: () => number;
   readonly sleep: (ms: number, signal?: AbortSignal) => Promise<void>;
 }
 
@@ -29,19 +32,26 @@ export async function withRetry<T>(
     readonly policy: RetryPolicy;
     readonly surroundings: RetrySurroundings;
     readonly signal?: AbortSignal;
+    /** Told of each failure that only `outageMs` lets it go on after. */
+    readonly onOutage?: (error: unknown) => void;
   },
 ): Promise<T> {
-  const { policy, surroundings, signal } = options;
+  const { policy, surroundings, signal, onOutage } = options;
+  const untilMs = surroundings.nowMs() + (policy.outageMs ?? Number.NEGATIVE_INFINITY);
   for (let number = 1; ; number++) {
     try {
       signal?.throwIfAborted();
       return await attempt(number);
     } catch (error) {
       if (!(error instanceof TransientError)) throw error;
-      if (number >= policy.attempts || signal?.aborted) throw error.cause;
+      const isUsedUp = number >= policy.attempts;
+      if (signal?.aborted || (isUsedUp && surroundings.nowMs() >= untilMs)) throw error.cause;
+      if (isUsedUp) onOutage?.(error.cause);
       // Full jitter: clients that failed together do not come back together.
       const limit = Math.min(policy.pauseMsMax, policy.firstPauseMs * 2 ** (number - 1));
-      await surroundings.sleep(limit * surroundings.random(), signal);
+      await surroundings.sleep(limit * surroundings.random(), signal).catch((cause: unknown) => {
+        throw signal?.reason ?? cause;
+      });
     }
   }
 }

@@ -1,12 +1,14 @@
 /**
  * Objects in a bucket of any store that speaks S3 with signature version 4. A put carries the
- * SHA-256 of its bytes in the signature, so that the store refuses what was changed on the way.
+ * SHA-256 of its bytes in the signature, so that the store refuses what was changed on the way. It also
+ * carries their MD5, without which AWS refuses puts into a bucket with Object Lock.
  */
 
+import { createHash } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
 import { AwsV4Signer } from 'aws4fetch';
-import { type CredentialSource, credentialChain } from './credentials.ts';
-import { errorCodeOf, parseBucketListing } from './documents.ts';
+import { type CredentialSource, credentialChain, type Environment } from './credentials.ts';
+import { errorOf, parseBucketListing } from './documents.ts';
 import type { HttpAnswer, HttpRequest } from './http.ts';
 import { withSpaceAdvice } from './lack-of-space.ts';
 import type { ObjectRange, PutOptions, Store, StoredObject } from './store.ts';
@@ -27,7 +29,8 @@ export interface S3Options extends ConnectionOptions {
   readonly bucket: string;
   /** Folder of the repository in the bucket, without slashes at its ends; '' or absent: the bucket. */
   readonly prefix?: string;
-  readonly region?: string;
+  /** An address of AWS says it by itself. */
+  readonly region?: string | undefined;
   /** `https://endpoint/bucket/key` (default but for AWS itself) or `https://bucket.endpoint/key`. */
   readonly pathStyle?: boolean;
   readonly credentials?: CredentialSource;
@@ -40,20 +43,34 @@ interface ObjectToPut extends PutOptions {
 }
 
 const EMPTY_SHA256 = sha256Of(new Uint8Array(0));
-const TRANSIENT_STATUS: ReadonlySet<number> = new Set([408, 409, 425, 429, 500, 502, 503, 504]);
+/** 499 is nginx's, and 520 to 524 are Cloudflare's for a server behind it that is away. */
+const TRANSIENT_STATUS: ReadonlySet<number> = new Set([
+  408, 409, 425, 429, 499, 500, 502, 503, 504, 520, 521, 522, 523, 524,
+]);
+/** Refusals that pass although they come with 400: a stalled upload, bytes changed on the way, credentials that are renewed. */
+const TRANSIENT_REASON: ReadonlySet<string> = new Set([
+  'RequestTimeout',
+  'BadDigest',
+  'ExpiredToken',
+]);
+const AWS_HOST = /\.amazonaws\.com(?:\.cn)?$/;
+/** In `s3.REGION.`, `s3-REGION.`, `s3-fips.dualstack.REGION.` and the like. */
+const AWS_REGION =
+  /(?:^|\.)s3[\w.-]*?[.-]([a-z]{2}(?:-[a-z]+)+-\d+)\.(?:vpce\.)?amazonaws\.com(?:\.cn)?$/;
+const AWS_GLOBAL = /s3\.amazonaws\.com$/;
 
 class S3Dialect implements StoreDialect {
   readonly clockReason = 'RequestTimeTooSkewed';
   readonly #credentials: CredentialSource;
   readonly #base: URL;
   readonly #prefix: string;
-  readonly #region: string;
+  #region: string;
 
   constructor(options: S3Options) {
     this.#credentials = options.credentials ?? credentialChain();
     this.#base = baseOf(options);
     this.#prefix = checkPrefix(options.prefix ?? '');
-    this.#region = options.region ?? 'us-east-1';
+    this.#region = AWS_REGION.exec(this.#base.hostname)?.[1] ?? options.region ?? 'us-east-1';
   }
 
   async sign(call: StoreCall, nowMs: number): Promise<HttpRequest> {
@@ -76,11 +93,23 @@ class S3Dialect implements StoreDialect {
   }
 
   reasonOf({ body }: HttpAnswer): string {
-    return errorCodeOf(body);
+    return errorOf(body).code;
   }
 
-  isTransient(status: number): boolean {
-    return TRANSIENT_STATUS.has(status);
+  isTransient(status: number, reason: string): boolean {
+    return TRANSIENT_STATUS.has(status) || TRANSIENT_REASON.has(reason);
+  }
+
+  /** AWS names the bucket's region when it refuses a request for another. */
+  learn({ status, headers }: HttpAnswer): boolean {
+    const region = headers['x-amz-bucket-region'];
+    if (![301, 307, 400].includes(status) || typeof region !== 'string') return false;
+    const { hostname } = this.#base;
+    if (region === this.#region || !/^[\w-]+$/.test(region) || AWS_REGION.test(hostname))
+      return false;
+    this.#region = region;
+    this.#base.hostname = hostname.replace(AWS_GLOBAL, `s3.${region}.amazonaws.com`);
+    return true;
   }
 }
 
@@ -90,10 +119,15 @@ export class S3Store implements Store {
   readonly #prefix: string;
   /** Unset until the store refused `If-None-Match`, and took the put without it. */
   #isUnconditional = false;
+  #keepsVersions = false;
 
   constructor(options: S3Options) {
     this.#client = new StoreClient(new S3Dialect(options), options);
     this.#prefix = checkPrefix(options.prefix ?? '');
+  }
+
+  get keepsVersions(): boolean {
+    return this.#keepsVersions;
   }
 
   async put(
@@ -120,13 +154,16 @@ export class S3Store implements Store {
       body: bytes,
       sha256,
       accept: [400, 412, 501],
-      ...(isConditional && { headers: { 'if-none-match': '*' } }),
+      headers: {
+        'content-md5': createHash('md5').update(bytes).digest('base64'),
+        ...(isConditional && { 'if-none-match': '*' }),
+      },
       ...(signal && { signal }),
     };
     const answer = await this.#client.call(call, () => attempts++);
     if (answer.status === 412) {
       // Perhaps ours: the answer to an earlier attempt was lost.
-      const isOurs = attempts > 1 && sha256Of(await this.get(key)) === sha256;
+      const isOurs = attempts > 1 && sha256Of(await this.get(key, undefined, signal)) === sha256;
       return isOurs ? 'created' : 'exists';
     }
     if (answer.status < 300) return 'created';
@@ -143,7 +180,14 @@ export class S3Store implements Store {
 
   async size(key: string, signal?: AbortSignal): Promise<number | undefined> {
     const call: StoreCall = { method: 'HEAD', key, accept: [404], ...(signal ? { signal } : {}) };
-    const { status, headers } = await this.#client.call(call);
+    const { status, headers } = await this.#client.call(call).catch(async (error: unknown) => {
+      const refused = error instanceof HoldfastError ? error.detail['status'] : undefined;
+      if (refused !== 301 && refused !== 400 && refused !== 403) throw error;
+      // The answer to a HEAD has no body, so only a GET tells why, and whether that passes.
+      const get = { ...call, headers: { range: 'bytes=0-0' }, accept: [404, 416] };
+      await this.#client.call({ ...get, method: 'GET' });
+      return this.#client.call(call);
+    });
     return status === 404 ? undefined : Number(headers['content-length']);
   }
 
@@ -164,13 +208,20 @@ export class S3Store implements Store {
   }
 
   async delete(key: string, signal?: AbortSignal): Promise<void> {
-    await this.#client.call({ method: 'DELETE', key, accept: [404], ...(signal && { signal }) });
+    const call: StoreCall = { method: 'DELETE', key, accept: [404], ...(signal && { signal }) };
+    const { headers } = await this.#client.call(call);
+    this.#keepsVersions ||= headers['x-amz-delete-marker'] === 'true';
   }
 
   /** Closes idle connections; the store may still be used. */
   close(): void {
     this.#client.close();
   }
+}
+
+/** The region that variables name, as AWS's tools and restic read them. */
+export function regionIn(env: Environment): string | undefined {
+  return env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || undefined;
 }
 
 /** Whether S3 allows this name for a bucket. */
@@ -182,7 +233,8 @@ function baseOf({ endpoint, bucket, pathStyle }: S3Options): URL {
   const url = endpointUrl(endpoint);
   if (!isBucketName(bucket))
     throw new HoldfastError('BAD_CONFIG', `${bucket} cannot be the name of a bucket`);
-  const isPath = pathStyle ?? !url.hostname.endsWith('.amazonaws.com');
+  // AWS's certificate covers only one name in front of its own.
+  const isPath = pathStyle ?? (!AWS_HOST.test(url.hostname) || bucket.includes('.'));
   if (isPath) url.pathname = `${url.pathname.replace(/\/$/, '')}/${bucket}/`;
   else url.hostname = `${bucket}.${url.hostname}`;
   return url;

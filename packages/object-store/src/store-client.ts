@@ -1,6 +1,7 @@
 /** Calls an object store over HTTP: signs requests, repeats them, and names refusals. */
 import { createHash } from 'node:crypto';
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, describeFailure, HoldfastError } from '@holdfast/protocol';
+import { errorOf } from './documents.ts';
 import { type HttpAnswer, HttpClient, type HttpOptions, type HttpRequest } from './http.ts';
 import { saysFull } from './lack-of-space.ts';
 import { proxyFromEnvironment } from './proxy.ts';
@@ -18,8 +19,11 @@ export interface ConnectionOptions {
   /** PEM of the authority that signed the certificate of the endpoint. */
   readonly ca?: string;
   readonly lookup?: HttpOptions['lookup'];
+  /** Its `outageMs` holds only for calls that have a signal, and once the store has worked: a wrong address fails soon. */
   readonly retry?: RetryPolicy;
-  readonly surroundings: RetrySurroundings & { readonly nowMs: () => number };
+  readonly surroundings: RetrySurroundings;
+  /** Told once of each outage that is waited out. */
+  readonly warn?: ((text: string) => void) | undefined;
   /** Milliseconds without a byte in either direction after which a request is given up. */
   readonly idleMs?: number;
 }
@@ -48,6 +52,8 @@ export interface StoreDialect {
   isTransient(status: number, reason: string): boolean;
   /** Code of a refusal that may be for the time of the request. */
   readonly clockReason: string;
+  /** Takes from a refusal how to ask better; whether the next request will differ. */
+  learn?(answer: HttpAnswer): boolean;
 }
 
 const IDLE_MS = 30_000;
@@ -62,6 +68,7 @@ export class StoreClient {
   readonly #http: HttpClient;
   /** What the store's clock is ahead of ours, once a request was refused for it. */
   #skewMs = 0;
+  #state: 'untried' | 'working' | 'away' = 'untried';
 
   constructor(dialect: StoreDialect, options: ConnectionOptions) {
     this.#dialect = dialect;
@@ -77,14 +84,21 @@ export class StoreClient {
 
   /** Answers 2xx and what the call accepts; `onAttempt` is told of each attempt. */
   call(call: StoreCall, onAttempt: () => void = () => {}): Promise<HttpAnswer> {
-    const { surroundings, retry: policy = RETRY_POLICY } = this.#options;
-    const signal = call.signal === undefined ? {} : { signal: call.signal };
+    const { surroundings, retry = RETRY_POLICY, warn } = this.#options;
+    const { outageMs = 0, ...brief } = retry;
+    const { signal } = call;
+    const policy = signal === undefined || this.#state === 'untried' ? brief : retry;
+    const onOutage = (error: unknown): void => {
+      if (this.#state === 'away') return;
+      this.#state = 'away';
+      warn?.(`${describeFailure(error)}; trying again for up to ${outageMs / 60_000} minutes`);
+    };
     return withRetry(
       async () => {
         onAttempt();
         return this.#attempt(call);
       },
-      { policy, surroundings, ...signal },
+      { policy, surroundings, onOutage, ...(signal && { signal }) },
     );
   }
 
@@ -114,7 +128,9 @@ export class StoreClient {
     const reason = this.#dialect.reasonOf(answer);
     const options = { detail: { key, status, reason } };
     const why = reason === '' ? status : `${status} ${reason}`;
-    const text = `the object store answers ${why} for ${key || 'its root'}`;
+    const { message } = errorOf(answer.body);
+    const said = message === '' || message === reason ? '' : ` ("${message}")`;
+    const text = `the object store answers ${why} for ${key || 'its root'}${said}`;
     if (status === 404) return new HoldfastError('NOT_FOUND', text, options);
     if (saysFull(status, reason)) return new HoldfastError('ENOSPC', text, options);
     if (status === 401 || status === 403) return new HoldfastError('FORBIDDEN', text, options);
@@ -132,13 +148,22 @@ export class StoreClient {
     try {
       answer = await this.#send(call);
     } catch (error) {
-      const isOutage = error instanceof HoldfastError && error.code === 'UNREACHABLE';
+      // The credentials of a role are renewed over the same network.
+      const isOutage =
+        codeOf(error) === 'UNREACHABLE' ||
+        (codeOf(error) === 'BAD_CONFIG' && this.#state !== 'untried');
       throw isOutage ? new TransientError('no answer', { cause: error }) : error;
     }
     const { status } = answer;
-    if (status < 300 || call.accept?.includes(status)) return answer;
+    const isTransient =
+      status >= 300 &&
+      (this.#dialect.isTransient(status, this.#dialect.reasonOf(answer)) ||
+        this.#dialect.learn?.(answer) === true);
+    if (status < 300 || (!isTransient && call.accept?.includes(status))) {
+      this.#state = 'working';
+      return answer;
+    }
     const error = this.refusal(answer, call.key ?? '');
-    const isTransient = this.#dialect.isTransient(status, this.#dialect.reasonOf(answer));
     if (!isTransient && !this.#learnClock(answer)) throw error;
     throw new TransientError('refused for now', { cause: error });
   }

@@ -27,6 +27,8 @@ export interface PutOptions {
 
 /** The seam to object stores; test/contracts/object-stores.test.ts holds every implementation to it. */
 export interface Store {
+  /** Whether its answers have shown that it keeps versions: a deletion then frees no space by itself. */
+  readonly keepsVersions?: boolean;
   /**
    * Writes an object whole or not at all; durable when resolved. 'exists': one of that name was
    * there and is untouched (on stores without conditional writes two puts at once may both win).
