@@ -158,7 +158,7 @@ describe('a damaged lock file', () => {
     await backUp('a');
     const lock = await RepositoryLock.acquire(repository, { exclusive: false });
     const [held] = await listLocks(repository);
-    await damage(`locks/${held?.id}`, () => new Uint8Array(0));
+    await damage(`locks/${held?.id}`, () => new Uint8Array(1));
     await expect(backUp('b')).rejects.toMatchObject({
       code: 'EBUSY',
       message: expect.stringMatching(/locks\/.* is damaged.*'holdfast backup unlock --all'/),

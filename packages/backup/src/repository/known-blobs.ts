@@ -1,5 +1,6 @@
 /** Remembers which blobs a backup found in the repository. */
 import type { BlobIndex } from './blob-index.ts';
+import { withoutDoomed } from './doomed-packs.ts';
 import { adoptPacks, listPacks, loadIndex, lostPacks } from './load-index.ts';
 import type { Repository } from './repository.ts';
 
@@ -23,7 +24,8 @@ export async function knownBlobs(
   };
   const index = await loadIndex(repository, signal, (_, problem) => tell(problem));
   const stored = await listPacks(repository, signal);
-  const adoptedPacks = await adoptPacks(repository, index, stored, signal);
+  const adoptable = await withoutDoomed(repository, stored, signal);
+  const adoptedPacks = await adoptPacks(repository, index, adoptable, signal);
   const lost = lostPacks(index, stored);
   const [first] = lost;
   if (first === undefined) return { index, isDamaged, adoptedPacks };

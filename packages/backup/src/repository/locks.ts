@@ -1,10 +1,10 @@
 /**
  * Lock files, `locks/<id>`, as restic writes and honours them: many shared ones or one exclusive.
  * A process refreshes its lock by writing a new file. A lock is stale, and is removed, when it was not
- * refreshed for 30 minutes, or when its process was on this host and is dead.
+ * refreshed for 30 minutes, or when its process can be seen to be dead.
  */
 import { codeOf, describeFailure, HoldfastError } from '@holdfast/protocol';
-import type { StorageId } from '../format/ids.ts';
+import { isStorageId, type StorageId } from '../format/ids.ts';
 import { countOf, fieldsOf, textOf } from '../format/json.ts';
 import { timeOf, timeText } from '../format/time.ts';
 import type { Repository } from './repository.ts';
@@ -25,6 +25,8 @@ export const LOCK_TIMES = {
   settleMs: 200,
   /** Longest pause between attempts while waiting for others. */
   pollMsMax: 10_000,
+  /** For the lock's own calls once its task has ended or is cancelled. */
+  graceMs: 15_000,
 } as const;
 
 /** What a lock file says; when it cannot be read, the holder is unknown and may be anyone. */
@@ -35,12 +37,14 @@ export interface LockFacts {
   readonly hostname: string;
   readonly username: string;
   readonly pid: number;
+  /** See Surroundings.pidScope. Empty in the locks of restic. */
+  readonly pidScope: string;
 }
 
 function lockDocument(exclusive: boolean, own: Surroundings): unknown {
-  const { hostname, username, pid, uid, gid } = own;
+  const { hostname, username, pid, uid, gid, pidScope } = own;
   const time = timeText(BigInt(own.nowMs()) * 1_000_000n);
-  return { time, exclusive, hostname, username, pid, uid, gid };
+  return { time, exclusive, hostname, username, pid, uid, gid, pid_scope: pidScope };
 }
 
 function lockOf(document: unknown): LockFacts {
@@ -52,6 +56,7 @@ function lockOf(document: unknown): LockFacts {
     hostname: textOf(fields['hostname'] ?? '', 'a host name'),
     username: textOf(fields['username'] ?? '', 'a user name'),
     pid: countOf(fields['pid'], 'pid'),
+    pidScope: textOf(fields['pid_scope'] ?? '', 'the scope of a pid'),
   };
 }
 
@@ -63,25 +68,31 @@ const UNKNOWN: LockFacts = {
   hostname: '',
   username: '',
   pid: 0,
+  pidScope: '',
 };
 
 function isStale(lock: LockFacts, own: Surroundings): boolean {
   if (!lock.isReadable) return false;
   const ageMs = own.nowMs() - Number(lock.timeNs / 1_000_000n);
   if (ageMs > LOCK_TIMES.staleMs) return true;
-  return lock.hostname === own.hostname && lock.pid !== own.pid && !own.isAlive(lock.pid);
+  return lock.pidScope === own.pidScope && lock.pid !== own.pid && !own.isAlive(lock.pid);
 }
 
 /** Every lock of the repository but `except`; one that vanishes while it is read is none. */
 export async function listLocks(
   repository: Repository,
-  except?: StorageId,
+  {
+    except,
+    signal,
+  }: { readonly except?: StorageId | undefined; readonly signal?: AbortSignal } = {},
 ): Promise<(LockFacts & { readonly id: StorageId; readonly isStale: boolean })[]> {
   const locks = [];
-  for (const id of await repository.ids('locks')) {
-    if (id === except) continue;
+  for await (const { key, bytes } of repository.store.list('locks/', signal)) {
+    const id = key.slice('locks/'.length);
+    // An interrupted upload leaves an empty file in some stores. restic passes over it, too.
+    if (!isStorageId(id) || id === except || bytes === 0) continue;
     try {
-      const lock = lockOf(await repository.load('locks', id));
+      const lock = lockOf(await repository.load('locks', id, signal));
       locks.push({ ...lock, id, isStale: isStale(lock, repository.surroundings) });
     } catch (error) {
       const code = error instanceof HoldfastError ? error.code : undefined;
@@ -106,14 +117,30 @@ export async function removeLocks(
   return gone;
 }
 
+/** Removes a lock that binds nobody any more. Where the store allows no deletion, it stays and is stale in time. */
+async function discard(repository: Repository, id: StorageId, signal: AbortSignal): Promise<void> {
+  await repository.store.delete(`locks/${id}`, signal).catch(() => {});
+}
+
+/** Aborts a while after `signal`: a lock is left in order if the store answers, and nobody waits long if it does not. */
+function graceAfter(signal: AbortSignal): AbortSignal {
+  const late = new AbortController();
+  const giveUp = (): void =>
+    late.abort(new HoldfastError('UNREACHABLE', 'the store does not answer'));
+  const begin = (): void => void setTimeout(giveUp, LOCK_TIMES.graceMs).unref();
+  if (signal.aborted) begin();
+  else signal.addEventListener('abort', begin, { once: true });
+  return late.signal;
+}
+
 async function refuseOthers(
   repository: Repository,
-  exclusive: boolean,
+  { exclusive, signal }: { readonly exclusive: boolean; readonly signal: AbortSignal },
   own?: StorageId,
 ): Promise<void> {
-  for (const lock of await listLocks(repository, own)) {
+  for (const lock of await listLocks(repository, { except: own, signal })) {
     if (lock.isStale) {
-      await repository.store.delete(`locks/${lock.id}`);
+      await discard(repository, lock.id, signal);
       continue;
     }
     if (!exclusive && !lock.exclusive) continue;
@@ -142,21 +169,33 @@ export interface LockOptions {
   readonly signal?: AbortSignal;
 }
 
+interface LockTerms {
+  readonly exclusive: boolean;
+  /** Aborts when the lock is given back. */
+  readonly stop: AbortController;
+  /** See {@link RepositoryLock.calls}. */
+  readonly signal: AbortSignal;
+}
+
 /** A lock that is held and refreshes itself until it is released. */
 export class RepositoryLock {
   /** Aborts when the lock is lost: then nothing may be written or removed any more. */
   readonly lost: AbortSignal;
+  /** For calls that wait out an outage, and that a cancelled task should still finish if it can. */
+  readonly calls: AbortSignal;
   readonly #repository: Repository;
   readonly #exclusive: boolean;
-  readonly #stop = new AbortController();
+  readonly #stop: AbortController;
   readonly #lost = new AbortController();
   #id: StorageId;
   #confirmedMs: number;
   readonly #refreshing: Promise<void>;
 
-  private constructor(repository: Repository, exclusive: boolean, id: StorageId, sinceMs: number) {
+  private constructor(repository: Repository, terms: LockTerms, id: StorageId, sinceMs: number) {
     this.#repository = repository;
-    this.#exclusive = exclusive;
+    this.#exclusive = terms.exclusive;
+    this.#stop = terms.stop;
+    this.calls = terms.signal;
     this.#id = id;
     this.#confirmedMs = sinceMs;
     this.lost = this.#lost.signal;
@@ -167,9 +206,12 @@ export class RepositoryLock {
   static async acquire(repository: Repository, options: LockOptions): Promise<RepositoryLock> {
     const { nowMs, sleep, random } = repository.surroundings;
     const deadline = nowMs() + (options.waitMs ?? 0);
+    const stop = new AbortController();
+    const ended = AbortSignal.any([stop.signal, ...(options.signal ? [options.signal] : [])]);
+    const terms = { exclusive: options.exclusive, stop, signal: graceAfter(ended) };
     for (let pauseMs = 500; ; pauseMs = Math.min(LOCK_TIMES.pollMsMax, pauseMs * 2)) {
       try {
-        return await RepositoryLock.#attempt(repository, options.exclusive);
+        return await RepositoryLock.#attempt(repository, terms);
       } catch (error) {
         const isBusy = error instanceof HoldfastError && error.code === 'EBUSY';
         const leftMs = deadline - nowMs();
@@ -181,19 +223,19 @@ export class RepositoryLock {
     }
   }
 
-  static async #attempt(repository: Repository, exclusive: boolean): Promise<RepositoryLock> {
+  static async #attempt(repository: Repository, terms: LockTerms): Promise<RepositoryLock> {
     const own = repository.surroundings;
-    await refuseOthers(repository, exclusive);
+    await refuseOthers(repository, terms);
     const sinceMs = own.nowMs();
-    const id = await repository.save('locks', lockDocument(exclusive, own));
+    const id = await repository.save('locks', lockDocument(terms.exclusive, own), terms.signal);
     try {
       await own.sleep(LOCK_TIMES.settleMs);
-      await refuseOthers(repository, exclusive, id);
+      await refuseOthers(repository, terms, id);
     } catch (error) {
-      await repository.store.delete(`locks/${id}`);
+      await discard(repository, id, graceAfter(AbortSignal.abort()));
       throw error;
     }
-    return new RepositoryLock(repository, exclusive, id, sinceMs);
+    return new RepositoryLock(repository, terms, id, sinceMs);
   }
 
   /** SESSION_EXPIRED when others may take the lock for abandoned. */
@@ -206,7 +248,7 @@ export class RepositoryLock {
   /** Also SESSION_EXPIRED when somebody has removed the lock. Ask before each step that does harm without it. */
   async confirm(): Promise<void> {
     const id = this.#id;
-    if ((await this.#repository.store.size(`locks/${id}`)) === undefined) {
+    if ((await this.#repository.store.size(`locks/${id}`, this.calls)) === undefined) {
       if (id !== this.#id) return this.confirm(); // refreshed meanwhile
       this.#lost.abort(lockLost());
     }
@@ -230,25 +272,26 @@ export class RepositoryLock {
 
   /** Writes the lock anew and removes the old file. */
   async refresh(): Promise<void> {
-    const { surroundings, store } = this.#repository;
-    const ids = await this.#repository.ids('locks');
+    const { surroundings } = this.#repository;
+    const ids = await this.#repository.ids('locks', this.calls);
     if (!ids.includes(this.#id)) {
       this.#lost.abort(lockLost());
       throw new HoldfastError('SESSION_EXPIRED', 'someone removed the lock of the repository');
     }
     const sinceMs = surroundings.nowMs();
     const old = this.#id;
-    const fresh = await this.#repository.save('locks', lockDocument(this.#exclusive, surroundings));
+    const document = lockDocument(this.#exclusive, surroundings);
+    const fresh = await this.#repository.save('locks', document, this.calls);
     try {
       // Writing may take long. If the old file went meanwhile, a prune may have run between the two.
       await this.confirm();
     } catch (error) {
-      await store.delete(`locks/${fresh}`);
+      await discard(this.#repository, fresh, this.calls);
       throw error;
     }
     this.#id = fresh;
     this.#confirmedMs = sinceMs;
-    await store.delete(`locks/${old}`);
+    await discard(this.#repository, old, this.calls);
   }
 
   /** Runs a task and then gives the lock back. The task's signal aborts with `signal`, or when the lock is lost. */
@@ -269,12 +312,14 @@ export class RepositoryLock {
   async release(): Promise<void> {
     this.#stop.abort();
     await this.#refreshing;
-    await this.#repository.store.delete(`locks/${this.#id}`);
+    await this.#repository.store.delete(`locks/${this.#id}`, this.calls);
   }
 
   async #keepFresh(): Promise<void> {
-    const { sleep } = this.#repository.surroundings;
-    let pauseMs: number = LOCK_TIMES.refreshMs;
+    const { sleep, nowMs } = this.#repository.surroundings;
+    // A lock that was written through an outage is old when it arrives.
+    const dueInMs = (): number => Math.max(0, this.#confirmedMs + LOCK_TIMES.refreshMs - nowMs());
+    let pauseMs = dueInMs();
     for (;;) {
       try {
         await sleep(pauseMs, this.#stop.signal);
@@ -284,7 +329,7 @@ export class RepositoryLock {
       try {
         this.assertHeld();
         await this.refresh();
-        pauseMs = LOCK_TIMES.refreshMs;
+        pauseMs = dueInMs();
       } catch {
         if (this.#lost.signal.aborted) return;
         pauseMs = LOCK_TIMES.retryMs;

@@ -15,6 +15,7 @@ import { WatchedStore } from '../testing/watched-store.ts';
 import { forget } from './forget.ts';
 import { LOCK_TIMES, listLocks, RepositoryLock, removeLocks } from './locks.ts';
 import { prune } from './prune.ts';
+import { repair } from './repair.ts';
 import { initRepository, openRepository, Repository } from './repository.ts';
 import { listSnapshots } from './snapshots.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -101,6 +102,22 @@ describe('locks', () => {
     await again.release();
     nowMs += 1;
     expect(await listLocks(repository)).toEqual([]);
+  });
+
+  it('of another machine with the same name stay, and empty files are none', async () => {
+    await store.put(`locks/${'0'.repeat(64)}`, new Uint8Array(0));
+    const namesake = quickSurroundings({ pid: 4_000_000, pidScope: 'another boot' });
+    const held = await RepositoryLock.acquire(withStore(store, namesake), { exclusive: true });
+    await expect(prune(repository)).rejects.toMatchObject({ code: 'EBUSY' });
+    await held.release();
+  });
+
+  it('that are stale stand in no way where nothing can be deleted', async () => {
+    await repository.save('locks', { time: '2020-01-01T00:00:00Z', exclusive: true, pid: 1 });
+    const beforeDelete = () => Promise.reject(new HoldfastError('FORBIDDEN', 'immutable'));
+    const kept = withStore(new WatchedStore(store, { beforeDelete }));
+    await backup(kept, { source: new DirectorySource(join(root, 'source')), path: '/v' });
+    expect(await listSnapshots(repository)).toHaveLength(1);
   });
 
   it('stay fresh under a new name, and tell their holder when they are lost', async () => {
@@ -293,6 +310,31 @@ describe('work that wakes up without its lock', () => {
     const source = new DirectorySource(join(root, 'source'));
     await expect(backup(woken, { source, path: '/v' })).rejects.toThrow(/lock.*backup verify/);
   });
+
+  it.each([false, true])(
+    'deletes no pack of a backup made meanwhile; repaired: %s',
+    async (isRepaired) => {
+      const [only] = await history(1);
+      await store.delete(`snapshots/${only?.id}`);
+      let isAsleep = true;
+      const beforeDelete = async (key: string): Promise<void> => {
+        if (!isAsleep || !key.startsWith('data/')) return;
+        isAsleep = false;
+        await removeLocks(repository, { all: true });
+        if (isRepaired) await repair(repository);
+        await backup(repository, { source: new DirectorySource(join(root, 'source')), path: '/v' });
+      };
+      const woken = withStore(new WatchedStore(store, { beforeDelete }));
+      await expect(prune(woken)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+      expect(await verify(repository, { readData: 'all' })).toMatchObject({
+        snapshots: 1,
+        problems: [],
+      });
+      await prune(repository);
+      await history(1);
+      expect(await repository.ids('doomed')).toEqual([]);
+    },
+  );
 
   it.each(['removed', 'stale'])('prunes no further: %s', async (how) => {
     await history(2);

@@ -6,6 +6,7 @@
  * 2. new indexes of all that stays are written, 3. the old indexes are removed
  * 4. packs that no index lists any more are removed
  */
+import { VERSIONS_ADVICE } from '@holdfast/object-store';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { mapInParallel } from '@holdfast/waiting';
 import type { StorageId } from '../format/ids.ts';
@@ -14,7 +15,8 @@ import { type PackedBlob, packBytes } from '../format/pack.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { BlobReader } from './blob-reader.ts';
-import { listPacks, loadIndex, lostPacks, packKey, unlistedPacks } from './load-index.ts';
+import { removePacks } from './doomed-packs.ts';
+import { listPacks, loadIndex, lostPacks, unlistedPacks } from './load-index.ts';
 import { type RepositoryLock, withLock } from './locks.ts';
 import { PackWriter } from './pack-writer.ts';
 import { type Reachable, reachableBlobs } from './reachable.ts';
@@ -149,7 +151,8 @@ export async function replaceIndexes(
   const write = async (): Promise<void> => {
     // Another prune may have removed these packs since the lock was lost.
     await lock.confirm();
-    if (group.length > 0) written.add(await repository.save('index', indexDocument(group)));
+    if (group.length > 0)
+      written.add(await repository.save('index', indexDocument(group), lock.calls));
     group = [];
     blobs = 0;
   };
@@ -162,7 +165,7 @@ export async function replaceIndexes(
   for (const id of old) {
     if (written.has(id)) continue;
     await lock.confirm();
-    await repository.store.delete(`index/${id}`);
+    await repository.store.delete(`index/${id}`, lock.calls);
   }
 }
 
@@ -217,12 +220,11 @@ async function pruneLocked(
   const indexesNow = new Set([...oldIndexes, ...(await repository.ids('index', signal))]);
   await replaceIndexes(repository, [...indexesNow], { packs: [...plan.keep, ...copied], lock });
   const staying = new Set(copied.map(({ id }) => id));
-  for (const id of gone) {
-    // The same blobs in the same order under the same IV do not happen; but never remove what stays.
-    if (staying.has(id)) continue;
-    await lock.confirm();
-    await repository.store.delete(packKey(id), signal);
-  }
+  // The same blobs in the same order under the same IV do not happen; but never remove what stays.
+  const needless = gone.filter((id) => !staying.has(id));
+  await removePacks(repository, needless, { lock, signal });
+  if (needless.length > 0 && repository.store.keepsVersions)
+    repository.surroundings.warn?.(VERSIONS_ADVICE);
   const after = copied.reduce((sum, { blobs }) => sum + packBytes(blobs), 0);
   return { ...counts, bytesFreed: before - after, bytesUnused };
 }

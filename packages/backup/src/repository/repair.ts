@@ -15,6 +15,7 @@ import { mapInParallel } from '@holdfast/waiting';
 import { type StorageId, storageIdOf } from '../format/ids.ts';
 import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { openBlob } from './blob-reader.ts';
+import { removePacks, withoutDoomed } from './doomed-packs.ts';
 import { listPacks, loadIndex, lostPacks, packKey, unlistedPacks } from './load-index.ts';
 import { type RepositoryLock, withLock } from './locks.ts';
 import { PackWriter } from './pack-writer.ts';
@@ -140,7 +141,8 @@ async function repairLocked(
     const bytes = await repository.store.size(packKey(id), signal);
     if (bytes !== undefined) stored.set(id, bytes);
   }
-  const found = await unlistedPacks(repository, index, stored, signal);
+  const adoptable = await withoutDoomed(repository, stored, signal);
+  const found = await unlistedPacks(repository, index, adoptable, signal);
   for (const pack of found) index.add(pack);
   const lost = lostPacks(index, stored);
   const whole = [...index.byPack()].filter(({ id }) => !lost.has(id));
@@ -156,10 +158,11 @@ async function repairLocked(
     const old = await repository.ids('index', signal);
     await replaceIndexes(repository, old, { packs: [...rest.byPack()], lock });
   }
-  for (const { id } of damaged) {
-    await lock.confirm();
-    await repository.store.delete(packKey(id), signal);
-  }
+  await removePacks(
+    repository,
+    damaged.map(({ id }) => id),
+    { lock, signal },
+  );
   return {
     indexesDamaged,
     packsFound: found.length,

@@ -30,7 +30,7 @@ import { ownSurroundings, type Surroundings } from './surroundings.ts';
 const KEY_SLOTS_MAX = 20;
 
 /** The folders of objects outside packs. */
-export type ObjectFolder = 'index' | 'snapshots' | 'locks';
+export type ObjectFolder = 'index' | 'snapshots' | 'locks' | 'doomed';
 
 /** Where and as whom to open. */
 export interface RepositoryOptions {
@@ -81,7 +81,7 @@ export class Repository {
   }
 
   /** The ids of a folder's objects; names that are no ids are passed over. */
-  async ids(folder: ObjectFolder, signal?: AbortSignal): Promise<StorageId[]> {
+  async ids(folder: ObjectFolder | 'keys', signal?: AbortSignal): Promise<StorageId[]> {
     const ids: StorageId[] = [];
     for await (const { key } of this.store.list(`${folder}/`, signal)) {
       const name = key.slice(folder.length + 1);

@@ -10,9 +10,13 @@ import type { Repository } from './repository.ts';
 export type ReportDamaged = (id: StorageId, problem: string) => void;
 
 /** One snapshot. NOT_FOUND when it was forgotten, CORRUPT when its file is damaged. */
-export async function readSnapshot(repository: Repository, id: StorageId): Promise<BackupSnapshot> {
+export async function readSnapshot(
+  repository: Repository,
+  id: StorageId,
+  signal?: AbortSignal,
+): Promise<BackupSnapshot> {
   try {
-    return snapshotOf(await repository.load('snapshots', id), id);
+    return snapshotOf(await repository.load('snapshots', id, signal), id);
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'CORRUPT') throw error;
     throw new HoldfastError(
@@ -35,7 +39,7 @@ export async function listSnapshots(
   const ids = await repository.ids('snapshots', signal);
   const snapshots = await mapInParallel(ids, BACKUP_LIMITS.loadsMax, async (id) => {
     try {
-      return await readSnapshot(repository, id);
+      return await readSnapshot(repository, id, signal);
     } catch (error) {
       const code = error instanceof HoldfastError ? error.code : undefined;
       if (code === 'NOT_FOUND') return undefined;

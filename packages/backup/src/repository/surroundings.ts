@@ -1,5 +1,6 @@
 /** What a repository takes from the machine it runs on; handed in, so that tests decide it. */
 import { randomBytes } from 'node:crypto';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -14,7 +15,9 @@ export interface Surroundings {
   readonly uid: number;
   readonly gid: number;
   readonly pid: number;
-  /** Whether a process of this host lives: decides whether its lock is stale. */
+  /** Where `pid` has its meaning: the boot and the pid namespace. Host names are not unique. */
+  readonly pidScope: string;
+  /** Whether a process of that scope lives: decides whether its lock is stale. */
   readonly isAlive: (pid: number) => boolean;
   /** Told of a lock that stays although its task has ended. */
   readonly warn?: ((text: string) => void) | undefined;
@@ -41,6 +44,7 @@ export function ownSurroundings(): Surroundings {
     uid: Math.max(0, uid),
     gid: Math.max(0, gid),
     pid: process.pid,
+    pidScope: `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/pid')}`,
     isAlive,
   };
 }
