@@ -27,6 +27,7 @@ import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startTestAzure } from '../azure/server.ts';
 import { startTunnel } from '../azure/tunnel.ts';
+import { holdfast } from '../cluster/command-line.ts';
 import { makeCertificate } from '../object-stores/certificate.ts';
 import type { Fault } from '../object-stores/server.ts';
 import { startTestS3 } from '../s3/server.ts';
@@ -239,6 +240,41 @@ describe('restic', () => {
     await writeFile(join(root, 'second'), 'second\n');
     await restic(url, ['key', 'add', '--new-password-file', join(root, 'second')]);
     await openRepository({ store, password: 'second' });
+  });
+
+  it.each([
+    ['two lines and a blank', Buffer.from('one\ntwo \n')],
+    ['UTF-16', Buffer.from('\uFEFFKäse\r\n', 'utf16le')],
+  ])('takes the password file that Holdfast has taken: %s', async (name, saved) => {
+    const [url, file] = [join(root, name), join(root, `${name}.txt`)];
+    await writeFile(file, saved);
+    await holdfast([
+      '--data',
+      root,
+      'backup',
+      'repo',
+      'init',
+      '--repo',
+      url,
+      '--password-file',
+      file,
+    ]);
+    expect(await restic(url, ['--password-file', file, 'cat', 'config'])).toContain('version');
+  });
+
+  it('takes a file of which only the first line was the password, once Holdfast has added it', async () => {
+    const [url, file] = [join(root, 'first line'), join(root, 'lines')];
+    await writeFile(file, '\uFEFFone \r\ntwo\r\n');
+    await initRepository({ store: new DirectoryStore(url), password: '\uFEFFone ' });
+    const repo = (...args: string[]) =>
+      holdfast(['--data', root, 'backup', 'repo', ...args, '--repo', url, '--password-file', file]);
+    expect(await repo('check')).toMatchObject({
+      status: 0,
+      stderr: expect.stringContaining('add-password'),
+    });
+    await repo('add-password', file);
+    expect(await restic(url, ['--password-file', file, 'cat', 'config'])).toContain('version');
+    expect(await repo('check')).toMatchObject({ status: 0, stderr: '' });
   });
 
   it.each(['1', '2'])(

@@ -113,7 +113,7 @@ describe('snapshots on a schedule', () => {
     await peer.holdfast('snapshot', 'schedule', 'set', 'v', '@hourly', '--keep', 'last=1');
     const names = async (): Promise<string[]> => (await listed(peer)).map(({ name }) => name);
     const [, , held = ''] = await names();
-    const backup = run('backup', 'create', `v@${held}`, '--limit-upload', '1');
+    const backup = run('backup', 'create', `v@${held}`, '--limit-upload', '1B');
     try {
       // It locks the repository when it has the snapshot, and then sends a byte a second.
       const locks = join(repository, 'locks');

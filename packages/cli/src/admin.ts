@@ -29,6 +29,8 @@ export interface AdminTarget {
   readonly dataDirectory: string;
   /** host:port of a peer's admin API; the local socket when absent. */
   readonly host?: string;
+  /** Milliseconds for an answer, where they take longer than usual. */
+  readonly waitMs?: number;
 }
 
 /**
@@ -69,7 +71,7 @@ async function exchange(
   const options: RequestOptions = {
     method,
     path,
-    timeout: CALL_MS_MAX,
+    timeout: target.waitMs ?? CALL_MS_MAX,
     headers: {
       accept: 'application/json',
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),

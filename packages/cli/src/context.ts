@@ -29,11 +29,15 @@ export interface CommandContext {
 }
 
 /** Reads the global options, wherever on the line they were given. */
-export function contextOf(command: Command): CommandContext {
+export function contextOf(
+  command: Command,
+  patience: Pick<AdminTarget, 'waitMs'> = {},
+): CommandContext {
   const options = command.optsWithGlobals<GlobalOptions>();
   if (options.data === '')
     throw new HoldfastError('BAD_REQUEST', '--data is empty; name a directory, or leave it out');
   const target: AdminTarget = {
+    ...patience,
     dataDirectory: options.data,
     ...(options.host === undefined ? {} : { host: options.host }),
   };

@@ -1,7 +1,4 @@
 /** Options that say where a backup repository or the bucket is. */
-import { readFile } from 'node:fs/promises';
-import { HoldfastError } from '@holdfast/protocol';
-import { unseenNote } from '@holdfast/volume-jobs/container-files';
 import { type Command, Option } from 'commander';
 import { parseCount, parseSize } from './sizes.ts';
 
@@ -18,7 +15,7 @@ export function withPlace(command: Command): Command {
     )
     .option(
       '--password-file <file>',
-      'its first line is the password; else $HOLDFAST_BACKUP_PASSWORD_FILE or $HOLDFAST_BACKUP_PASSWORD',
+      'file with the password, read as restic does; else $HOLDFAST_BACKUP_PASSWORD_FILE or $HOLDFAST_BACKUP_PASSWORD',
     );
   return withStoreOptions(command)
     .option('--limit-upload <size>', 'bytes a second at most, such as 10M', parseSize)
@@ -53,27 +50,4 @@ export function withStoreOptions(command: Command): Command {
       ).env('AZURE_STORAGE_SERVICE_ENDPOINT'),
     )
     .option('--azure-ca <file>', 'PEM of the authority of such an endpoint');
-}
-
-/** Variables in a file of NAME=VALUE lines, as systemd and docker read them. BAD_CONFIG. */
-export async function credentialsIn(file: string | undefined): Promise<Record<string, string>> {
-  if (file === undefined) return {};
-  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new HoldfastError(
-      'BAD_CONFIG',
-      `--credentials-file: cannot read ${file}${unseenNote()}`,
-      { cause },
-    );
-  });
-  const lines = text.split(/\r?\n/).filter((line) => !/^\s*(#|$)/.test(line));
-  return Object.fromEntries(
-    lines.map((line, at) => {
-      const [, name, value] = /^\s*([A-Z][A-Z0-9_]*)=(.+?)\s*$/.exec(line) ?? [];
-      if (name !== undefined && value !== undefined) return [name, value];
-      throw new HoldfastError(
-        'BAD_CONFIG',
-        `--credentials-file: line ${at + 1}, without counting comments, is not NAME=VALUE`,
-      );
-    }),
-  );
 }

@@ -6,7 +6,8 @@ describe('sizes', () => {
     for (const text of ['10G', '10g', '10Gi', '10GiB', '10GB', '10 GiB'])
       expect(parseSize(text)).toBe(10 * 2 ** 30);
     expect(parseSize('1.5k')).toBe(1536);
-    expect(parseSize('4096')).toBe(4096);
+    expect(['0', '1048576'].map(parseSize)).toEqual([0, 2 ** 20]);
+    expect(() => parseSize('500')).toThrow('has no unit: write 500M');
     expect(parseSize('7b')).toBe(7);
   });
 

@@ -1,8 +1,11 @@
 /** Parses sizes and counts of options. */
 import { HoldfastError, parseSize as readSize } from '@holdfast/protocol';
+import { forgottenUnit } from '@holdfast/protocol/quantities';
 
-/** {@link readSize}; throws BAD_REQUEST when it is none. */
+/** {@link readSize}; throws BAD_REQUEST when it is none, or has lost its unit. */
 export function parseSize(text: string): number {
+  const forgotten = forgottenUnit(text);
+  if (forgotten) throw new HoldfastError('BAD_REQUEST', `'${text}' ${forgotten}`);
   const bytes = readSize(text);
   if (bytes !== undefined) return bytes;
   throw new HoldfastError(

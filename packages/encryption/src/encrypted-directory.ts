@@ -17,6 +17,7 @@ import {
   writeWrappedKey,
 } from './fscrypt.ts';
 import {
+  bareKey,
   forgetKeySource,
   isTyped,
   type KeySource,
@@ -65,7 +66,7 @@ export async function encryptDirectory(path: string, source: KeySource): Promise
   await using directory = await open(path, constants.O_DIRECTORY);
   const present = policyKey(directory.fd);
   if (present !== undefined) {
-    const key = await unwrapKey(wrappedKeyOf({ path, directory, identifier: present }), secret);
+    const key = await unwrapAsSaved(wrappedKeyOf({ path, directory, identifier: present }), secret);
     if (key === undefined)
       throw new HoldfastError(
         'CONFLICT',
@@ -75,6 +76,7 @@ export async function encryptDirectory(path: string, source: KeySource): Promise
     return noteKeySources(present, [source]);
   }
   await refuseFiles(path);
+  refuseUnseenBytes(secret, source);
   const key = randomBytes(DIRECTORY_KEY_BYTES);
   let identifier: KeyIdentifier | undefined;
   try {
@@ -133,6 +135,21 @@ async function readLastingKey(source: KeySource): Promise<Buffer> {
   );
 }
 
+/** They would be part of the key, and missing from the copy in a password manager. */
+function refuseUnseenBytes(secret: Buffer, source: KeySource): void {
+  if (bareKey(secret).equals(secret)) return;
+  throw new HoldfastError(
+    'BAD_CONFIG',
+    `${sourceText(source)} gives a key with a byte order mark, a carriage return, or blanks at an end; save it as plain UTF-8 without them`,
+  );
+}
+
+/** A key also opens a directory after an editor has saved it anew. */
+async function unwrapAsSaved(wrapped: Buffer, secret: Buffer): Promise<Buffer | undefined> {
+  const [key, bare] = [await unwrapKey(wrapped, secret), bareKey(secret)];
+  return key ?? (bare.equals(secret) ? undefined : unwrapKey(wrapped, bare));
+}
+
 function refuseKeyOnDisk(source: KeySource, path: string): void {
   if (!('file' in source) || isTyped(source)) return;
   const deviceOf = (file: string): bigint => statSync(file, { bigint: true }).dev;
@@ -170,7 +187,7 @@ async function directoryKeyOf(encrypted: Encrypted, given?: KeySource): Promise<
   const reasons = new Set<string>();
   for (const source of given === undefined ? await knownSources(encrypted.identifier) : [given]) {
     try {
-      const key = await unwrapKey(wrapped, await readKey(source));
+      const key = await unwrapAsSaved(wrapped, await readKey(source));
       if (key !== undefined) return key;
       reasons.add(`${sourceText(source)} gives the wrong key`);
     } catch (error) {
@@ -233,6 +250,7 @@ export async function changeKey(
   old?: KeySource,
 ): Promise<void> {
   const secret = await readLastingKey(source);
+  refuseUnseenBytes(secret, source);
   await using opened = new AsyncDisposableStack();
   const changes: (Encrypted & { readonly wrapped: Buffer })[] = [];
   for (const path of paths) {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { keySourceIn, readKey } from './key-source.ts';
+import { bareKey, keySourceIn, readKey } from './key-source.ts';
 
 describe('a key source', () => {
   it('gives the same key with and without a line break at its end', async () => {
@@ -21,6 +21,20 @@ describe('a key source', () => {
       code: 'BAD_CONFIG',
       message: expect.stringMatching(reason),
     });
+  });
+
+  it('is told from what editors add, unless it is no text', () => {
+    const key = '0123456789abcdef';
+    const utf16 = Buffer.from(`\uFEFF${key}\r\n`, 'utf16le');
+    for (const saved of [
+      `${key} \n`,
+      `\uFEFF${key}\r`,
+      utf16,
+      Buffer.from(utf16).swap16().subarray(0, -1),
+    ])
+      expect(bareKey(Buffer.from(saved)).toString()).toBe(key);
+    const binary = Buffer.from(` ${key}\xff\r`, 'latin1');
+    expect(bareKey(binary)).toEqual(binary);
   });
 
   it('is a file or a command, never both', () => {

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { makeDirectory, readIfPresent, writeBytesDurably } from '@holdfast/durable/files';
 import { HoldfastError } from '@holdfast/protocol';
+import { decodeText } from '@holdfast/protocol/saved-text';
 import { z } from 'zod';
 import type { KeyIdentifier } from './fscrypt.ts';
 
@@ -53,6 +54,19 @@ export async function readKey(source: KeySource): Promise<Buffer> {
     'BAD_CONFIG',
     `${sourceText(source)} gives ${length}, and a key has at least ${KEY_BYTES_MIN} bytes and at most 64 KiB; 'openssl rand -hex 32' makes a good one`,
   );
+}
+
+/**
+ * A key that is text, without the byte order mark, carriage returns and outer blanks that an editor has added unseen, and in
+ * UTF-8. Any other key is returned as it is.
+ */
+export function bareKey(key: Buffer): Buffer {
+  // readKey has taken half of the last line break from UTF-16 in big-endian order.
+  const isCut = key[0] === 0xfe && key[1] === 0xff && key.length % 2 === 1;
+  const text = decodeText(isCut ? key.subarray(0, -1) : key)
+    .replaceAll('\r\n', '\n')
+    .trim();
+  return /[^\P{Cc}\n]|\uFFFD/u.test(text) ? key : Buffer.from(text);
 }
 
 /** Read once, though it may be asked for several directories. */

@@ -7,7 +7,7 @@ import { loadConfig, nearest } from './config.ts';
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-config-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function file(text: string): string {
+function file(text: string | Buffer): string {
   const path = join(directory, 'holdfast.yaml');
   writeFileSync(path, text);
   return path;
@@ -59,6 +59,8 @@ describe('configuration', () => {
     ['out-after: 10', /a duration .* such as 30s/],
     ['out-after: 10 minutes', /a duration/],
     ['capacity: lots', /a size is needed/],
+    ['capacity: 500', /'capacity'.* has no unit: write 500M/],
+    ['repair-rate: 100', /'repair-rate'.* has no unit/],
     ['weight: -1', /'weight'/],
     ['log-level: loud', /'log-level'/],
     ['- a', /must hold keys and values/],
@@ -68,6 +70,20 @@ describe('configuration', () => {
     expect(() => loadConfig({ file: file(text) })).toThrow(
       expect.objectContaining({ code: 'BAD_CONFIG' }),
     );
+  });
+
+  it.each(['utf8', 'utf16le'] as const)('is read as Windows saves it in %s', (encoding) => {
+    const saved = Buffer.from('\uFEFFzone: Köln \r\ncapacity: 1G\r\n', encoding);
+    expect(loadConfig({ file: file(saved) })).toMatchObject({
+      overrides: { zone: 'Köln' },
+      capacityBytes: 2 ** 30,
+    });
+  });
+
+  it('refuses a value in another encoding, but not a comment', () => {
+    const load = (text: string) => loadConfig({ file: file(Buffer.from(text, 'latin1')) });
+    expect(load('zone: a # Köln').overrides).toEqual({ zone: 'a' });
+    expect(() => load('zone: Köln')).toThrow('UTF-8');
   });
 
   it('names variable or flag in what it refuses', () => {

@@ -7,6 +7,8 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { TIER_LIMITS } from '@holdfast/chunk-store/tier-limits';
 import { HoldfastError, parseDuration, parseSize } from '@holdfast/protocol';
+import { forgottenUnit } from '@holdfast/protocol/quantities';
+import { savedText } from '@holdfast/protocol/saved-text';
 import { REPAIR_DEFAULTS } from '@holdfast/repair/limits';
 import { checkOwnAddress, DEFAULT_PORT, splitAddress } from '@holdfast/rpc';
 import { distance } from 'fastest-levenshtein';
@@ -23,7 +25,13 @@ const DATA_PATH = '/var/lib/holdfast';
 
 const LOG_LEVELS = ['error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
 const TEXT = z.union(
-  [z.string().min(1, 'it must not be empty'), z.number().transform(String)],
+  [
+    z
+      .string()
+      .min(1, 'it must not be empty')
+      .refine((text) => !text.includes('\uFFFD'), 'it must be in UTF-8'),
+    z.number().transform(String),
+  ],
   'a text is needed',
 );
 const IP = z
@@ -196,9 +204,9 @@ function complete(given: z.infer<typeof SCHEMA>): PeerConfig {
 
 /** `data`: the data directory that is used. The file may repeat it, but not name another. */
 function fromFile(path: string | undefined, data: unknown): Record<string, unknown> {
-  let text: string;
+  let bytes: Buffer;
   try {
-    text = readFileSync(path ?? CONFIG_PATH, 'utf8');
+    bytes = readFileSync(path ?? CONFIG_PATH);
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code;
     if (path === undefined && code === 'ENOENT') return {};
@@ -208,7 +216,7 @@ function fromFile(path: string | undefined, data: unknown): Record<string, unkno
       { cause },
     );
   }
-  const parsed = parseFile(text, path ?? CONFIG_PATH);
+  const parsed = parseFile(savedText(bytes, path ?? CONFIG_PATH), path ?? CONFIG_PATH);
   const misplaced = Object.keys(parsed).find(
     (key) => Object.hasOwn(SET_ELSEWHERE, key) && (key !== 'data' || parsed[key] !== data),
   );
@@ -304,8 +312,9 @@ function size(): z.ZodType<number> {
   const allowed = 'a size is needed, such as 500G or 2T';
   return z.union([z.string(), z.number().transform(String)], allowed).transform((text, context) => {
     const value = parseSize(text);
-    if (value !== undefined) return value;
-    context.addIssue(allowed);
+    const forgotten = forgottenUnit(text);
+    if (value !== undefined && !forgotten) return value;
+    context.addIssue(forgotten ? `it ${forgotten}` : allowed);
     return z.NEVER;
   });
 }

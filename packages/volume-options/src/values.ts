@@ -12,12 +12,10 @@ import {
   type VolumePolicy,
   whyWrong,
 } from '@holdfast/protocol';
+import { forgottenUnit } from '@holdfast/protocol/quantities';
 import { parseBackupKeep, parseKeep, Schedule } from '@holdfast/schedule';
 
 type Value = number | string;
-
-/** A size in bare bytes that is smaller has surely lost its unit. */
-const BARE_BYTES_MIN = 2 ** 20;
 
 /** Texts that are written in one way when they are kept. Each throws BAD_REQUEST for what is not understood. */
 const WRITTEN: Partial<Readonly<Record<PolicyKind, (text: string) => string>>> = {
@@ -37,21 +35,14 @@ export function parseOption(key: PolicyKey, text: string, name = policyField(key
   const written = WRITTEN[field.kind];
   if (written !== undefined) return written(text);
   const value = valueIn(field, text);
-  if (field.kind === 'size') refuseForgottenUnit(name, text.trim());
+  const forgotten = field.kind === 'size' ? forgottenUnit(text) : undefined;
+  if (forgotten) throw new HoldfastError('BAD_REQUEST', `${name} '${text.trim()}' ${forgotten}`);
   const isRight = value !== undefined && value !== 0 && whyWrong(key, value) === undefined;
   if (isRight || (value === 0 && field.range?.[0] === 0)) return value;
   const none = field.none === undefined ? '' : `, or '${field.none}'`;
   throw new HoldfastError(
     'BAD_REQUEST',
     `${name} '${text.slice(0, 80)}' is not understood: give ${wanted(field)}${none}`,
-  );
-}
-
-function refuseForgottenUnit(name: string, text: string): void {
-  if (!/^[\d.]{1,16}$/.test(text) || !(Number(text) > 0 && Number(text) < BARE_BYTES_MIN)) return;
-  throw new HoldfastError(
-    'BAD_REQUEST',
-    `${name} '${text}' has no unit: write ${text}M or ${text}G, or ${text}B if you do mean bytes`,
   );
 }
 

@@ -7,24 +7,25 @@ import {
   type JobRuns,
   type RepositoryRecord,
 } from '@holdfast/protocol';
+import { newPassword, passwordsOf } from '@holdfast/volume-jobs/backup/password';
 import {
   checkLasting,
   explained,
   findPlace,
-  openAt,
   openPlace,
   type PlaceOptions,
-  passwordOf,
   placeOf,
   type RepositoryPlace,
   storeOf,
   storeOptionsOf,
+  unlockAt,
 } from '@holdfast/volume-jobs/backup/repository-place';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { table } from '../output.ts';
-import { credentialsIn, withPlace } from '../place-options.ts';
+import { credentialsIn } from '../credentials-file.ts';
+import { type Output, table } from '../output.ts';
+import { withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
 import { Warnings, warningTo } from '../warnings.ts';
 import { addRepair } from './backup-repair.ts';
@@ -38,6 +39,7 @@ export function addRepository(backup: Command): void {
     .description('make, check and repair repositories, and tell the cluster about them');
   addInit(repository);
   addCheck(repository);
+  addPassword(repository);
   addRepair(repository);
   addAdd(repository);
   addKnown(repository);
@@ -48,13 +50,12 @@ export function addRepository(backup: Command): void {
 async function givenPlace(options: PlaceOptions): Promise<RepositoryPlace> {
   const place = placeOf(options.repo);
   await checkLasting(place);
-  const password = await passwordOf(options);
-  return { place, password, ...(await storeOptionsOf(options)) };
+  return { place, ...(await passwordsOf(options)), ...(await storeOptionsOf(options)) };
 }
 
 async function initAt(at: RepositoryPlace): Promise<Repository> {
   try {
-    return await initRepository({ store: storeOf(at), password: at.password });
+    return await initRepository({ store: storeOf(at), password: newPassword(at) });
   } catch (error) {
     throw explained(error, { repo: at.place });
   }
@@ -98,6 +99,20 @@ function addCheck(repository: Command): void {
     });
 }
 
+function addPassword(repository: Command): void {
+  withPlace(repository.command('add-password <file>'))
+    .description('have the password in this file open the repository too, also with plain restic')
+    .action(async (file: string, options: PlaceOptions, command: Command) => {
+      const { dataDirectory, output } = contextOf(command);
+      const password = newPassword(await passwordsOf({ passwordFile: file }));
+      const { repository, place } = await openPlace(options, dataDirectory, {});
+      const key = await repository.addKey(password).catch((error: unknown) => {
+        throw explained(error, { repo: place }, { isOpen: true });
+      });
+      output.result({ key }, () => [`'restic --password-file ${file}' opens the repository now`]);
+    });
+}
+
 interface AddOptions extends PlaceOptions {
   readonly credentialsFile?: string;
   readonly on?: string;
@@ -124,8 +139,8 @@ function addAdd(repository: Command): void {
       const { admin, dataDirectory, output } = contextOf(command);
       const credentials = await credentialsIn(options.credentialsFile);
       const at = { ...(await givenPlace(options)), credentials };
-      const opened = await openOrInit(at, options.init === true);
-      const { password, ca, ...rest } = at;
+      const { repository: opened, password } = await openOrInit(at, options.init === true, output);
+      const { ca, flaw: _flaw, earlier: _earlier, ...rest } = at;
       // The authorities that this host trusts by its environment are its own matter.
       const isNamed = ['s3Ca', 'azureCa'].some(
         (name) => command.getOptionValueSource(name) === 'cli',
@@ -148,12 +163,16 @@ function addAdd(repository: Command): void {
 }
 
 /** Opened before it is known: a wrong password would come to light at night. */
-async function openOrInit(at: RepositoryPlace, mayMake: boolean): Promise<Repository> {
+async function openOrInit(
+  at: RepositoryPlace,
+  mayMake: boolean,
+  output: Output,
+): ReturnType<typeof unlockAt> {
   try {
-    return await openAt(at);
+    return await unlockAt(at, warningTo(output));
   } catch (error) {
     const isAbsent = error instanceof HoldfastError && error.code === 'NOT_FOUND';
-    if (isAbsent && mayMake) return initAt(at);
+    if (isAbsent && mayMake) return { repository: await initAt(at), password: at.password };
     throw error;
   }
 }

@@ -1,26 +1,34 @@
 import type { ShownBucket } from '@holdfast/node';
-import { type PlaceOptions, storeOptionsOf } from '@holdfast/volume-jobs/backup/repository-place';
+import {
+  type PlaceOptions,
+  storeOptionsOf,
+  VERSIONS_ADVICE,
+} from '@holdfast/volume-jobs/backup/repository-place';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { credentialsIn, withStoreOptions } from '../place-options.ts';
+import { credentialsIn } from '../credentials-file.ts';
+import { withStoreOptions } from '../place-options.ts';
 
 const PATH = '/v1/bucket';
+/** A new place is listed whole, at some thousand objects a second. */
+const SET_MS_MAX = 3_600_000;
 
 const ABOUT = `
 The place is s3:https://HOST/BUCKET[/PREFIX] or azure:CONTAINER:/[PREFIX]. The cluster keeps the credentials of the file, or
 else $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or $AZURE_ACCOUNT_NAME with $AZURE_ACCOUNT_KEY or $AZURE_ACCOUNT_SAS.
 Without any, each host uses its own, such as the role of its machine. Run it again to change the credentials.
-To change the store, copy all objects, set the new place, and copy again. Keep the old one until 'holdfast fsck' finds nothing.
+To change the store, copy all objects and set the new place. It is refused while it lacks any of them.
 
 The bucket is no backup: it has the only copy of what is archived, and only this cluster can read it.`;
 
 const ABOUT_CLAIM = `
-After 'holdfast cluster recover', no object is deleted, because the lost hosts may know files that this cluster does not.
-The same holds once a copy of this cluster, such as of its virtual machines, has used the bucket at the same time.
-Run this when you need nothing more from their disks. Objects that no file here shows are then deleted within days.`;
+No object is deleted while a copy of this cluster, such as of its virtual machines, may need it. A cluster whose hosts were
+all off at once cannot tell whether it is the copy. After 'holdfast cluster recover', the lost hosts may need objects, too.
+Run this on the one cluster that you keep, never in a drill. Objects that no file here shows are then deleted within days.`;
 
 interface SetOptions extends Omit<PlaceOptions, 'repo'> {
   readonly credentialsFile?: string;
+  readonly force?: boolean;
 }
 
 /** `holdfast bucket …` */
@@ -31,19 +39,25 @@ export function addBucket(program: Command): void {
   withStoreOptions(bucket.command('set <place>'))
     .description('try a bucket of S3 or Azure, and make it that of the cluster')
     .option('--credentials-file <file>', 'file with lines such as AWS_SECRET_ACCESS_KEY=…')
+    .option('--force', 'also if it lacks archived data, which then cannot be read')
     .addHelpText('after', ABOUT)
     .action(async (place: string, options: SetOptions, command: Command) => {
-      const { admin, output } = contextOf(command);
+      const { admin, output } = contextOf(command, { waitMs: SET_MS_MAX });
       const { credentialsFile: file } = options;
       const credentials =
         file === undefined ? lastingCredentials(place) : await credentialsIn(file);
       // The authorities that this shell trusts by its environment are its own matter.
       const s3Ca = command.getOptionValueSource('s3Ca') === 'cli' ? (options.s3Ca ?? '') : '';
       const store = await storeOptionsOf({ ...options, s3Ca, repo: place });
-      const access = { place, credentials, ...store };
-      const answer = await admin<{ bucket: ShownBucket }>('POST', PATH, access);
+      const access = { place, credentials, ...store, ...(options.force && { force: true }) };
+      const answer = await admin<{ bucket: ShownBucket; keepsVersions: boolean }>(
+        'POST',
+        PATH,
+        access,
+      );
       output.result(answer, () => [
         ...bucketLines(answer.bucket),
+        ...(answer.keepsVersions ? [VERSIONS_ADVICE] : []),
         "'holdfast volume set NAME archive-after=30d' has a volume use it",
       ]);
     });
@@ -61,7 +75,7 @@ export function addBucket(program: Command): void {
     });
   bucket
     .command('claim')
-    .description('after a recovery, have unused objects deleted again')
+    .description('say that no copy of this cluster needs the bucket, so that unused objects go')
     .addHelpText('after', ABOUT_CLAIM)
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
@@ -83,7 +97,7 @@ function lastingCredentials(place: string): Record<string, string> {
   const isAzure = place.startsWith('azure:');
   if (!isAzure && process.env['AWS_SESSION_TOKEN']) return {};
   const names = isAzure
-    ? ['AZURE_ACCOUNT_NAME', 'AZURE_ACCOUNT_KEY', 'AZURE_ACCOUNT_SAS']
+    ? ['AZURE_ACCOUNT_NAME', 'AZURE_ACCOUNT_KEY', 'AZURE_ACCOUNT_SAS', 'AZURE_ENDPOINT_SUFFIX']
     : ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'];
   return Object.fromEntries(
     names.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : [])),

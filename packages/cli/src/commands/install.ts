@@ -10,6 +10,7 @@ import { stopSignal, withoutInterruption } from '@holdfast/host/stop-signal';
 import { isUpgradeUnfinished, upgradeContainer } from '@holdfast/host/upgrade/container-upgrade';
 import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
+import { savedText } from '@holdfast/protocol/saved-text';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -55,8 +56,9 @@ export function addInstall(program: Command): void {
         );
       checkMemoryVariable();
       const api = new EngineApi(options.engine);
+      const { tokenFile } = options;
       const token =
-        options.tokenFile === undefined ? '' : (await readFile(options.tokenFile, 'utf8')).trim();
+        tokenFile === undefined ? '' : savedText(await readFile(tokenFile), tokenFile).trim();
       const environment = {
         ...process.env,
         ...(token !== '' && { HOLDFAST_JOIN_TOKEN: token }),

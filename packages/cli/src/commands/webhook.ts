@@ -1,4 +1,5 @@
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
+import { savedText } from '@holdfast/protocol/saved-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 
@@ -20,7 +21,8 @@ export function addWebhook(program: Command): void {
     .addHelpText('after', ABOUT)
     .action(async (given: string, options: { test: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
-      const url = given === '-' ? (await text(process.stdin)).trim() : given;
+      const url =
+        given === '-' ? savedText(await buffer(process.stdin), 'the input').trim() : given;
       const { origin } = await admin<{ origin: string }>('POST', PATH, { url });
       if (options.test) {
         output.progress('the webhook is set; sending a test message');

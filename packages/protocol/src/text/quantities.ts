@@ -21,6 +21,17 @@ export function parseSize(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
+/** A size in bare bytes that is smaller has surely lost its unit. */
+const BARE_BYTES_MIN = 2 ** 20;
+
+/** What to say of a small size without a unit, behind its name. Undefined for any other text, 0 among them. */
+export function forgottenUnit(text: string): string | undefined {
+  const bare = text.trim();
+  if (!/^[\d.]{1,16}$/.test(bare) || !(Number(bare) > 0 && Number(bare) < BARE_BYTES_MIN))
+    return undefined;
+  return `has no unit: write ${bare}M or ${bare}G, or ${bare}B if you do mean bytes`;
+}
+
 /** A century, so that the current time plus a duration is still a valid date. */
 const DURATION_MS_MAX = 36_525 * 86_400_000;
 

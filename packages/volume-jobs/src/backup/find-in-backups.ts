@@ -10,13 +10,8 @@ import {
 } from '@holdfast/protocol';
 import { timeText } from '../time-text.ts';
 import { volumePath } from './backup-volume.ts';
-import {
-  openAt,
-  openKnown,
-  passwordOf,
-  placeFromEnvironment,
-  storeOptionsOf,
-} from './repository-place.ts';
+import { passwordsOf } from './password.ts';
+import { openAt, openKnown, placeFromEnvironment, storeOptionsOf } from './repository-place.ts';
 
 /** A file as a backup has it. */
 export interface BackedUpFile extends FileVersion {
@@ -75,7 +70,7 @@ export async function findInBackups(
 
 async function openByPlace(place: string): Promise<Repository> {
   const options = placeFromEnvironment(place);
-  return openAt({ place, password: await passwordOf(options), ...(await storeOptionsOf(options)) });
+  return openAt({ place, ...(await passwordsOf(options)), ...(await storeOptionsOf(options)) });
 }
 
 /** Whether two versions of a file have the same size and time, and so most likely the same bytes. */

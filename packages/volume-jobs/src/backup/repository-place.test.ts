@@ -1,40 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { afterAll, describe, expect, it } from 'vitest';
-import { explained, passwordOf, placeOf, storeOptionsOf } from './repository-place.ts';
+import { explained, placeOf, storeOptionsOf } from './repository-place.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-place-'));
 afterAll(() => rmSync(directory, { recursive: true }));
-
-function file(name: string, text: string): string {
-  const path = join(directory, name);
-  writeFileSync(path, text);
-  return path;
-}
-
-describe('the password of a repository', () => {
-  it('comes from the file that is named, else the environment, else a file named there', async () => {
-    const passwordFile = file('a', 'from file\nnot this\n');
-    const named = { HOLDFAST_BACKUP_PASSWORD_FILE: file('b', 'named\r\n') };
-    expect(await passwordOf({ passwordFile }, { HOLDFAST_BACKUP_PASSWORD: 'x' })).toBe('from file');
-    expect(await passwordOf({}, { ...named, HOLDFAST_BACKUP_PASSWORD: 'x' })).toBe('x');
-    expect(await passwordOf({}, named)).toBe('named');
-    expect(await passwordOf({}, { RESTIC_PASSWORD: "restic's" })).toBe("restic's");
-  });
-
-  it.each([
-    [{}, /set HOLDFAST_BACKUP_PASSWORD/],
-    [{ passwordFile: join(directory, 'none') }, /cannot read the password/],
-    [{ passwordFile: file('empty', '\n') }, /is empty/],
-  ] as const)('is asked for where it is missing: %j', async (options, text) => {
-    await expect(passwordOf(options, {})).rejects.toMatchObject({
-      code: 'BAD_CONFIG',
-      message: expect.stringMatching(text),
-    });
-  });
-});
 
 describe('the place of a repository', () => {
   it('is a directory from here, or what has a scheme', () => {
@@ -76,6 +48,10 @@ describe('a store that cannot be used', () => {
 
   it('points to the credentials when it forbids a call', () => {
     expect(said(refusal('FORBIDDEN', 403))).toMatch(/refused; check the credentials/);
+  });
+
+  it('does not for an object in Glacier', () => {
+    expect(said(refusal('FORBIDDEN', 403, 'InvalidObjectState'))).toMatch(/refused; .*Glacier/);
   });
 
   it('does not when its quota is full', () => {
@@ -126,9 +102,12 @@ describe('a store that cannot be used', () => {
 describe('an authority that cannot be read', () => {
   const options = { retryLock: 0, s3Ca: join(directory, 'none') };
 
-  it.each(['/srv/backups', 'local:/srv/backups', 'azure:c:/'])('is nothing to %s', async (repo) => {
-    expect(await storeOptionsOf({ ...options, repo })).toEqual({});
-  });
+  it.each(['/srv/backups', 'local:/srv/backups', 'azure:c:/', 's3:http://host/bucket'])(
+    'is nothing to %s',
+    async (repo) => {
+      expect(await storeOptionsOf({ ...options, repo })).toEqual({});
+    },
+  );
 
   it('is named with its variable for S3, unless that is empty', async () => {
     const repo = 's3:https://host/bucket';

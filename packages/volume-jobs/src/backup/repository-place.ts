@@ -9,17 +9,26 @@ import {
   bucketAdvice,
   credentialChain,
   limitBandwidth,
+  RETRY_POLICY,
+  refusalAdvice,
+  regionIn,
   type Store,
   storeAt,
 } from '@holdfast/object-store';
 import {
+  codeOf,
+  describeFailure,
   HoldfastError,
   isRepositoryName,
   type RepositoryAccess,
   type RepositoryRecord,
 } from '@holdfast/protocol';
+import { savedText } from '@holdfast/protocol/saved-text';
 import { refuseContainerPath, unseenNote } from '../container-files.ts';
 import { connectToCluster, isMember } from '../this-host.ts';
+import { doubtAboutKept, type Passwords, passwordFileOf, passwordsOf } from './password.ts';
+
+export { VERSIONS_ADVICE } from '@holdfast/object-store';
 
 /** Options of every command that works with a repository. */
 export interface PlaceOptions {
@@ -37,9 +46,8 @@ export interface PlaceOptions {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Where passwords come from, in this order; restic's names are understood too. */
-const PASSWORD_FILES = ['HOLDFAST_BACKUP_PASSWORD_FILE', 'RESTIC_PASSWORD_FILE'] as const;
-const PASSWORDS = ['HOLDFAST_BACKUP_PASSWORD', 'RESTIC_PASSWORD'] as const;
+/** As long as restic waits. A lock is renewed every 5 minutes and trusted for 20, so it outlasts that. */
+const PATIENCE = { ...RETRY_POLICY, outageMs: 15 * 60_000 };
 
 /** The options for a place that is named without any: what the environment says. */
 export function placeFromEnvironment(repo: string, env: Environment = process.env): PlaceOptions {
@@ -51,10 +59,6 @@ export function placeFromEnvironment(repo: string, env: Environment = process.en
     ...(AWS_CA_BUNDLE ? { s3Ca: AWS_CA_BUNDLE } : {}),
     ...(AZURE_STORAGE_SERVICE_ENDPOINT ? { azureEndpoint: AZURE_STORAGE_SERVICE_ENDPOINT } : {}),
   };
-}
-
-function namedFile(env: Environment): string | undefined {
-  return PASSWORD_FILES.map((name) => env[name]).find((file) => file);
 }
 
 /** The directory that a place names, if it is one. */
@@ -79,35 +83,11 @@ export function pathsOfPlace(
   { passwordFile }: Pick<PlaceOptions, 'passwordFile'>,
 ): Record<string, string> {
   const directory = directoryOf(place);
-  const file = passwordFile ?? namedFile(process.env);
+  const file = passwordFileOf(passwordFile, process.env);
   return {
     ...(directory !== undefined && { 'the repository': directory }),
     ...(file !== undefined && { 'the password file': file }),
   };
-}
-
-/** The password, from a file or the environment, never from the command line. BAD_CONFIG without one. */
-export async function passwordOf(
-  { passwordFile }: Pick<PlaceOptions, 'passwordFile'>,
-  env: Environment = process.env,
-): Promise<string> {
-  const given = PASSWORDS.map((name) => env[name]).find((password) => password);
-  const file = passwordFile ?? (given === undefined ? namedFile(env) : undefined);
-  if (file === undefined && given === undefined)
-    throw new HoldfastError(
-      'BAD_CONFIG',
-      'no password of the repository; set HOLDFAST_BACKUP_PASSWORD, or name a file with --password-file',
-    );
-  if (file === undefined) return given ?? '';
-  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    throw new HoldfastError('BAD_CONFIG', `cannot read the password: ${why}${unseenNote()}`, {
-      cause,
-    });
-  });
-  const password = text.split(/\r?\n/, 1)[0] ?? '';
-  if (password !== '') return password;
-  throw new HoldfastError('BAD_CONFIG', `the first line of ${file}, the password, is empty`);
 }
 
 /** A place with a relative directory made absolute. */
@@ -118,14 +98,18 @@ export function placeOf(text: string): string {
 /** The authority that is trusted for the store, where one is named for its kind. */
 async function authority({ repo, s3Ca, azureCa }: PlaceOptions): Promise<string | undefined> {
   const isAzure = repo.startsWith('azure:');
-  if (!isAzure && !repo.startsWith('s3:')) return undefined;
+  if (!isAzure && (!repo.startsWith('s3:') || repo.startsWith('s3:http://'))) return undefined;
   const [option, file] = isAzure ? ['--azure-ca', azureCa] : ['--s3-ca or AWS_CA_BUNDLE', s3Ca];
   if (!file) return undefined;
-  return readFile(file, 'utf8').catch((cause: unknown) => {
+  const bytes = await readFile(file).catch((cause: unknown) => {
     throw new HoldfastError('BAD_CONFIG', `${option}: cannot read ${file}${unseenNote()}`, {
       cause,
     });
   });
+  // Node.js takes any text, and then trusts nobody.
+  const pem = savedText(bytes, file);
+  if (pem.includes('CERTIFICATE-----')) return pem;
+  throw new HoldfastError('BAD_CONFIG', `${option}: ${file} has no certificate in PEM`);
 }
 
 /** Options of the store, as a repository that is known by name keeps them. */
@@ -136,7 +120,8 @@ export type StoreOptions = Pick<
 
 /** What the options say of the store. BAD_CONFIG. */
 export async function storeOptionsOf(options: PlaceOptions): Promise<StoreOptions> {
-  const { s3Region, s3Style, azureEndpoint, limitUpload, limitDownload } = options;
+  const { s3Style, azureEndpoint, limitUpload, limitDownload } = options;
+  const s3Region = options.s3Region || regionIn(process.env);
   const ca = await authority(options);
   return {
     ...(s3Region === undefined ? {} : { region: s3Region }),
@@ -149,22 +134,25 @@ export async function storeOptionsOf(options: PlaceOptions): Promise<StoreOption
 }
 
 /** Where a repository lies and what opens it, by whatever way it was named. */
-export interface RepositoryPlace extends StoreOptions {
+export interface RepositoryPlace extends StoreOptions, Passwords {
   readonly place: string;
-  readonly password: string;
+  /** The password is the one that the cluster keeps. */
+  readonly isPasswordKept?: boolean;
   /** Kept with the repository; without, those of this host are used. */
   readonly credentials?: Readonly<Record<string, string>>;
 }
 
-/** The store at a place. BAD_CONFIG. */
-export function storeOf(at: Omit<RepositoryPlace, 'password'>): Store {
-  const { place, region, ca, pathStyle, endpoint, credentials = {} } = at;
+/** The store at a place. `warn` is told when it waits out an outage. BAD_CONFIG. */
+export function storeOf(at: Omit<RepositoryPlace, 'password'>, warn?: Opening['warn']): Store {
+  const { place, ca, pathStyle, endpoint, credentials = {} } = at;
   const { nowMs, sleep } = ownSurroundings();
   const hasOwn = Object.keys(credentials).length > 0;
   const store = storeAt(place, {
     surroundings: { nowMs, sleep, random: () => Math.random() },
     account: () => azureAccount(hasOwn ? credentials : process.env, endpoint),
-    ...(region === undefined ? {} : { region }),
+    retry: PATIENCE,
+    warn,
+    region: at.region ?? regionIn(credentials),
     ...(ca === undefined ? {} : { ca }),
     ...(pathStyle === undefined ? {} : { pathStyle }),
     ...(hasOwn ? { credentials: credentialChain(credentials) } : {}),
@@ -180,7 +168,7 @@ export function storeOf(at: Omit<RepositoryPlace, 'password'>): Store {
 /** How a repository is opened. */
 interface Opening {
   readonly signal?: AbortSignal;
-  /** Told of locks that could not be given back. */
+  /** Told of outages, of locks that could not be given back, and of a password that restic would not find. */
   readonly warn?: (text: string) => void;
   /** A backup will be made there: see {@link checkLasting}. For all else it opens anywhere, so that it can be saved. */
   readonly isForBackup?: boolean;
@@ -207,7 +195,7 @@ export async function openKnown(
 
 /** A repository that the cluster knows by name, as a place. */
 export function knownPlace({ repository, secrets }: RepositoryAccess): RepositoryPlace {
-  return { ...repository, ...secrets };
+  return { ...repository, ...secrets, isPasswordKept: true };
 }
 
 /**
@@ -231,14 +219,15 @@ export async function findPlace(
     );
   const given = await storeOptionsOf({ ...options, repo: access?.repository.place ?? repo });
   if (access === undefined)
-    return { place: placeOf(repo), password: await passwordOf(options), ...given };
+    return { place: placeOf(repo), ...(await passwordsOf(options)), ...given };
   const known = knownPlace(access);
-  const password = passwordFile === undefined ? known.password : await passwordOf(options);
+  const passwords =
+    passwordFile === undefined ? {} : { ...(await passwordsOf(options)), isPasswordKept: false };
   const { sendBytesPerSecond, fetchBytesPerSecond } = { ...known, ...given };
   return {
     ...given,
     ...known,
-    password,
+    ...passwords,
     ...(sendBytesPerSecond === undefined ? {} : { sendBytesPerSecond }),
     ...(fetchBytesPerSecond === undefined ? {} : { fetchBytesPerSecond }),
   };
@@ -274,18 +263,54 @@ export async function openPlace(
 }
 
 /** Opens the repository at a place. NOT_FOUND, EACCES (a wrong password), UNREACHABLE. */
-export async function openAt(
+export async function openAt(at: RepositoryPlace, opening: Opening = {}): Promise<Repository> {
+  return (await unlockAt(at, opening)).repository;
+}
+
+/** As {@link openAt}, with the password that has fitted. */
+export async function unlockAt(
   at: RepositoryPlace,
-  { signal, warn, isForBackup = false }: Opening = {},
-): Promise<Repository> {
+  opening: Opening = {},
+): Promise<{ readonly repository: Repository; readonly password: string }> {
+  const { signal, warn, isForBackup = false } = opening;
   if (isForBackup) await checkLasting(at.place);
-  const store = storeOf(at);
+  const store = storeOf(at, warn);
   const surroundings = { ...ownSurroundings(), warn };
+  const openWith = async ({ password, flaw }: Passwords) => {
+    const repository = await openRepository({ store, password, surroundings }, signal);
+    if (flaw !== undefined)
+      warn?.(`plain restic cannot open this repository in the same way: ${flaw}; ${ADD_PASSWORD}`);
+    if (at.isPasswordKept) await doubtKept(repository, password, opening);
+    return { repository, password };
+  };
   try {
-    return await openRepository({ store, password: at.password, surroundings }, signal);
+    return await openWith(at).catch((error: unknown) => {
+      // A damaged key hides that the password fits none of the others.
+      const mayBeWrong = codeOf(error) === 'EACCES' || codeOf(error) === 'CORRUPT';
+      if (!mayBeWrong || at.earlier === undefined) throw error;
+      return openWith(at.earlier).catch((later: unknown) => {
+        throw codeOf(later) === 'EACCES' ? error : later;
+      });
+    });
   } catch (error) {
-    throw explained(error, { repo: at.place });
+    const told = explained(error, { repo: at.place });
+    if (codeOf(told) !== 'EACCES' || at.flaw === undefined) throw told;
+    throw new HoldfastError('EACCES', `${describeFailure(told)}; ${at.flaw}`, { cause: error });
   }
+}
+
+const ADD_PASSWORD = "'holdfast backup repo add-password FILE' makes restic take a file";
+
+/** Warns if restic may not take the file from which the cluster got the only password of a repository. */
+async function doubtKept(
+  repository: Repository,
+  password: string,
+  { warn, signal }: Opening,
+): Promise<void> {
+  const doubt = doubtAboutKept(password);
+  if (doubt === undefined || warn === undefined) return;
+  if ((await repository.ids('keys', signal)).length === 1)
+    warn(`plain restic may not open this repository: ${doubt}; ${ADD_PASSWORD}`);
 }
 
 /** Codes that only speak of the repository while it is being opened. */
@@ -322,16 +347,13 @@ export function explained(
 
 /** OpenSSL's codes for a certificate whose authority is not among the trusted ones. */
 const UNKNOWN_AUTHORITY = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSUER/;
-/** How S3 refuses a request for another region. The answer to a HEAD says no reason. */
-const OTHER_REGION = /^(301 .*|400 (AuthorizationHeaderMalformed)?)$/;
 
 /** The message of a store's failure, with the setting to look at where there is one. */
-function advised({ message, detail, cause }: HoldfastError, repo: string, isOpen: boolean): string {
-  const { status, reason, store } = detail ?? {};
-  if (status === 401 || status === 403)
-    return `${message}; check the credentials, and that they may list, read, write and delete there`;
-  if (repo.startsWith('s3:') && OTHER_REGION.test(`${String(status)} ${String(reason)}`))
-    return `${message}; check the bucket's region: --s3-region or AWS_REGION, us-east-1 by default`;
+function advised(error: HoldfastError, repo: string, isOpen: boolean): string {
+  const { message, detail, cause } = error;
+  const { store } = detail;
+  const ofRefusal = refusalAdvice(error, repo);
+  if (ofRefusal !== undefined) return `${message}; ${ofRefusal}`;
   const { code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
   if (store === undefined) return message;
   if (!UNKNOWN_AUTHORITY.test(code)) {
