@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fixedCredentials, S3Store } from '@holdfast/object-store';
@@ -31,14 +31,14 @@ class Site {
   store!: RealStore;
   objects!: S3Store;
 
-  constructor(kind: RealStoreKind, peerVariables: Record<string, string> = {}) {
+  constructor(kind: RealStoreKind, peerVariables: Record<string, string> = {}, peers = 3) {
     const lack = lacksConda(kind.conda);
     beforeEach((context) => context.skip(lack !== undefined, lack));
     beforeAll(async () => {
       if (lack !== undefined) return;
       Object.assign(process.env, peerVariables);
       this.store = await startRealStore(kind);
-      this.cluster = await startLocalCluster({ peers: 3, mounts: false });
+      this.cluster = await startLocalCluster({ peers, mounts: false });
       await this.cluster.peer(0).startMount();
       const surroundings = { nowMs: Date.now, random: Math.random, sleep: async () => {} };
       this.objects = new S3Store({
@@ -132,6 +132,17 @@ describe('a volume with archive-after', () => {
     expect((await site.run('bucket', 'rm')).stderr).toContain('only in the bucket');
   });
 
+  it('gets another bucket only when that has all objects', async () => {
+    const copy = async (key: string): Promise<unknown> =>
+      site.objects.put(key.replace(/^cold/, 'moved'), await site.objects.get(key));
+    const [last = '', ...others] = await site.keys();
+    for (const key of others) await copy(key);
+    const set = ['bucket', 'set', `${site.store.place}/moved`];
+    expect((await site.run(...set)).stderr).toContain('lacks 1 object of archived data');
+    await copy(last);
+    await site.done(...set);
+  });
+
   it('fails those reads without the bucket, says why, and does all else', {
     tags: 'long',
   }, async () => {
@@ -166,6 +177,47 @@ describe('a volume with archive-after', () => {
     await site.done('bucket', 'rm');
     await site.store.stop();
     expect(await site.done('fsck', '--read-data')).toContain('Nothing is wrong');
+  });
+});
+
+describe('a copy of a cluster that runs while the original is down', () => {
+  const site = new Site(GARAGE, { HOLDFAST_ORPHAN_AGE: '2s' }, 1);
+
+  it('deletes no object, and says so, while the original does after a restart', async () => {
+    const peer = site.cluster.peer(0);
+    const [data, aside] = [peer.dataDirectory, `${peer.dataDirectory}.original`];
+    const restart = async (meanwhile = (): void => {}): Promise<void> => {
+      await peer.stopNode();
+      meanwhile();
+      peer.startNode();
+      await peer.ready();
+    };
+    await site.done('bucket', 'set', site.store.place);
+    for (const name of ['a', 'b']) {
+      await site.done('volume', 'create', name, '--archive-after', '1s');
+      site.write(`${name}/file`, randomBytes(MIB));
+    }
+    await site.untilArchived(2 * MIB, 1);
+    await peer.stopMount();
+    const all = await site.keys();
+    await restart();
+    await site.done('volume', 'rm', 'a', '--force');
+    await site.done('trash', 'empty', 'a');
+    await until('the sweep', async () => (await site.keys()).length < all.length);
+
+    await restart(() => {
+      renameSync(data, aside);
+      execFileSync('cp', ['-a', aside, data]);
+    });
+    await site.done('volume', 'rm', 'b', '--force');
+    await site.done('trash', 'empty', 'b');
+    await until('three sweeps', async () => peer.log('node').split('bucket.unclaimed').length > 3);
+
+    await restart(() => {
+      rmSync(data, { recursive: true });
+      renameSync(aside, data);
+    });
+    expect(await site.done('fsck', '--read-data', 'b')).toContain('Nothing is wrong');
   });
 });
 
@@ -268,7 +320,7 @@ describe('archived data', { tags: 'long' }, () => {
 
   it('loses no object after that recovery until the bucket is claimed', async () => {
     const [peer, before] = [site.cluster.peer(0), await site.keys()];
-    const refusals = () => peer.log('node').split('other side of a recovery').length;
+    const refusals = () => peer.log('node').split('bucket.unclaimed').length;
     await site.done('snapshot', 'rm', 'v@old');
     const seen = refusals();
     await until('three sweeps', async () => refusals() >= seen + 3);

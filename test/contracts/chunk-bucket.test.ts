@@ -3,6 +3,8 @@ import { ChunkBucket, storeOfBucket } from '@holdfast/chunk-bucket';
 import type { BucketAccess, ChunkId, PeerNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Archiver, type ArchiverParts } from '../../packages/node/src/bucket/archiver.ts';
+import { renewHold } from '../../packages/node/src/bucket/bucket-hold.ts';
+import { countMissingObjects } from '../../packages/node/src/bucket/missing-objects.ts';
 import { BucketSweep } from '../../packages/node/src/bucket/sweep.ts';
 import { startTestAzure } from '../azure/server.ts';
 import type { ObjectServer } from '../object-stores/server.ts';
@@ -122,13 +124,38 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
     expect(dropped).toEqual([CHUNK]);
   });
 
+  it('are held through reboots of one host after the other, but not by hosts that are all new', async () => {
+    const held = (boots: string[], areAll = true) => renewHold(bucket, { boots, areAll });
+    expect(await held(['a', 'b'])).toBe(true);
+    await bucket.keep(CHUNK, BYTES);
+    expect([await held(['a2', 'b']), await held(['a2', 'b2'])]).toEqual([true, true]);
+    expect(await held(['a3'], false)).toBeUndefined();
+    expect(await bucket.marksBesides('0')).toEqual([]);
+    expect([await held(['a', 'b']), await held(['a', 'b'])]).toEqual([false, false]);
+    expect(await bucket.marksBesides('0')).toEqual(['copy']);
+  });
+
+  it('are missed in another place, unless the present one has lost them too', async () => {
+    const next = opened('cold', 'next');
+    const stubs = async (prefix: string) =>
+      new Set([CHUNK, OTHER].filter((chunk) => chunk.startsWith(prefix)));
+    for (const chunk of [CHUNK, OTHER]) await bucket.keep(chunk, BYTES);
+    await next.keep(CHUNK, BYTES);
+    expect(await countMissingObjects(stubs, next, bucket)).toBe(1);
+    await bucket.remove(OTHER);
+    expect(await countMissingObjects(stubs, next, bucket)).toBe(0);
+    expect(await countMissingObjects(stubs, next, opened('gone'))).toBe(1);
+  });
+
   describe('that are swept', () => {
     let orphans: readonly ChunkId[] | Error;
     let sweep: BucketSweep;
+    const swept = async (): Promise<number> => (await sweep.run(bucket)).deleted;
+    const KEPT = { deleted: 0, kept: 1 };
     beforeEach(async () => {
       orphans = [CHUNK];
       sweep = new BucketSweep({
-        mark: () => '1-5',
+        isAlone: async () => (await bucket.marksBesides('1-5')).length === 0,
         orphansAmong: async (chunks) => {
           if (orphans instanceof Error) throw orphans;
           return orphans.filter((chunk) => chunks.includes(chunk));
@@ -142,7 +169,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
       const deleted: number[] = [];
       for (const found of [[CHUNK], [], [CHUNK], new Error('no quorum'), [CHUNK], [CHUNK]]) {
         orphans = found;
-        deleted.push(await sweep.run(bucket).catch(() => -1));
+        deleted.push(await swept().catch(() => -1));
       }
       expect(deleted).toEqual([0, 0, 0, -1, 0, 1]);
       expect([...server.objects.keys()].sort()).toEqual([
@@ -156,24 +183,24 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
       async (other) => {
         await sweep.run(bucket);
         await bucket.mark(other);
-        await expect(sweep.run(bucket)).rejects.toMatchObject({ code: 'CONFLICT' });
+        expect(await sweep.run(bucket)).toEqual(KEPT);
         await bucket.claim('1-5');
-        expect([await sweep.run(bucket), await sweep.run(bucket)]).toEqual([0, 1]);
+        expect([await swept(), await swept()]).toEqual([0, 1]);
       },
     );
 
     it('stay once a copy of the cluster has run beside it, but not after a restart', async () => {
       const peer = 1 as PeerNumber;
-      await opened().sign(peer, 'before');
-      await bucket.sign(peer, 'now');
-      await bucket.sign(peer, 'now');
+      await opened().sign(peer);
+      await bucket.sign(peer);
+      await bucket.sign(peer);
       await sweep.run(bucket);
-      await opened().sign(peer, 'copy');
-      await bucket.sign(peer, 'now');
-      await expect(sweep.run(bucket)).rejects.toMatchObject({ code: 'CONFLICT' });
+      await opened().sign(peer);
+      await bucket.sign(peer);
+      expect(await sweep.run(bucket)).toEqual(KEPT);
       await bucket.claim('1-5');
-      await bucket.sign(peer, 'now');
-      expect([await sweep.run(bucket), await sweep.run(bucket)]).toEqual([0, 1]);
+      await bucket.sign(peer);
+      expect([await swept(), await swept()]).toEqual([0, 1]);
     });
 
     it('stay when another mark comes during the sweep', async () => {
@@ -183,7 +210,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
         if (++requests === 2) server.objects.set('c/incarnations/0', Buffer.from('\n'));
         return undefined;
       };
-      await expect(sweep.run(bucket)).rejects.toMatchObject({ code: 'CONFLICT' });
+      expect(await sweep.run(bucket)).toEqual(KEPT);
       expect(await bucket.has(CHUNK)).toBe(true);
     });
   });

@@ -1,7 +1,14 @@
 /** The chunks of one cluster in a bucket. */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { azureAccount, credentialChain, type Store, storeAt } from '@holdfast/object-store';
+import {
+  azureAccount,
+  credentialChain,
+  refusalAdvice,
+  regionIn,
+  type Store,
+  storeAt,
+} from '@holdfast/object-store';
 import {
   type BucketAccess,
   type ChunkId,
@@ -45,6 +52,7 @@ export function storeOfBucket({ place, credentials, endpoint, ...options }: Buck
   const sleep = (ms: number, signal?: AbortSignal) => delay(ms, undefined, signal && { signal });
   return storeAt(place, {
     ...options,
+    region: options.region ?? regionIn(variables),
     ...PATIENCE,
     surroundings: { nowMs: Date.now, random: Math.random, sleep },
     account: () => azureAccount(variables, endpoint),
@@ -58,12 +66,21 @@ export class ChunkBucket {
   readonly #folder: string;
   readonly #marks: string;
   readonly #recent = new RecentChunks(RECENT_BYTES_MAX);
+  readonly #holders: string;
+  /** What {@link sign} may have written last: a put that has failed can still have arrived. */
+  #signatures: string[] = [];
   #hasSigned = false;
 
   constructor(options: ChunkBucketOptions) {
     this.#options = options;
     this.#folder = `${options.clusterId}/chunks/`;
     this.#marks = `${options.clusterId}/incarnations/`;
+    this.#holders = `${options.clusterId}/holders`;
+  }
+
+  /** See Store.keepsVersions. It is known after {@link prove}. */
+  get keepsVersions(): boolean {
+    return this.#options.store.keepsVersions === true;
   }
 
   /** When it resolves, the bucket has an object that was read back and gave exactly these bytes. A damaged one is overwritten. */
@@ -104,10 +121,12 @@ export class ChunkBucket {
     return typeof (await this.#download(chunk)) === 'string';
   }
 
-  /** All chunks, in any order. */
-  async *list(): AsyncGenerator<KeptChunk> {
-    for await (const { name, bytes } of this.#namesIn(this.#folder))
-      if (isChunkId(name)) yield { chunk: name, bytes };
+  /** All chunks whose ids begin with `prefix`, in any order. */
+  async *list(prefix = ''): AsyncGenerator<KeptChunk> {
+    for await (const { name, bytes } of this.#namesIn(this.#folder + prefix)) {
+      const chunk = prefix + name;
+      if (isChunkId(chunk)) yield { chunk, bytes };
+    }
   }
 
   /** Deletes the object of a chunk, if there is one. */
@@ -133,21 +152,35 @@ export class ChunkBucket {
     await this.#ask((store) => store.put(this.#marks + name, Buffer.from('\n'), { signal }));
   }
 
+  /** Leaves a mark that is no incarnation's own: a cluster and its copy have the same. */
+  markCopy(): Promise<void> {
+    return this.mark('copy');
+  }
+
   /**
-   * Notes which process runs a peer. If another has done so since the last call, a copy of the cluster runs too, such as one of its
-   * virtual machines. Both have the same mark, and each would delete what only the other needs, so a further mark is left.
+   * Leaves a peer's signature, a new one each time. If another process has signed since the last call, it marks a copy.
+   * That also shows virtual machines that were copied with their memory, and so have the boots of the originals.
    */
-  async sign(peer: PeerNumber, run: string): Promise<void> {
-    const { clusterId, signal } = this.#options;
-    const key = `${clusterId}/peers/${peer}`;
-    const last = await this.#ask((store) =>
-      store.get(key, undefined, signal).catch(unlessNoObject),
-    );
-    if (last === undefined || Buffer.from(last).toString() !== run) {
-      if (last !== undefined && this.#hasSigned) await this.mark('copy');
-      await this.#ask((store) => store.put(key, Buffer.from(run), { signal, overwrite: true }));
-    }
+  async sign(peer: PeerNumber): Promise<void> {
+    const key = `${this.#options.clusterId}/peers/${peer}`;
+    const last = await this.#readNote(key);
+    if (this.#hasSigned && last !== '' && !this.#signatures.includes(last)) await this.markCopy();
+    // Such copies can draw the same random numbers.
+    const signature = `${randomUUID()} ${Date.now()}`;
+    this.#signatures.push(signature);
+    await this.#writeNote(key, signature);
+    this.#signatures = [signature];
     this.#hasSigned = true;
+  }
+
+  /** What {@link setHolders} was given last; none at first. */
+  async holders(): Promise<string[]> {
+    return (await this.#readNote(this.#holders)).split('\n').filter((line) => line !== '');
+  }
+
+  /** Notes who may delete objects, by names of one line each. */
+  setHolders(names: readonly string[]): Promise<void> {
+    return this.#writeNote(this.#holders, `${names.join('\n')}\n`);
   }
 
   /** All marks but this one. */
@@ -162,6 +195,20 @@ export class ChunkBucket {
     await this.mark(own);
     for (const name of await this.marksBesides(own))
       await this.#ask((store) => store.delete(this.#marks + name, this.#options.signal));
+  }
+
+  /** Empty if there is none. */
+  async #readNote(key: string): Promise<string> {
+    const { signal } = this.#options;
+    const bytes = await this.#ask((store) =>
+      store.get(key, undefined, signal).catch(unlessNoObject),
+    );
+    return Buffer.from(bytes ?? []).toString();
+  }
+
+  async #writeNote(key: string, text: string): Promise<void> {
+    const { signal } = this.#options;
+    await this.#ask((store) => store.put(key, Buffer.from(text), { signal, overwrite: true }));
   }
 
   async *#namesIn(folder: string): AsyncGenerator<{ name: string; bytes: number }> {
@@ -193,20 +240,20 @@ export class ChunkBucket {
   }
 
   #failure(why: string, cause?: unknown): HoldfastError {
-    const message = `the bucket ${this.#options.place} cannot be used: ${why}${adviceOn(cause)}`;
+    const { place } = this.#options;
+    const message = `the bucket ${place} cannot be used: ${why}${adviceOn(cause, place)}`;
     return new HoldfastError('BUCKET_FAILED', message, { cause });
   }
 }
 
 /** The way out of the usual mistakes, to append to a store's refusal. */
-function adviceOn(error: unknown): string {
+function adviceOn(error: unknown, place: string): string {
   if (!(error instanceof HoldfastError)) return '';
   const { reason } = error.detail;
   if (reason === 'NoSuchBucket' || reason === 'ContainerNotFound')
     return '; correct its name, or make it with the tools of the store';
-  return error.code === 'FORBIDDEN'
-    ? '; check the credentials, and that they may list, read, write and delete there'
-    : '';
+  const advice = error.code === 'ENOSPC' ? undefined : refusalAdvice(error, place);
+  return advice === undefined ? '' : `; ${advice}`;
 }
 
 function unlessNoObject(error: unknown): undefined {

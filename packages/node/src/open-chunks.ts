@@ -36,7 +36,7 @@ import type { Identity } from './membership/identity.ts';
 import type { Incarnation } from './membership/incarnation.ts';
 import type { MapCache } from './membership/map-cache.ts';
 import type { Registry } from './membership/registry.ts';
-import { openBucketWork } from './open-bucket.ts';
+import { type BucketWork, openBucketWork } from './open-bucket.ts';
 import type { Log } from './process/log.ts';
 import type { Teardown } from './process/teardown.ts';
 import { ChunkCollector } from './shards/gc/chunk-collector.ts';
@@ -85,7 +85,7 @@ interface OpenChunks {
   readonly fsckParts: FsckParts;
   readonly encryption: HostEncryption;
   readonly bucket: KnownBucket;
-  readonly bucketWork: ReturnType<typeof openBucketWork>;
+  readonly bucketWork: BucketWork;
 }
 
 /**
@@ -108,15 +108,15 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   teardown.add('chunks', () => store.close());
   const hasStubs = () =>
     store.hasDiskOut || store.report().some(({ archivedBytes }) => archivedBytes > 0);
-  const bucket = await KnownBucket.open({ ...parts, hasStubs });
+  const peers = new ChunkPeers(chunkPeersOf(parts));
+  teardown.add('chunk peers', () => peers.close());
+  const bucket = await KnownBucket.open({ ...parts, hasStubs, call: peers.call });
   serveChunks(
     wire,
     store,
     chunkRules(self, () => map.current),
     (chunk) => bucket.fetch(chunk),
   );
-  const peers = new ChunkPeers(chunkPeersOf(parts));
-  teardown.add('chunk peers', () => peers.close());
   const review = freedChunkReview.review.bind(freedChunkReview);
   const repair = new Repair({
     self,

@@ -1,5 +1,4 @@
 /** The cluster's bucket, as this peer knows it. */
-import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { ChunkBucket } from '@holdfast/chunk-bucket';
 import {
@@ -12,8 +11,11 @@ import {
   levelOf,
   type PeerNumber,
 } from '@holdfast/protocol';
+import type { ChunkPeers } from '@holdfast/repair';
 import { type Log, Rounds, sharingRuns } from '@holdfast/waiting';
 import type { Registry } from '../membership/registry.ts';
+import { askBoots, askStubs } from './bucket-calls.ts';
+import { renewHold } from './bucket-hold.ts';
 import { type BucketOwner, openBucket, readBucketNote, writeBucketNote } from './bucket-note.ts';
 import { markOf } from './incarnation-mark.ts';
 
@@ -32,6 +34,7 @@ export interface KnownBucketParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly log: Log;
   readonly stopping: AbortSignal;
+  readonly call: ChunkPeers['call'];
   /** Whether this peer has a stub. */
   readonly hasStubs: () => boolean;
 }
@@ -40,8 +43,6 @@ export interface KnownBucketParts {
 export class KnownBucket {
   readonly #parts: KnownBucketParts;
   readonly #rounds = new Rounds(() => this.#round());
-  /** Tells this process from that of a copy of this host. */
-  readonly #run = randomUUID();
   #known: { readonly access: BucketAccess; readonly bucket: ChunkBucket } | undefined;
   /** Whether the registry named a bucket when it last answered. */
   #isNamed = false;
@@ -110,6 +111,28 @@ export class KnownBucket {
     return openBucket(access, this.#parts.identity, this.#parts.stopping);
   }
 
+  /** See renewHold. It cannot be told before feature level 3, so nothing is deleted until an upgrade is finished. */
+  async renewHold(bucket: ChunkBucket): Promise<boolean | undefined> {
+    const { map, call } = this.#parts;
+    if (levelOf(map.current) < 3) return undefined;
+    return renewHold(bucket, await askBoots(call, map.current));
+  }
+
+  /** Makes this cluster the holder, and removes the marks of all others. Throws as {@link needed}. */
+  async claim(): Promise<void> {
+    const { map, call } = this.#parts;
+    await this.refresh();
+    const bucket = await this.needed();
+    if (levelOf(map.current) >= 3)
+      await bucket.setHolders((await askBoots(call, map.current)).boots);
+    await bucket.claim(markOf(map.current));
+  }
+
+  /** See askStubs. */
+  stubs(peers: readonly PeerNumber[], prefix: string): Promise<ReadonlySet<ChunkId>> {
+    return askStubs(this.#parts.call, peers, prefix);
+  }
+
   /** A whole chunk, for a reader. Throws as {@link needed} and ChunkBucket.read. */
   async fetch(chunk: ChunkId): Promise<Uint8Array> {
     const bucket = await this.needed();
@@ -167,7 +190,7 @@ export class KnownBucket {
     try {
       if (this.#failure !== undefined) await this.current?.prove();
       await this.current?.mark(markOf(map.current));
-      await this.current?.sign(self, this.#run);
+      await this.current?.sign(self);
       if (this.#failure !== undefined) log.info({ event: 'bucket.back' });
       this.#failure = undefined;
       this.#probeAtMs = performance.now() + PROBE_MS;

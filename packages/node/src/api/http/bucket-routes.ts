@@ -23,15 +23,24 @@ export function addBucket(api: Api, { bucket }: { readonly bucket: BucketSetting
   const set = {
     ...about,
     summary: 'Try a bucket, and set it in place of any other',
-    body: BUCKET_ACCESS,
-    response: answers(z.object({ bucket: BUCKET })),
+    body: BUCKET_ACCESS.extend({
+      force: z.boolean().default(false).describe('also if it lacks archived data'),
+    }),
+    response: answers(
+      z.object({
+        bucket: BUCKET,
+        keepsVersions: z
+          .boolean()
+          .describe('deleted objects take space until a rule of the bucket expires them'),
+      }),
+    ),
   };
-  api.post('/v1/bucket', { schema: set, config }, async ({ body }) => ({
-    bucket: await bucket.set(body),
-  }));
+  api.post('/v1/bucket', { schema: set, config }, async ({ body: { force, ...access } }) =>
+    bucket.set(access, { force }),
+  );
   const claim = {
     ...about,
-    summary: 'After a recovery, give up the objects that only the lost hosts know',
+    summary: 'Give up the objects that only a copy of the cluster, or lost hosts, may need',
     response: answers(NOTHING),
   };
   api.post('/v1/bucket/claim', { schema: claim, config }, async () => {

@@ -107,6 +107,13 @@ export interface Sample {
   readonly body?: Uint8Array;
 }
 
+const OF_STORES: readonly Sample[] = [
+  { method: 'chunk.digest', header: { instance: '', version: 0 } },
+  { method: 'chunk.space', header: {} },
+  { method: 'bucket.boot', header: {} },
+  { method: 'bucket.stubs', header: { prefix: '00', after: CHUNK } },
+];
+
 /** Samples of the framed protocol; a method has one or more. */
 export function wireSamples(volume: number): readonly Sample[] {
   const command = { v: 1, session: SESSION, sequence: 1, answeredBelow: 0, timeNs: 1n, volume };
@@ -134,8 +141,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     ...['kept', 'used', 'delete'].map((name) => on(`chunk.${name}`, { chunks: [CHUNK] })),
     on('chunk.check', { chunks: [CHUNK], readData: true }),
     on('chunk.repair', { chunks: [{ chunk: CHUNK, length: 10, holders: [2] }] }),
-    on('chunk.digest', { instance: '', version: 0 }),
-    on('chunk.space', {}),
+    ...OF_STORES,
     on('registry.execute', { command: registryCommand({ op: 'attach', name: 'v', host: 'h' }) }),
     on('history.report', REPORT),
     on('registry.map', { sinceEpoch: 0 }),
