@@ -28,9 +28,10 @@ function choose(
 }
 
 describe('members of a shard', () => {
-  it('grow from 1 to 3 to 5 as peers come', () => {
+  it('grow from 1 to 2 to 3 to 5 as peers come', () => {
     expect(choose([1], [peer(1)])).toEqual([1]);
-    expect(choose([1], [peer(1), peer(2)])).toEqual([1]);
+    expect(choose([1], [peer(1), peer(2)])).toEqual([1, 2]);
+    expect(choose([1, 2], [peer(1), peer(2), peer(3)])).toEqual([1, 2, 3]);
     expect(choose([1], [peer(1), peer(2), peer(3)])).toEqual([1, 2, 3]);
     expect(
       choose(
@@ -50,6 +51,15 @@ describe('members of a shard', () => {
         [1, 2, 3, 4, 5, 6, 7].map((n) => peer(n)),
       ),
     ).toEqual([1, 2, 3, 4, 5]);
+  });
+
+  it('do not take a witness as the second, which could only stop the first', () => {
+    expect(choose([1], [peer(1), { ...peer(2), isWitness: true }])).toEqual([1]);
+  });
+
+  it('stay two while the place of a drained one is taken', () => {
+    const drained = { ...peer(2, 'draining'), isDrained: true } as const;
+    expect(choose([1, 2], [peer(1), drained, peer(3)])).toEqual([1, 3]);
   });
 
   it('do not wait for peers that never came up', () => {

@@ -1,4 +1,4 @@
-/** Which peers vote in a shard: 1, then 3, then 5 of them, spread over zones. */
+/** Which peers vote in a shard: 1, 2, 3, then 5 of them, spread over zones. */
 import type { PeerNumber, PeerRecord } from '@holdfast/protocol';
 
 /** What {@link chooseMembers} looks at. */
@@ -15,11 +15,12 @@ function isUsable({ state }: PeerRecord): boolean {
 
 /**
  * How many members a shard should have in a cluster of these peers. Three instead of five where only three can outlive the
- * loss of any zone: that is one failure, and likelier than two.
+ * loss of any zone: that is one failure, and likelier than two. Two peers that keep data both vote, so that each has every commit.
  */
 export function votersFor(peers: readonly PeerRecord[]): number {
   const usable = peers.filter(isUsable);
-  if (usable.length < 5) return usable.length < 3 ? 1 : 3;
+  if (usable.length < 3) return usable.filter(({ isWitness }) => !isWitness).length === 2 ? 2 : 1;
+  if (usable.length < 5) return 3;
   const zones = Map.groupBy(usable, ({ zone }) => zone);
   const withTwoEach = zones.values().reduce((sum, { length }) => sum + Math.min(length, 2), 0);
   return zones.size >= 3 && withTwoEach < 5 ? 3 : 5;
@@ -28,8 +29,8 @@ export function votersFor(peers: readonly PeerRecord[]): number {
 /**
  * The members a shard should have. A member that is merely down stays; one that is out, draining or
  * gone is replaced as soon as an up peer can take its place. Below three usable peers a group that
- * has grown keeps its members: giving up a voter that may come back gains nothing. It shrinks to one when
- * all others were drained.
+ * has grown keeps its members: giving up a voter that may come back gains nothing. It shrinks when
+ * all members but one were drained.
  */
 export function chooseMembers(input: MembersInput): readonly PeerNumber[] {
   const byNumber = new Map(input.peers.map((peer) => [peer.number, peer]));
@@ -38,7 +39,7 @@ export function chooseMembers(input: MembersInput): readonly PeerNumber[] {
   if (usable.length < 3 && known.length > 1) {
     const staying = known.filter((member) => byNumber.get(member)?.isDrained !== true);
     const areUp = staying.every((member) => byNumber.get(member)?.state === 'up');
-    return staying.length === 1 && areUp ? staying : known;
+    if (staying.length !== 1 || !areUp) return known;
   }
   const target = votersFor(usable);
   const kept = known.filter((member) => usable.some((peer) => peer.number === member));

@@ -154,7 +154,7 @@ describe('the webhook', () => {
     expect(JSON.stringify(await call('GET', '/v1/events'))).not.toContain('secret');
   });
 
-  it('is told by the second of two hosts that the only voter is gone', {
+  it('is told by the second of two hosts that the first is gone', {
     tags: 'long',
   }, async () => {
     await cluster.join('n2');

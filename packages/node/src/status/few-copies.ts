@@ -5,12 +5,15 @@ import {
   hasWitness,
   lonePeer,
   type PeerRecord,
+  type ShardRecord,
 } from '@holdfast/protocol';
 import { hostNamed } from './subject.ts';
 import type { StatusReason } from './volume-reasons.ts';
 
+type Voters = Pick<ShardRecord, 'members'>;
+
 /** One reason, or none. Two such peers and a witness are as they should be, once both have all data. */
-export function fewCopies(map: ClusterMap): StatusReason[] {
+export function fewCopies(map: ClusterMap, shards: readonly Voters[] = map.shards): StatusReason[] {
   const lone = lonePeer(map.peers);
   if (lone !== undefined) return [writtenAlone(lone, map.peers.filter(hasPeerFailed))];
   const holders = map.peers.filter(({ weight }) => weight > 0);
@@ -21,12 +24,22 @@ export function fewCopies(map: ClusterMap): StatusReason[] {
     {
       code: 'peers.few',
       message: isPair
-        ? 'only two peers keep data: writes stop when one of them is lost'
+        ? `only two peers keep data: ${lossOfOne(map, shards)}`
         : 'only one peer keeps data: losing its disk loses everything',
       command: 'holdfast token create',
       fix: `add peers with 'holdfast join TOKEN'${isPair ? ", or a small machine with 'holdfast join --witness TOKEN'" : ''}`,
     },
   ];
+}
+
+/** What it means to lose one of two peers. */
+function lossOfOne({ partitions }: ClusterMap, shards: readonly Voters[]): string {
+  const isCopying = partitions.some(({ previous }) => previous !== undefined);
+  if (isCopying || shards.some(({ members }) => members.length < 2))
+    return 'not all is on both yet, so losing one of them now can lose data for good';
+  if (shards.every(({ members }) => members.length > 2))
+    return 'writes stop when one of them is lost';
+  return "when either is lost, all volumes stop until it is back, or until 'holdfast cluster recover' on the other, which has all that was synced with two copies";
 }
 
 function writtenAlone({ name }: PeerRecord, failed: readonly PeerRecord[]): StatusReason {

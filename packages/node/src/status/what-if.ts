@@ -265,7 +265,9 @@ function healingOf(
     message: `the cluster does not heal by itself: ${why}`,
   });
   if (stoppedShards.includes(SYSTEM_SHARD))
-    return never('without a majority nothing can change until hosts come back');
+    return never(
+      "without a majority nothing can change until hosts come back, or 'holdfast cluster recover' gives them up",
+    );
   const lost = nodes.filter(({ number, weight }) => weight > 0 && !running.has(number));
   if (lost.length === 0 && stoppedShards.length === 0)
     return { heals: true, message: 'no copy is lost', bytes: 0, startsInMs: 0, endsInMs: 0 };
