@@ -2,6 +2,7 @@
 import { HoldfastError, LIMITS, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import {
   EMPTY_MEMBERSHIP,
+  type Forgotten,
   type GroupStatus,
   type InstallSnapshot,
   type Membership,
@@ -66,6 +67,8 @@ export interface DriverOptions {
   readonly onSlowDisk?: (shard: ShardId, to: PeerNumber) => void;
   /** Whether this peer should rather not lead: see GroupOptions.isReluctant. Never. */
   readonly isReluctant?: () => boolean;
+  /** Asked when a shard is opened: see GroupOptions.forgotten. Nothing. */
+  readonly forgotten?: (shard: ShardId) => Forgotten | undefined;
   /** The whole state of a shard begins to come in. */
   readonly onState?: (shard: ShardId, from: PeerNumber) => void;
   /** A message was dropped because it cannot be true. Told once a minute for a shard and sender; the observer counts all. */
@@ -143,6 +146,7 @@ export class ConsensusDriver implements ShardHost {
       clock: SYSTEM_CLOCK,
       random: Math.random,
       onSlowDisk: () => {},
+      forgotten: () => undefined,
       onState: () => {},
       onRefused: () => {},
       onHalted: () => {},
@@ -348,6 +352,7 @@ export class ConsensusDriver implements ShardHost {
       log,
       machine,
       wal,
+      forgotten: this.#options.forgotten(shard),
       electionTicks,
       heartbeatTicks: this.#options.heartbeatTicks,
       firstTick: this.#ticks,

@@ -11,5 +11,5 @@ export type {
   StateMachine,
 } from './shard-host.ts';
 export { readStoppedLog, type StoppedLog } from './stopped-log.ts';
-export { GrpcRaftTransport } from './transport.ts';
+export { GrpcRaftTransport, type RaftAdmission } from './transport.ts';
 export { Wal } from './wal.ts';

@@ -67,12 +67,15 @@ export function shardLogs({ groups }: Pick<Wal, 'groups'>): (readonly [ShardId, 
 /** The intent logs of this peer. */
 export class IntentLogs {
   readonly #wal: LogFile;
+  readonly #isOutdated: () => boolean;
   readonly #logs = new Map<string, KnownLog>();
   readonly #beginning = new Map<string, { readonly owner: string; readonly done: Promise<void> }>();
   #nextGroup = FIRST_INTENT_GROUP;
 
-  constructor(wal: LogFile) {
+  /** `isOutdated`: whether the peer went back in time, so that its logs may lack their ends. */
+  constructor(wal: LogFile, isOutdated: () => boolean = () => false) {
     this.#wal = wal;
+    this.#isOutdated = isOutdated;
     for (const [group, log] of wal.groups) {
       if (group < FIRST_INTENT_GROUP) continue;
       this.#nextGroup = Math.max(this.#nextGroup, group + 1);
@@ -174,12 +177,13 @@ export class IntentLogs {
 
   /**
    * The entries of a log from a position on, in order; some at a time, none: that is all. Once any were asked for, nothing
-   * is added any more. NOT_FOUND when the log is not here.
+   * is added any more. NOT_FOUND when the log is not here, NO_QUORUM while it may be outdated.
    */
   async take(
     id: IntentLogId,
     from: number,
   ): Promise<readonly { readonly index: number; readonly intent: Uint8Array }[]> {
+    if (this.#isOutdated()) throw new HoldfastError('NO_QUORUM', 'this peer went back in time');
     const group = this.#logs.get(keyOf(id))?.group;
     const log = group === undefined ? undefined : this.#wal.groups.get(group);
     if (group === undefined || log === undefined)

@@ -1,6 +1,6 @@
 /** What a replica is given by the driver. */
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
-import type { InstallSnapshot, Message } from '@holdfast/raft';
+import type { Forgotten, InstallSnapshot, Message } from '@holdfast/raft';
 import type { GroupLog } from './group-log.ts';
 import type { CompactionLimits } from './log-compaction.ts';
 import type { LeaderChange, StateMachine } from './shard-host.ts';
@@ -13,6 +13,7 @@ export interface ReplicaOptions {
   readonly log: GroupLog;
   readonly machine: StateMachine;
   readonly wal: Wal;
+  readonly forgotten: Forgotten | undefined;
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   readonly firstTick: number;

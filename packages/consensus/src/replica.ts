@@ -66,6 +66,7 @@ export class ShardReplica {
       hardState: log.hardState.term > 0 ? log.hardState : undefined,
       applied: this.#applied,
       mayHaveLostTail: wal.tornBytes > 0,
+      forgotten: options.forgotten,
       electionTicks,
       heartbeatTicks: options.heartbeatTicks,
       firstTick: options.firstTick,
@@ -134,7 +135,8 @@ export class ShardReplica {
     const status = this.group.status();
     const unapplied = Math.max(this.leaderCommit, status.commit) - status.applied;
     const followers = this.#followerLag.behind(status) as readonly PeerNumber[];
-    const isBehind = unapplied > LAG_ENTRIES_MAX || this.#backlogBytes > LAG_BYTES_MAX;
+    const isBehind =
+      status.isCatchingUp || unapplied > LAG_ENTRIES_MAX || this.#backlogBytes > LAG_BYTES_MAX;
     return isBehind ? [this.#options.self, ...followers] : followers;
   }
 

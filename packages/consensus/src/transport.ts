@@ -50,6 +50,21 @@ const CHANNEL_OPTIONS: ClientOptions = {
   'grpc.max_reconnect_backoff_ms': 2000,
 };
 
+/** Metadata key of {@link RaftAdmission.credentials}. */
+const CREDENTIALS_KEY = 'holdfast-generations-bin';
+
+/**
+ * Decides which peers may exchange messages. The peer that is called decides for both, once for each stream. That is enough
+ * for a machine that was put back with its memory, since its connections do not survive.
+ */
+export interface RaftAdmission {
+  /** While true, nothing is sent or received. */
+  readonly isBarred: boolean;
+  /** What this peer shows when it calls. */
+  credentials(): Uint8Array;
+  admits(peer: PeerNumber, credentials: Uint8Array | undefined): boolean;
+}
+
 /** Options of {@link GrpcRaftTransport}. */
 export interface RaftTransportOptions {
   readonly clusterId: string;
@@ -61,6 +76,8 @@ export interface RaftTransportOptions {
   readonly isRevoked: (serial: string, peer: PeerNumber) => boolean;
   /** The verified caller of a call to our server; throws FORBIDDEN unless it is a peer. */
   readonly peerOf: (call: MemberCall) => PeerIdentity;
+  /** Default: all peers are admitted. */
+  readonly admission?: RaftAdmission;
 }
 
 /** The stream of either side. */
@@ -111,7 +128,28 @@ export class GrpcRaftTransport implements RaftTransport {
 
   send(message: GroupMessage): void {
     const to = message.message.to as PeerNumber;
-    if (!this.#isClosed) this.#linkTo(to).send(message);
+    if (!this.#isClosed && !this.#isBarred) this.#linkTo(to).send(message);
+  }
+
+  get #isBarred(): boolean {
+    return this.#options.admission?.isBarred === true;
+  }
+
+  #metadata(): Metadata {
+    const metadata = callerVersion();
+    const shown = this.#options.admission?.credentials();
+    if (shown !== undefined) metadata.set(CREDENTIALS_KEY, Buffer.from(shown));
+    return metadata;
+  }
+
+  /** The caller of a stream. Throws FORBIDDEN, and CONFLICT if it is not admitted. */
+  #admit(call: MemberCall): PeerIdentity {
+    const { peerOf, admission } = this.#options;
+    const identity = peerOf(call);
+    const shown = call.metadata.get(CREDENTIALS_KEY).find((value) => typeof value !== 'string');
+    if (admission?.admits(identity.number!, shown) === false)
+      throw new HoldfastError('CONFLICT', 'one of the peers went back in time');
+    return identity;
   }
 
   #linkTo(peer: PeerNumber): PeerLink {
@@ -142,7 +180,7 @@ export class GrpcRaftTransport implements RaftTransport {
       EXCHANGE,
       same,
       same,
-      callerVersion(),
+      this.#metadata(),
     );
     const stream = linkStream(call, () => call.cancel());
     call.on('metadata', () => this.#linkTo(peer).alive());
@@ -176,7 +214,7 @@ export class GrpcRaftTransport implements RaftTransport {
     let identity: PeerIdentity;
     const cancel = () => call.destroy();
     try {
-      identity = this.#options.peerOf(call);
+      identity = this.#admit(call);
     } catch (error) {
       call.on('error', () => {});
       call.emit('error', asStatus(error));
@@ -199,7 +237,7 @@ export class GrpcRaftTransport implements RaftTransport {
     const link = this.#linkTo(peer);
     const close = () => link.closed(stream);
     call.on('data', (bytes: Buffer) => {
-      if (isRevoked()) cancel();
+      if (isRevoked() || this.#isBarred) cancel();
       else this.#deliver(peer, bytes, cancel);
     });
     call.on('end', () => {
@@ -237,14 +275,14 @@ export class GrpcRaftTransport implements RaftTransport {
     }
     const { channel } = this.#connect(peer, address);
     try {
-      await sendParts(channel.client, stateParts(begin, stream), signal);
+      await sendParts(channel.client, this.#metadata(), stateParts(begin, stream), signal);
     } finally {
       channel.close();
     }
   }
 
   async #serveInstall(call: ServerReadableStream<Buffer, Buffer>): Promise<void> {
-    const { number: peer } = this.#options.peerOf(call);
+    const { number: peer } = this.#admit(call);
     const parts = receivedParts(call);
     const first = await parts.next();
     const begin = first.done === true ? undefined : decodeStatePart(first.value);

@@ -14,7 +14,13 @@ export {
 export { refuseMessage } from './message-form.ts';
 export type { Append, Heartbeat, InstallSnapshot, Message, MessageKind } from './messages.ts';
 export type { LogIndex, ReplicaId, Term } from './numbers.ts';
-export { DEFAULT_LIMITS, type GroupLimits, type GroupOptions, leaseTicksOf } from './options.ts';
+export {
+  DEFAULT_LIMITS,
+  type Forgotten,
+  type GroupLimits,
+  type GroupOptions,
+  leaseTicksOf,
+} from './options.ts';
 export type { ProgressState, ProgressStatus } from './progress.ts';
 export type { ReadState, Ready, Role, SoftState } from './ready.ts';
 export type {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { membershipOf } from './membership.ts';
+import { EMPTY_MEMBERSHIP, membershipOf } from './membership.ts';
 import type { Message } from './messages.ts';
+import { MemoryLog } from './testing/memory-log.ts';
 import { bytes, RaftCluster } from './testing/test-cluster.ts';
 
 function led(...voters: number[]): RaftCluster {
@@ -226,5 +227,42 @@ describe('a follower that has lost nothing', () => {
       expect(() => cluster.deliver({ ...wrong, round: 100 + i * step })).toThrow('is not here');
       between(cluster);
     }
+  });
+});
+
+describe('a replica that begins again with an empty log, and is told what it has forgotten', () => {
+  function emptySecond(cluster: RaftCluster, votedIn: number): void {
+    const { term, lastIndex } = cluster.at(1).group.status();
+    const durable = new MemoryLog(EMPTY_MEMBERSHIP);
+    Object.assign(cluster.at(2), { durable, applied: [], appliedIndex: 0 });
+    cluster.at(2).start({ forgotten: { term: votedIn, end: { index: lastIndex, term } } });
+  }
+
+  it('gives no second vote in a term, and none to a log that lacks what it had confirmed', () => {
+    const cluster = led(1, 2, 3);
+    cluster.at(1).group.propose(bytes('confirmed'));
+    cluster.tickAll();
+    const { term, lastIndex } = cluster.at(1).group.status();
+    emptySecond(cluster, term + 1);
+    const isGranted = (asked: { term: number; lastIndex: number }): boolean => {
+      const vote = { kind: 'vote', from: 3, to: 2, lastTerm: term, transfer: true } as const;
+      cluster.deliver({ ...vote, ...asked });
+      const answers = [...cluster.at(2).take().messages, ...cluster.at(2).flush()];
+      return answers.some((answer) => answer.kind === 'voteReply' && answer.granted);
+    };
+    expect(isGranted({ term: term + 1, lastIndex })).toBe(false);
+    expect(isGranted({ term: term + 2, lastIndex: lastIndex - 1 })).toBe(false);
+    expect(isGranted({ term: term + 3, lastIndex })).toBe(true);
+  });
+
+  it.each([[[1, 2]], [[1, 2, 3]]])('gets the log again, among the voters %j', (voters) => {
+    const cluster = led(...voters);
+    cluster.at(1).group.propose(bytes('confirmed'));
+    cluster.tickAll();
+    emptySecond(cluster, 1);
+    expect(cluster.at(2).group.status().isCatchingUp).toBe(true);
+    for (let tick = 0; tick < 5; tick++) cluster.tickAll();
+    expect(cluster.at(2).applied).toEqual(['confirmed']);
+    expect(cluster.at(2).group.status().isCatchingUp).toBe(false);
   });
 });

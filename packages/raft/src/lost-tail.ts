@@ -4,6 +4,7 @@ import type { RaftLog } from './log.ts';
 import { refuseMessage } from './message-form.ts';
 import type { Heartbeat, HeartbeatReply } from './messages.ts';
 import type { LogIndex, LogPlace, Term } from './numbers.ts';
+import type { GroupOptions } from './options.ts';
 
 /** Heartbeats in a row that miss an entry before the replica stops. A real loss shows in each, a wrong message only once. */
 const MISSES_MAX = 3;
@@ -49,15 +50,19 @@ export class LostTail {
   readonly #doubtTicks: number;
   #isPossible: boolean;
   /** Where the log ended before the loss, at least. */
-  #end: LogPlace = { index: 0, term: 0 };
+  #end: LogPlace;
   readonly #misses = new Streak();
   readonly #fits = new Streak();
 
-  /** See GroupOptions.mayHaveLostTail. */
-  constructor(log: RaftLog, isPossible: boolean, electionTicks: number) {
+  constructor(
+    log: RaftLog,
+    { mayHaveLostTail, forgotten }: Pick<GroupOptions, 'mayHaveLostTail' | 'forgotten'>,
+    electionTicks: number,
+  ) {
     this.#log = log;
     this.#doubtTicks = DOUBT_TIMEOUTS * electionTicks;
-    this.#isPossible = isPossible;
+    this.#end = forgotten?.end ?? { index: 0, term: 0 };
+    this.#isPossible = mayHaveLostTail === true || !this.isMadeUp;
   }
 
   /** Whether a log that ends so is at least as complete as ours was (paper section 5.4.1). */
@@ -100,7 +105,7 @@ export class LostTail {
     this.#misses.add(tick, message.round);
     assert(
       this.#misses.length < MISSES_MAX,
-      'a confirmed entry is missing: were durable entries lost? This may be an old copy of the data directory',
+      'a confirmed entry is missing: were durable entries lost? This host or another one went back in time, and it is not known which; erase no data directory, and read docs/how-to/copied-host.md',
       { from: message.from, why, last: this.#log.lastIndex },
     );
     refuseMessage(message, why);

@@ -201,7 +201,7 @@ describe('an old copy of the only voter that knows the others as learners, in th
     const cluster = apart([1, 2, 3]);
     cluster.mend();
     cluster.isolate(2);
-    expect(() => cluster.tickAll(3)).toThrow('an old copy');
+    expect(() => cluster.tickAll(3)).toThrow('went back in time');
     restartFirst(cluster);
     runWithRestarts(cluster);
     expect(cluster.at(3).group.status().leader).not.toBe(1);

@@ -1,7 +1,7 @@
 /** Options and limits of a group. */
 import { assert } from './assert.ts';
 import type { Membership } from './membership.ts';
-import type { LogIndex, ReplicaId } from './numbers.ts';
+import type { LogIndex, LogPlace, ReplicaId, Term } from './numbers.ts';
 import type { HardState, LogStorage } from './storage.ts';
 
 /** Bounds of one group's memory and messages. */
@@ -33,6 +33,14 @@ export const DEFAULT_LIMITS: GroupLimits = {
   readsMax: 16_384,
 };
 
+/** The most that a replica can have promised before it lost its log, by what the other members have. */
+export interface Forgotten {
+  /** It may have voted in this term and in earlier ones. */
+  readonly term: Term;
+  /** It may have confirmed entries up to here. */
+  readonly end: LogPlace;
+}
+
 /** How a {@link RaftGroup} starts, new or after a crash. Pre-vote and check-quorum are always on. */
 export interface GroupOptions {
   readonly id: ReplicaId;
@@ -51,6 +59,11 @@ export interface GroupOptions {
    * Without this, a confirmed entry that is missing is a RaftBug: the disk may be an old copy. Default false.
    */
   readonly mayHaveLostTail?: boolean | undefined;
+  /**
+   * The replica begins with an empty log under a number that has had one. It helps to elect only a log that reaches `end`, and
+   * is not elected before its own does. Pass it at each start.
+   */
+  readonly forgotten?: Forgotten | undefined;
   /** Ticks without a leader after which an election may start (up to twice that); default 10. */
   readonly electionTicks?: number | undefined;
   /** Ticks between heartbeats; default 1. */

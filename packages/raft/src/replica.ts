@@ -99,15 +99,14 @@ export class Replica {
     this.durable = { term: hardState?.term ?? 0, vote: hardState?.vote ?? 0 };
     ({ term: this.term, vote: this.vote } = this.durable);
     this.log = new RaftLog(storage, hardState?.commit ?? 0, applied);
-    this.lostTail = new LostTail(
-      this.log,
-      options.mayHaveLostTail === true,
-      this.settings.electionTicks,
-    );
+    this.lostTail = new LostTail(this.log, options, this.settings.electionTicks);
     this.memberships = new MembershipHistory(storage.firstIndex() - 1, options.membership);
     // A torn write may leave entries and lose the hard state that came with them. Nobody has seen us in
     // their term, so we enter it as if we heard of it now.
     if (this.log.lastTerm > this.term) [this.term, this.vote] = [this.log.lastTerm, 0];
+    // A vote for itself is one that nobody else can get.
+    const spent = options.forgotten?.term ?? 0;
+    if (spent > this.term) [this.term, this.vote] = [spent, id];
     this.#readMemberships();
     // Before the crash we may have confirmed a leader: vote for nobody as long as that holds.
     this.leaderElapsed = this.term === 0 ? this.settings.electionTicks : 0;

@@ -26,6 +26,8 @@ export interface GroupStatus {
   /** Where leadership is being transferred to; 0: nowhere. */
   readonly transferTo: ReplicaId;
   readonly isLeaseValid: boolean;
+  /** Its log lacks entries that it may have confirmed, so its vote does not make up for a silent member. */
+  readonly isCatchingUp: boolean;
   readonly uncommittedBytes: number;
   readonly readsWaiting: number;
   /** Of a leader: every other member. */
@@ -55,6 +57,7 @@ export function statusOf(replica: Replica): GroupStatus {
     isMembershipSettled: isMembershipSettled(replica),
     transferTo: replica.transfer?.to ?? 0,
     isLeaseValid: isLeaseValid(replica),
+    isCatchingUp: !replica.lostTail.isMadeUp,
     uncommittedBytes: replica.uncommittedBytes,
     readsWaiting: replica.reads.count,
     followers: [...replica.progress.values()].map(progressStatus),

@@ -1,9 +1,8 @@
 /** The call that carries one state: see Install in packages/protocol/proto/raft.proto. */
 import { once } from 'node:events';
 import { crc32 } from 'node:zlib';
-import type { Client, ServerReadableStream, ServiceError } from '@grpc/grpc-js';
+import type { Client, Metadata, ServerReadableStream, ServiceError } from '@grpc/grpc-js';
 import { HoldfastError } from '@holdfast/protocol';
-import { callerVersion } from '@holdfast/rpc';
 import { decodeStatePart, encodeStatePart, type GroupMessage } from '../raft-codec.ts';
 
 /** Path of the call. */
@@ -69,6 +68,7 @@ export async function* stateData(parts: AsyncIterator<Buffer>): AsyncGenerator<U
 /** Writes as fast as the peer reads; rejects when it answers with an error or stands still. */
 export async function sendParts(
   client: Client,
+  metadata: Metadata,
   parts: AsyncIterable<Buffer>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -81,7 +81,7 @@ export async function sendParts(
     INSTALL,
     identity,
     identity,
-    callerVersion(),
+    metadata,
     (error) => settle(error),
   );
   const cancel = () => call.cancel();
