@@ -1,5 +1,5 @@
 /** `holdfast cluster recover` with real processes, which are killed while a program writes. */
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -123,6 +123,36 @@ it('makes a cluster of one host of three, refuses the lost ones, and grows again
   expect((await readFile(join(lost.mountPath, 'v/after'))).equals(data)).toBe(true);
   expect(await linesLeft(join(lost.mountPath, 'v/w'))).toBe(lines);
 });
+
+/** Kills one of two peers while a program writes on the other host. Not one acknowledged line may be missing. */
+async function loseOneOfTwo(index: 0 | 1): Promise<void> {
+  cluster = await startLocalCluster({ peers: 2, mounts: false });
+  const [lost, left] = [cluster.peer(index), cluster.peer(1 - index)];
+  await left.startMount();
+  await until('a status that says that each has all', async () =>
+    (await left.status()).reasons.every(({ message }) => message.includes('which has all')),
+  );
+  const directory = join(await cluster.volume('v', 1 - index), 'w');
+  const writer = startWriter(directory);
+  await until('some lines', () => writer.acknowledged() >= 100);
+  await kill(lost, left);
+  // The mount must not make up for what the peer lacks.
+  await left.loseMount();
+  await writer.ended;
+
+  const archive = join(cluster.root, 'v.tar');
+  await left.holdfast('volume', 'export', 'v', '-o', archive, '--offline', left.dataDirectory);
+  execFileSync('tar', ['-C', cluster.root, '-xf', archive]);
+  expect(await linesLeft(join(cluster.root, 'w'))).toBeGreaterThanOrEqual(writer.acknowledged());
+  left.startNode();
+  expect(await left.holdfast('cluster', 'recover', '--yes')).toContain('is recovered');
+  await left.startMount();
+  expect(await linesLeft(directory)).toBeGreaterThanOrEqual(writer.acknowledged());
+}
+
+it('gets all synced files from the second of two peers, offline too', () => loseOneOfTwo(0));
+
+it('gets them from the first of two peers', LONG, () => loseOneOfTwo(1));
 
 /** What `--json` prints, as far as the tests look at it. */
 interface Recovered {

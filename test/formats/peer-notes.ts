@@ -1,4 +1,4 @@
-/** Samples of what a peer stores only after some time or in rare cases: its history, the note of a recovery, and stubs. */
+/** Samples of what a peer stores only after some time or in rare cases: its history, the note of a recovery, generations, and stubs. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChunkId, PeerNumber, ShardId } from '@holdfast/protocol';
@@ -7,6 +7,10 @@ import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench
 import { HistoryStore } from '../../packages/history/src/history-store.ts';
 import { BUCKETS } from '../../packages/history/src/limits.ts';
 import { readBucketNote, writeBucketNote } from '../../packages/node/src/bucket/bucket-note.ts';
+import {
+  readGenerationNote,
+  writeGenerationNote,
+} from '../../packages/node/src/membership/generation-note.ts';
 import {
   readRecoveryNote,
   writeRecoveryNote,
@@ -52,6 +56,12 @@ export async function writePeerNotes(root: string): Promise<void> {
     isApplied: true,
   });
   await writeArchived(notes);
+  await writeGenerationNote(notes, {
+    generations: { 1: { era: 1, met: { 2: START_MS } } },
+    wentBack: { toldBy: 2 as PeerNumber, address: 'host:7400', era: 1, isPlanned: true },
+    forgotten: [{ shard: 0 as ShardId, term: 9, end: { index: 50, term: 8 } }],
+    forks: [{ left: 3 as PeerNumber, wentBack: PEER }],
+  });
 }
 
 const ARCHIVED = '01'.repeat(16) as ChunkId;
@@ -93,5 +103,8 @@ export async function readPeerNotes(root: string): Promise<string[]> {
     ...history.events.find({ limit: 9 }).events.map((one) => `${one.count} times: ${one.text}`),
     `incarnation ${recovery?.cluster.incarnation} from term ${recovery?.plan?.term}, applied ${recovery?.isApplied}`,
     ...(await readArchived(notes)),
+    ...(existsSync(join(notes, 'generations.json'))
+      ? [JSON.stringify(await readGenerationNote(notes))]
+      : []),
   ];
 }

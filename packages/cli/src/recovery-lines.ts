@@ -49,7 +49,7 @@ export function findingLines(report: RecoveryReport): string[] {
     ...risks(report).map((risk) => `  - ${risk}`),
     '',
     'Files that are open become stale, so restart the containers that use volumes afterwards.',
-    'The lost hosts can only come back empty, as new ones. Keep them off: until they reach a host that is left, they would go on as a cluster of their own.',
+    'The lost hosts can only come back empty, as new ones. Keep them off: as a majority, they would go on as a cluster of their own.',
   ];
 }
 

@@ -23,7 +23,15 @@ import {
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { ChunkPeers, chunkPeersOf } from '@holdfast/repair';
-import { allAddressesFor, Peers, type Ports, portsFrom, RPC, RpcServer } from '@holdfast/rpc';
+import {
+  allAddressesFor,
+  joinAddress,
+  Peers,
+  type Ports,
+  portsFrom,
+  RPC,
+  RpcServer,
+} from '@holdfast/rpc';
 import { WireServer } from '@holdfast/wire';
 import { nothing } from '@holdfast/wire/shape';
 import { Registry as MetricsRegistry } from 'prom-client';
@@ -43,6 +51,7 @@ import {
 import { ShardGroups, type ShardParts } from './leaders/shard-groups.ts';
 import { AddressBook } from './membership/address-book.ts';
 import { DATA_NAMES } from './membership/data-directory.ts';
+import { GenerationKeeper } from './membership/generation-keeper.ts';
 import type { PeerIdentityFiles, PeerSettings } from './membership/identity.ts';
 import { Incarnation } from './membership/incarnation.ts';
 import { MapCache } from './membership/map-cache.ts';
@@ -85,6 +94,7 @@ export interface Core extends CoreInput {
   readonly ports: Ports;
   readonly map: MapCache;
   readonly incarnation: Incarnation;
+  readonly generations: GenerationKeeper;
   readonly book: AddressBook;
   readonly peers: Peers;
   readonly rpc: RpcServer;
@@ -128,7 +138,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
   const { dataDirectory } = config;
   const self = identity.number;
   const network = await openNetwork(input);
-  const { map, incarnation, book, peers, rpc, wire } = network;
+  const { map, peers, rpc, wire } = network;
   const metrics = new MetricsRegistry();
   const consensusMetrics = new ConsensusMetrics(metrics);
   const consensus = await openConsensus(input, { ...network, consensusMetrics });
@@ -137,7 +147,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
   const { host } = consensus;
   const registry = new Registry({ self, host, shard: systemShard, map, peers, stopping });
   const stateGuard = new StateGuard({ self, host, map: () => map.current, metrics, log });
-  const shared = { ...consensus, map, incarnation, book, registry, metrics, stateGuard };
+  const shared = { ...consensus, ...network, registry, metrics, stateGuard };
   const caller = { self, host, map, peers, stopping };
   const volumeShards = await openVolumeShards(input, shared, caller);
   volumeShards.register(wire);
@@ -154,7 +164,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     wal: consensus.wal,
     stateGuard,
   });
-  const groups = new ShardGroups({ self, host, parts, map, registry, incarnation, log });
+  const groups = new ShardGroups({ ...network, self, host, parts, registry, log });
   teardown.add('shards', () => groups.close());
   return {
     ...input,
@@ -171,17 +181,29 @@ export async function buildCore(input: CoreInput): Promise<Core> {
   };
 }
 
-type Network = Pick<Core, 'ports' | 'map' | 'incarnation' | 'book' | 'peers' | 'rpc' | 'wire'>;
+type Network = Pick<
+  Core,
+  'ports' | 'map' | 'incarnation' | 'generations' | 'book' | 'peers' | 'rpc' | 'wire'
+>;
 
 /** Who the other peers are, and the connections to and from them. */
 async function openNetwork(input: CoreInput): Promise<Network> {
-  const { config, identity, settings, log, teardown } = input;
+  const { config, identity, settings, log, teardown, onFatal } = input;
   const ports = portsFrom(settings.port);
   const map = await MapCache.open(config.dataDirectory, (error) =>
     log.warn({ event: 'map.unwritten', error }),
   );
   teardown.add('map', () => map.close());
   const incarnation = await Incarnation.open(config.dataDirectory, map);
+  const generations = await GenerationKeeper.open({
+    dataDirectory: config.dataDirectory,
+    self: identity.number,
+    address: joinAddress(settings.address, ports.grpc),
+    map,
+    log,
+    onFatal,
+  });
+  teardown.add('generations', () => generations.close());
   const book = new AddressBook(map, (peer) => incarnation.excludes(peer));
   const { clusterId, tls } = identity;
   const peers = new Peers({ clusterId, tls, addressOf: (peer) => book.of(peer, 'grpcAddress') });
@@ -198,7 +220,7 @@ async function openNetwork(input: CoreInput): Promise<Network> {
     port: ports.wire,
     onProblem: (event, fields) => log.info({ event, ...fields }),
   });
-  return { ports, map, incarnation, book, peers, rpc, wire };
+  return { ports, map, incarnation, generations, book, peers, rpc, wire };
 }
 
 /** Looks through the metadata on this peer's disk, and compares it with that of others, until the peer stops. */
@@ -293,7 +315,8 @@ async function openVolumeShards(
     stateGuard,
     leadership,
     incarnation,
-  }: Consensus & Pick<Core, 'map' | 'incarnation' | 'book' | 'registry' | 'metrics' | 'stateGuard'>,
+    generations,
+  }: Consensus & Network & Pick<Core, 'registry' | 'metrics' | 'stateGuard'>,
   caller: Omit<ShardCallerOptions, 'here'>,
 ): Promise<VolumeShards> {
   const peers = chunkPeersOf({ config, identity, book });
@@ -310,7 +333,7 @@ async function openVolumeShards(
   teardown.add('intent logs of others', () => intentPeers.close());
   const path = join(config.dataDirectory, DATA_NAMES.state, 'volumes');
   const holder: { look?: QueryShard; ask?: AskReplica } = {};
-  const intents = new IntentLogs(wal);
+  const intents = new IntentLogs(wal, () => generations.isBarred);
   const shards = await VolumeShards.open(path, {
     host,
     incarnation,
@@ -371,7 +394,7 @@ async function openConsensus(
   parts: Network & { readonly consensusMetrics: ConsensusMetrics },
 ): Promise<Consensus> {
   const { config, identity, teardown, onFatal, log } = input;
-  const { rpc, book, map, incarnation, consensusMetrics } = parts;
+  const { rpc, book, map, incarnation, generations, consensusMetrics } = parts;
   const logDirectory = join(config.dataDirectory, DATA_NAMES.log);
   const walDirectory = join(logDirectory, 'wal');
   const spoolDirectory = join(logDirectory, 'states');
@@ -400,6 +423,7 @@ async function openConsensus(
     addressOf: (peer) => book.of(peer, 'grpcAddress'),
     isRevoked: incarnation.isRevoked,
     peerOf: (call) => rpc.peerOf(call, ['node']),
+    admission: generations,
   });
   transport.register(rpc.server);
   teardown.add('raft transport', () => transport.close());
@@ -410,6 +434,7 @@ async function openConsensus(
     spoolDirectory,
     onFatal,
     observer: consensusMetrics,
+    forgotten: (shard) => generations.forgotten(shard),
     onTick: () => holder.leadership?.stalls.tick(),
     onSlowDisk: (shard, to) => holder.leadership?.leavesSlowDisk(shard, to),
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),

@@ -63,8 +63,10 @@ import { openChunks } from './open-chunks.ts';
 import { openHistory } from './open-history.ts';
 import { createLog, type Log } from './process/log.ts';
 import { Teardown } from './process/teardown.ts';
+import { setOldMetadataAside } from './recovery/catch-up.ts';
 import { keepCopy } from './recovery/kept-copy.ts';
-import { LeftBehindWatch, refuseLeftBehind } from './recovery/left-behind.ts';
+import { refuseLeftBehind } from './recovery/left-behind.ts';
+import { PastGuard } from './recovery/past-guard.ts';
 import { Recovery } from './recovery/recovery.ts';
 import { Survivor } from './recovery/survivor.ts';
 import { observeSpace } from './space/metrics.ts';
@@ -101,7 +103,7 @@ export interface RunningPeer {
   readonly core: Core;
   /** Resolves with the reason when the peer can no longer run; it must then be closed, and started anew. */
   readonly failed: Promise<unknown>;
-  /** Resolves when the peer has stored the plan of a recovery. It must then be closed and started again, to apply it. */
+  /** Resolves when the peer has stored the plan of a recovery, or that it went back in time. It must then be closed and started again, to apply it. */
   readonly mustRestart: Promise<void>;
   /** Stops in order: leadership is handed over, calls in flight end, everything is on disk. */
   close(): Promise<void>;
@@ -118,7 +120,7 @@ export interface PeerSurroundings {
 /**
  * Starts the peer of a data directory made by initCluster or joinCluster. Resolves when it serves;
  * the cluster may still be without a quorum. Throws UNREACHABLE (no cluster there), BAD_CONFIG, DIRECTORY_IN_USE,
- * NEWER_FORMAT, CORRUPT, PORT_IN_USE, CONFLICT (see {@link refuseDuplicateIdentity}); then nothing runs and data is as it was.
+ * NEWER_FORMAT, CORRUPT, PORT_IN_USE, CONFLICT (see {@link refuseDuplicateIdentity} and GenerationKeeper.refusal); then nothing runs and data is as it was.
  */
 export async function startPeer(
   config: PeerConfig,
@@ -144,6 +146,7 @@ export async function startPeer(
       refuseLeftBehind(config.dataDirectory, identity),
     ]);
     await keepCopy(config.dataDirectory, log);
+    await setOldMetadataAside(config.dataDirectory, identity.number, log);
     const input = { config, identity, settings, log, teardown, stopping, onFatal };
     const core = await buildCore({ ...input, outbox, meter: new LoadMeter() });
     serveTwinSearch(core);
@@ -160,7 +163,7 @@ export async function startPeer(
     keepCertificate(core, renewAdmin);
     const { clusterId, name, number: peer } = identity;
     log.info({ event: 'peer.started', clusterId, peer, name, ports: core.ports });
-    const { mustRestart } = survivor;
+    const mustRestart = Promise.race([survivor.mustRestart, core.generations.mustRestart]);
     return { clusterId, peer, name, core, failed, mustRestart, close: () => stop(core, stopper) };
   } catch (error) {
     stopper.abort();
@@ -216,7 +219,7 @@ async function openDirectory(
     // Coming back without its log under its old name, it could vote twice and forget what it acknowledged.
     throw new HoldfastError(
       'CORRUPT',
-      `the log of this peer (${join(dataDirectory, DATA_NAMES.log)}) is gone; empty ${dataDirectory} and join the cluster again`,
+      `the log of this peer (${join(dataDirectory, DATA_NAMES.log)}) is gone; export what you miss ('holdfast volume export --offline'), then empty ${dataDirectory} and join the cluster again`,
     );
   }
   const files = { ...identity, number, incarnation, authority };
@@ -270,8 +273,10 @@ async function serve(
   const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => badCopiesOf(store) });
   const left = new LeftVolumesWatch(core);
   let heartbeat: HeartbeatSender | undefined;
+  const guard = new PastGuard(core);
   const source = {
     hostParts,
+    conflicts: () => guard.reasons(),
     repair: () => repair.status(),
     repairMeter: new RepairMeter(),
     copies: () => copies.progress(),
@@ -296,21 +301,30 @@ async function serve(
   const space = new SpaceSurvey(core, store);
   serveRegistry(notingChanges(core), { ...core, jobs, status });
   const past = openHistory(core, store, status);
-  await rpc.listen();
-  teardown.add('grpc', () => rpc.close());
-  await markStarted(config.dataDirectory);
-  await openShards(core);
-  await listenWire(core);
+  await takePart(core, guard);
   repair.start();
   startAll(teardown, { tierPolicies: chunks.tierPolicies, bucket: chunks.bucketWork });
   const discovery = beginDiscovery(core);
   heartbeat = beginHeartbeat(core, { liveness, discovery, store });
+  guard.start(heartbeat);
   void watchOwnReach(core, core.leadership.reach);
   const controller = new Controller({ ...core, liveness });
   startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left, past });
   const operations = adminOperations(core, { heartbeat, source, space, spaces, ...chunks });
   observe(core, { heartbeat, status, space, source });
   return listenAdmin(core, { ...operations, ...past.operations, recovery });
+}
+
+/** Listens for peers, and then for mounts. No shard is opened before the others could say that this peer went back in time. */
+async function takePart(core: Core, guard: PastGuard): Promise<void> {
+  const { rpc, teardown, config } = core;
+  await rpc.listen();
+  teardown.add('grpc', () => rpc.close());
+  await markStarted(config.dataDirectory);
+  teardown.add('past guard', () => guard.close());
+  await guard.greetAll();
+  await openShards(core);
+  await listenWire(core);
 }
 
 /** What the status needs of this peer's disks and bucket. */
@@ -422,7 +436,7 @@ function beginHeartbeat(
     },
     search: () => searchPeers(core.config.seeds, discovery, core),
   });
-  startAll(core.teardown, { heartbeat, 'left behind': new LeftBehindWatch(core, heartbeat) });
+  startAll(core.teardown, { heartbeat });
   return heartbeat;
 }
 
@@ -528,11 +542,13 @@ function adminOperations(
     },
     metrics: core.metrics,
     hostParts: o.source.hostParts,
-    notReady: () =>
-      notReady(core, {
+    notReady: () => [
+      ...o.source.conflicts().filter(({ code }) => code === 'peer.went-back'),
+      ...notReady(core, {
         isHeard: o.heartbeat.isHeard,
         diskFailure: o.store.failure?.message,
       }),
+    ],
   };
 }
 

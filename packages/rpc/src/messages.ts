@@ -22,6 +22,7 @@ export const RPC = {
   heartbeat: '/holdfast.v1.Membership/Heartbeat',
   map: '/holdfast.v1.Membership/Map',
   twin: '/holdfast.v1.Membership/Twin',
+  meet: '/holdfast.v1.Membership/Meet',
   view: '/holdfast.v1.Membership/View',
   execute: '/holdfast.v1.Membership/Execute',
   freeze: '/holdfast.v1.Membership/Freeze',

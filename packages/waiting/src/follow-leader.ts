@@ -53,8 +53,10 @@ export async function followLeader<T>(
   }
 }
 
-function mayEndBetter({ kind, code }: HoldfastError): boolean {
-  return kind === 'outage' || code === 'UNKNOWN_OUTCOME';
+function mayEndBetter({ kind, code, detail }: HoldfastError): boolean {
+  // A member that was recovered without the caller speaks only for itself: the others may still be a majority.
+  const isApart = code === 'FORBIDDEN' && 'cluster' in detail;
+  return kind === 'outage' || code === 'UNKNOWN_OUTCOME' || isApart;
 }
 
 function candidate(search: LeaderSearch, attempt: number): PeerNumber | undefined {

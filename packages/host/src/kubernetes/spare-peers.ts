@@ -13,12 +13,14 @@ export const PEERS_MIN = 3;
 
 /** Reasons of the status that mean fewer copies, and have no field of their own. An overdue backup, say, holds no drain back. */
 const COPY_REASONS = new Set([
+  'cluster.split',
   'copies.changing',
   'copies.single',
   'data.absent',
   'disk.failed',
   'disk.hanging',
   'disk.missing',
+  'history.forked',
   'host.refused',
   'metadata.fetching',
   'recovery.unfinished',

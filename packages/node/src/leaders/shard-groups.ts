@@ -23,6 +23,8 @@ export interface ShardGroupsOptions {
   readonly registry: Pick<Registry, 'refreshMap'>;
   /** Absent: the cluster was never recovered. */
   readonly incarnation?: { readonly isInMap: boolean };
+  /** A peer that went back in time opens no shard. */
+  readonly generations?: { readonly isBarred: boolean };
   readonly log: Log;
 }
 
@@ -42,8 +44,8 @@ export class ShardGroups {
 
   /** Opens a shard; see ShardHost.openShard for `members`. */
   async open(shard: ShardId, members: readonly PeerNumber[] | 'join'): Promise<void> {
-    const { host, parts, log } = this.#options;
-    if (this.#opened.has(shard)) return;
+    const { host, parts, generations, log } = this.#options;
+    if (this.#opened.has(shard) || generations?.isBarred === true) return;
     const machine = await parts.open(shard);
     try {
       await host.openShard(shard, machine, members);

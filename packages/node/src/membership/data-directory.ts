@@ -23,6 +23,8 @@ export const DATA_NAMES = {
   map: 'map.json',
   twin: 'TWIN',
   recovery: 'recovery.json',
+  split: 'SPLIT',
+  generations: 'generations.json',
   bucket: 'bucket.json',
   log: 'raft',
   state: 'state',

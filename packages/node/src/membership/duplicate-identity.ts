@@ -51,7 +51,7 @@ export async function refuseDuplicateIdentity(
     'CONFLICT',
     [
       `another process ran as peer '${identity.name}' at ${address.trim()} when this one started: one of the two data directories is a copy, as on a cloned host`,
-      `if this is the copy, stop Holdfast here, empty ${dataDirectory}, and run 'holdfast join' with another --name`,
+      `if this is the copy, stop Holdfast here, move what is in ${dataDirectory} elsewhere ('holdfast volume export --offline' reads it), and run 'holdfast join' with another --name`,
       'if not, stop the other one, and read docs/how-to/copied-host.md',
       `this peer does not start while ${note} exists`,
     ].join('; '),

@@ -17,6 +17,8 @@ import { RECOVERY_NOTE, type RecoveryNote } from './recovery-note.ts';
 
 /** The version of recovery.json. */
 const NOTE_VERSION = 1;
+/** Milliseconds after its last call for which an excluded peer counts as running. It calls every 2 s. */
+const CALLING_MS = 6_000;
 
 /**
  * The incarnation is in the cluster map. But a survivor has to refuse the lost hosts before a quorum
@@ -26,6 +28,8 @@ export class Incarnation {
   readonly #dataDirectory: string;
   readonly #map: Pick<MapCache, 'current' | 'isRevoked'>;
   #note: RecoveryNote | undefined;
+  /** When each excluded peer has last called, by its name. */
+  readonly #refusedAtMs = new Map<string, number>();
 
   private constructor(dataDirectory: string, map: MapCache, note: RecoveryNote | undefined) {
     this.#dataDirectory = dataDirectory;
@@ -71,10 +75,17 @@ export class Incarnation {
   admit({ name, number }: PeerIdentity): void {
     const { current } = this;
     if (current === undefined || number === undefined || !this.excludes(number)) return;
+    this.#refusedAtMs.set(name, performance.now());
     const { incarnation, survivors, firstPeer } = current;
     throw new HoldfastError('FORBIDDEN', `the cluster was recovered without '${name}'`, {
       detail: { cluster: { incarnation, survivors, firstPeer } },
     });
+  }
+
+  /** The names of excluded peers that still run. */
+  get stillCalling(): string[] {
+    const sinceMs = performance.now() - CALLING_MS;
+    return [...this.#refusedAtMs].flatMap(([name, atMs]) => (atMs > sinceMs ? name : [])).sort();
   }
 
   /** Throws CONFLICT from the start of a recovery until its volumes have been checked. */
@@ -129,8 +140,8 @@ export function leftBehindRefusal(dataDirectory: string): HoldfastError {
     'FORBIDDEN',
     [
       "the cluster was recovered without this host ('holdfast cluster recover'), and refuses its peer",
-      `to join anew, stop Holdfast here, empty ${dataDirectory}, delete /etc/holdfast/members, start Holdfast, and run 'holdfast join' with a token from 'holdfast token create' on another host`,
-      `if you miss data, first get it out with 'holdfast volume export NAME --offline ${dataDirectory}'`,
+      `it may have files that the cluster lacks: stop Holdfast here, and get them out with 'holdfast volume export NAME --offline ${dataDirectory}'`,
+      `only then, to join anew, empty ${dataDirectory}, delete /etc/holdfast/members, start Holdfast, and run 'holdfast join' with a token from 'holdfast token create' on another host`,
     ].join('; '),
   );
 }

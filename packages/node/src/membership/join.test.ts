@@ -267,7 +267,14 @@ describe('join', () => {
     const number = (await readIdentity(cluster.data('n2')))?.number;
     await cluster.start('n2', { 'down-after': '3s' });
     const { map } = cluster.peer('n1').core;
-    await eventually('n2 is up', () => map.peer(number!)?.state === 'up');
+    // Two peers have no majority without one of them.
+    await cluster.join('third');
+    const { core } = await cluster.start('third', { 'down-after': '3s' });
+    await eventually('three voters', () => {
+      const voters = core.host.shards().map((shard) => core.host.status(shard)?.membership);
+      const isThree = voters.map((one) => one?.voters.length === 3 && !one.votersOutgoing.length);
+      return isThree.join() === 'true,true,true';
+    });
     await expect(cluster.join('n2', { directory: cluster.data('n2-again') })).rejects.toMatchObject(
       {
         code: 'CONFLICT',
@@ -280,7 +287,7 @@ describe('join', () => {
       readFileSync(join(cluster.data('n2'), 'identity', 'cert.pem'), 'utf8'),
     ).identity;
     const again = await cluster.join('n2', { directory: cluster.data('n2-again') });
-    expect(again.number).toBe(Number(number) + 1);
+    expect(again.number).toBe(core.self + 1);
     await eventually('the old certificate is revoked', () => map.isRevoked(old.serial));
     const { tls, clusterId } = (await readIdentity(cluster.data('n2')))!;
     const wire = new WireClient({
@@ -309,6 +316,7 @@ describe('join', () => {
     });
     await expect(cluster.join(lost)).rejects.toMatchObject({ code: 'NO_QUORUM' });
     losing.mockRestore();
+    await registry.refreshMap();
     return map.current?.peers.find(({ name }) => name === lost)?.number as PeerNumber;
   }
 

@@ -66,12 +66,12 @@ export class Liveness {
     if (peer === undefined)
       throw new HoldfastError(
         'FORBIDDEN',
-        `peer ${number} was removed from the cluster; empty its data directory and join again`,
+        `peer ${number} was removed from the cluster; export what you miss ('holdfast volume export --offline'), then empty its data directory and join again`,
       );
     if (peer.incarnation !== sign.incarnation) {
       throw new HoldfastError(
         'CONFLICT',
-        `peer ${number} has another data directory now; empty this one and join again`,
+        `peer ${number} has another data directory now; export what you miss from this one ('holdfast volume export --offline'), then empty it and join again`,
       );
     }
     this.#signs.set(number, this.#options.now());

@@ -1,6 +1,8 @@
 /**
  * Stops a peer without which the cluster was recovered. Lost hosts that return together may be a
  * majority of the old cluster, and would acknowledge writes that nobody else ever sees.
+ *
+ * A majority that works already is not stopped: the recovery may have been run on a host that was merely cut off.
  */
 import {
   type ClusterIncarnation,
@@ -11,7 +13,7 @@ import {
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { Peers, RPC } from '@holdfast/rpc';
-import { mapInParallel, Rounds } from '@holdfast/waiting';
+import { interruptible, mapInParallel, Rounds } from '@holdfast/waiting';
 import type { PeerIdentityFiles } from '../membership/identity.ts';
 import {
   type Incarnation,
@@ -21,6 +23,10 @@ import {
 } from '../membership/incarnation.ts';
 import { type MapCache, readMap } from '../membership/map-cache.ts';
 import { CLUSTER_INCARNATION } from '../membership/recovery-note.ts';
+import type { Registry } from '../membership/registry.ts';
+import type { Log } from '../process/log.ts';
+import type { PeerSurvey } from './plan.ts';
+import { readSplit, writeSplit } from './split-note.ts';
 
 /** Milliseconds for a peer to answer, and between two rounds. */
 const ANSWER_MS_MAX = 2_000;
@@ -30,7 +36,8 @@ const ASKED_MAX = 32;
 
 /**
  * Throws FORBIDDEN if a voter of the system shard says that this peer was left behind, or any peer has
- * said so before. Silence refuses nothing. Call it with the directory locked, before anything is served.
+ * said so before, unless its majority has gone on in spite of that. Silence refuses nothing.
+ * Call it with the directory locked, before anything is served.
  */
 export async function refuseLeftBehind(
   dataDirectory: string,
@@ -44,18 +51,48 @@ export async function refuseLeftBehind(
   const addressOf = (peer: PeerNumber) =>
     map?.peers.find((one) => one.number === peer)?.grpcAddress;
   const peers = new Peers({ clusterId, tls, addressOf });
-  const cluster = await findNewer(peers, voters, { own }).finally(() => peers.close());
-  if (cluster === undefined) return;
-  await writeRecoveryNote(dataDirectory, { cluster });
-  throw leftBehindRefusal(dataDirectory);
+  try {
+    const split = await readSplit(dataDirectory);
+    const cluster = (await findNewer(peers, voters, { own })).find((one) => !isSame(one, split));
+    if (cluster === undefined) return;
+    if (await isSplitElsewhere(peers, voters, cluster))
+      return await writeSplit(dataDirectory, cluster);
+    await writeRecoveryNote(dataDirectory, { cluster });
+    throw leftBehindRefusal(dataDirectory);
+  } finally {
+    peers.close();
+  }
 }
 
-/** An incarnation above `own`, in which one of the peers refuses this one. Never rejects. */
+/** Recoveries that were made apart can have the same number. */
+function isSame(a: ClusterIncarnation, b: ClusterIncarnation | undefined): boolean {
+  return a.incarnation === b?.incarnation && a.survivors.join() === b.survivors.join();
+}
+
+/** Whether other peers go on in spite of a recovery. They may need this one for their majority. */
+async function isSplitElsewhere(
+  peers: Peers,
+  asked: readonly PeerNumber[],
+  cluster: ClusterIncarnation,
+): Promise<boolean> {
+  const answers = await mapInParallel(asked, ASKED_MAX, async (peer) => {
+    try {
+      const how = { deadlineMs: ANSWER_MS_MAX };
+      const { split, replicas } = await peers.to(peer).call<PeerSurvey>(RPC.survey, {}, how);
+      return isSame(cluster, split) || replicas.some(({ leader }) => leader !== 0);
+    } catch {
+      return false;
+    }
+  });
+  return answers.includes(true);
+}
+
+/** The incarnations above `own` in which some of the peers refuse this one. Never rejects. */
 async function findNewer(
   peers: Peers,
   asked: readonly PeerNumber[],
   { own, signal }: { readonly own: number; readonly signal?: AbortSignal },
-): Promise<ClusterIncarnation | undefined> {
+): Promise<ClusterIncarnation[]> {
   const request = { sinceEpoch: Number.MAX_SAFE_INTEGER };
   const found = await mapInParallel(asked, ASKED_MAX, async (peer) => {
     try {
@@ -68,7 +105,7 @@ async function findNewer(
       return CLUSTER_INCARNATION.safeParse(error.detail['cluster']).data;
     }
   });
-  return found.find((cluster) => cluster !== undefined && cluster.incarnation > own);
+  return found.filter((one) => one !== undefined).filter(({ incarnation }) => incarnation > own);
 }
 
 /** What {@link LeftBehindWatch} works with. */
@@ -78,6 +115,8 @@ export interface LeftBehindParts {
   readonly map: Pick<MapCache, 'current'>;
   readonly incarnation: Incarnation;
   readonly peers: Peers;
+  readonly registry: Pick<Registry, 'view'>;
+  readonly log: Log;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -86,10 +125,16 @@ export class LeftBehindWatch {
   readonly #parts: LeftBehindParts;
   readonly #heartbeat: { readonly isHeard: boolean };
   readonly #rounds = new Rounds((signal) => this.#look(signal).then(() => ROUND_MS));
+  #rival: ClusterIncarnation | undefined;
 
   constructor(parts: LeftBehindParts, heartbeat: { readonly isHeard: boolean }) {
     this.#parts = parts;
     this.#heartbeat = heartbeat;
+  }
+
+  /** A cluster that was recovered out of this one, and has answered in the last round. */
+  get rival(): ClusterIncarnation | undefined {
+    return this.#rival;
   }
 
   start(): void {
@@ -97,7 +142,7 @@ export class LeftBehindWatch {
   }
 
   async #look(signal: AbortSignal): Promise<void> {
-    const { self, config, map, incarnation, peers, onFatal } = this.#parts;
+    const { self, config, map, incarnation, peers, log, onFatal } = this.#parts;
     // Without a leader, the map cannot say who is away.
     const asked = (map.current?.peers ?? [])
       .filter(
@@ -105,11 +150,31 @@ export class LeftBehindWatch {
       )
       .map(({ number }) => number);
     const own = incarnation.current?.incarnation ?? 0;
-    const cluster = await findNewer(peers, asked, { own, signal });
+    const found = await findNewer(peers, asked, { own, signal });
+    const split = found.length === 0 ? undefined : await readSplit(config.dataDirectory);
+    this.#rival = found.find((one) => isSame(one, split));
+    const cluster = found.find((one) => !isSame(one, split));
     if (cluster === undefined) return;
-    // Without the note, the next start asks again.
-    await incarnation.store({ cluster }).catch(() => {});
-    onFatal(leftBehindRefusal(config.dataDirectory));
+    if (await this.#hasMajority(signal)) {
+      this.#rival = cluster;
+      log.error({ event: 'cluster.split', ...cluster });
+      // Without the note, the next round asks again.
+      await writeSplit(config.dataDirectory, cluster).catch(() => {});
+    } else if (!signal.aborted) {
+      // Without the note, the next start asks again.
+      await incarnation.store({ cluster }).catch(() => {});
+      onFatal(leftBehindRefusal(config.dataDirectory));
+    }
+  }
+
+  /** A read of the registry needs one. Waiting for an election does no harm: meanwhile nothing is acknowledged. */
+  async #hasMajority(signal: AbortSignal): Promise<boolean> {
+    try {
+      await interruptible(this.#parts.registry.view({ view: 'revision' }), signal);
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   close(): Promise<void> {

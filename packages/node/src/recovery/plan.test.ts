@@ -62,6 +62,15 @@ it('leaves a shard alone that has a majority, of its old and its new voters', ()
   expect(secondShard(peer(1, joint), peer(2, joint))?.source).toBe(1);
 });
 
+it('counts no peer that went back in time towards a majority', () => {
+  const three = { voters: [1, 2, 3] };
+  const catchingUp = peer(2, { ...three, lastIndex: 7, isCatchingUp: true });
+  expect(secondShard(peer(1, three), catchingUp)?.source).toBe(1);
+  const waiting = peer(2, null, { hasGoneBack: true, replicas: [] });
+  expect(secondShard(peer(1, three), waiting)).toMatchObject({ source: 1, members: [1] });
+  expect(() => checkFeasible(findingsOf([waiting]))).toThrow('h2 went back in time');
+});
+
 it('reports lost and outdated shards with their volumes, and partitions without a copy', () => {
   expect(reported(peer(1, null), peer(2, null))).toMatchObject({
     stage: 'needed',

@@ -26,6 +26,8 @@ export interface ReplicaSurvey {
   readonly votersOutgoing: readonly PeerNumber[];
   /** 0 if it hears from no leader. */
   readonly leader: PeerNumber | 0;
+  /** See GroupStatus.isCatchingUp. */
+  readonly isCatchingUp?: boolean;
 }
 
 /** What a peer says that it has. */
@@ -35,6 +37,10 @@ export interface PeerSurvey {
   readonly serial: string;
   readonly map: ClusterMap;
   readonly note?: RecoveryNote;
+  /** It went back in time. It tells of no replicas, since theirs are not to be trusted. */
+  readonly hasGoneBack?: boolean;
+  /** A recovery that it has refused to give way to, since it had a majority. */
+  readonly split?: ClusterIncarnation;
   readonly replicas: readonly ReplicaSurvey[];
   /** From its replica of the system shard; 0 and none without one. */
   readonly nextPeer: number;
@@ -155,7 +161,7 @@ export function shardPlans(found: RecoveryFindings): readonly ShardPlan[] {
       const { peer } = survivors[shard % survivors.length] as PeerSurvey;
       return { shard, members: [peer], source: peer, discard };
     }
-    const present = all.map(({ peer }) => peer);
+    const present = all.filter(({ isCatchingUp }) => !isCatchingUp).map(({ peer }) => peer);
     const left = (voters: readonly PeerNumber[]) => voters.filter((one) => present.includes(one));
     const isMajority = (voters: readonly PeerNumber[]) => 2 * left(voters).length > voters.length;
     const { voters, votersOutgoing } = best;
@@ -234,6 +240,12 @@ export function checkFeasible(found: RecoveryFindings): void {
       `only a witness answers, which keeps no data; start one of ${silent.map(({ name }) => name).join(', ')}, or begin a new cluster and restore your backups`,
     );
   if (usableReplicas(found, SYSTEM_SHARD).length > 0) return;
+  const old = survivors.find(({ hasGoneBack }) => hasGoneBack);
+  if (old !== undefined)
+    throw new HoldfastError(
+      'CONFLICT',
+      `${nameOf(old.peer)} went back in time, and no other peer that answers has the cluster's list of volumes; start another one, or read docs/how-to/copied-host.md`,
+    );
   const holders = map.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.members ?? [];
   throw new HoldfastError(
     'CONFLICT',

@@ -16,6 +16,9 @@ export interface SurveyParts {
   readonly stopping: AbortSignal;
 }
 
+/** A peer, and where to look for it if the address book does not know. */
+export type PeerAddress = Pick<PeerRecord, 'number' | 'grpcAddress'>;
+
 /** Milliseconds for a peer to answer, and between two rounds of questions. */
 const ANSWER_MS_MAX = 3_000;
 const ROUND_MS = 500;
@@ -64,8 +67,8 @@ export async function askAll(parts: SurveyParts): Promise<RecoveryFindings> {
 
 /** Calls a peer on a new connection: a kept one that has failed would wait before it tries again. */
 export async function callPeer<T>(
-  parts: SurveyParts,
-  peer: PeerRecord,
+  parts: Pick<SurveyParts, 'peers' | 'book'>,
+  peer: PeerAddress,
   path: string,
   request: unknown,
 ): Promise<T> {
@@ -77,7 +80,7 @@ export async function callPeer<T>(
   }
 }
 
-function addressOf({ book }: SurveyParts, peer: PeerRecord): string {
+function addressOf({ book }: Pick<SurveyParts, 'book'>, peer: PeerAddress): string {
   return book.of(peer.number, 'grpcAddress') ?? peer.grpcAddress;
 }
 

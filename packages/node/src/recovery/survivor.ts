@@ -13,6 +13,7 @@ import type { Log } from '../process/log.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
 import { lackingBytesForCopy } from './kept-copy.ts';
 import { type PeerSurvey, type ReplicaSurvey, registryChangeOf } from './plan.ts';
+import { readSplit } from './split-note.ts';
 
 /** What {@link Survivor} works with. */
 export interface SurvivorParts {
@@ -21,6 +22,7 @@ export interface SurvivorParts {
   readonly identity: Pick<Identity, 'tls'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly incarnation: Incarnation;
+  readonly generations: { readonly isBarred: boolean };
   readonly wal: Wal;
   readonly host: Pick<ShardHost, 'status' | 'stateless' | 'leaderOf'>;
   readonly wire: Pick<WireServer, 'dropRevoked'>;
@@ -58,9 +60,11 @@ export class Survivor {
 
   /** What this peer has on its disk. Throws UNREACHABLE while it is starting or about to restart. */
   async survey(): Promise<PeerSurvey> {
-    const { self, config, identity, incarnation, wal, systemShard } = this.#parts;
+    const { self, config, identity, incarnation, generations, wal, systemShard } = this.#parts;
     const lackingBytes = await lackingBytesForCopy(config.dataDirectory);
-    const replicas = this.#replicas();
+    const split = await readSplit(config.dataDirectory);
+    const hasGoneBack = generations.isBarred;
+    const replicas = hasGoneBack ? [] : this.#replicas();
     await wal.flush();
     const { note } = incarnation;
     const map = this.#parts.map.current;
@@ -77,6 +81,8 @@ export class Survivor {
       serial,
       map,
       ...(note && { note }),
+      ...(split && { split }),
+      hasGoneBack,
       replicas,
       nextPeer,
       volumes,
@@ -101,6 +107,7 @@ export class Survivor {
         voters: status.membership.voters as readonly PeerNumber[],
         votersOutgoing: status.membership.votersOutgoing as readonly PeerNumber[],
         leader: host.leaderOf(shard),
+        isCatchingUp: status.isCatchingUp,
       };
     });
   }

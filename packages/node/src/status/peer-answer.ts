@@ -40,7 +40,7 @@ import { lostVolumes } from './recovery-reasons.ts';
 import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 import { tooFewPeers } from './too-few-peers.ts';
-import type { StatusReason } from './volume-reasons.ts';
+import type { RatedReason, StatusReason } from './volume-reasons.ts';
 
 /** What of a peer its status needs. */
 export interface StatusParts {
@@ -49,6 +49,7 @@ export interface StatusParts {
   readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'behind' | 'halted'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'view'>;
+  readonly generations: { readonly isBarred: boolean };
   readonly systemShard: () => SystemShard | undefined;
   readonly leaderDiskSpace: () => Promise<LeaderDiskSpace>;
   readonly stateGuard: Pick<StateGuard, 'condition'>;
@@ -206,6 +207,8 @@ export interface PeerAnswer {
   readonly tooFewPeers?: readonly StatusReason[];
   /** Likewise. */
   readonly lostVolumes?: readonly StatusReason[];
+  /** See conflictReasons. */
+  readonly conflicts?: readonly RatedReason[];
   /** What this peer's last search found. */
   readonly absentData?: readonly AbsentData[];
   /** Whether the same peers have run since that search began. */
@@ -221,6 +224,7 @@ export interface PeerAnswer {
 /** Where a peer's condition comes from. */
 export interface ConditionSource {
   readonly hostParts: () => readonly HostPart[];
+  readonly conflicts: () => readonly RatedReason[];
   readonly repair: () => RepairStatus;
   readonly repairMeter: RepairMeter;
   readonly space: () => Promise<StoreSpace>;
@@ -240,6 +244,17 @@ export interface ConditionSource {
   readonly hiddenVolumes: () => readonly HiddenOnHost[];
   readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
+}
+
+/** A peer that went back in time has no shard open, and is late in all of which it is a member. */
+function lateMembers(
+  { host, map, self, generations }: StatusParts,
+  here: readonly ShardStatus[],
+): LateMember[] {
+  if (!generations.isBarred)
+    return here.flatMap(({ shard }) => host.behind(shard).map((peer) => ({ shard, peer })));
+  const own = (map.current?.shards ?? []).filter(({ members }) => members.includes(self));
+  return own.map(({ shard }) => ({ shard, peer: self }));
 }
 
 function levelsHere(
@@ -279,10 +294,9 @@ export async function answerHere(
   return {
     shards,
     hostParts: source.hostParts(),
+    conflicts: source.conflicts(),
     builds: isBrief ? [] : buildsHere(parts.self, parts.map.current, parts.wire.callers),
-    behind: shards.flatMap(({ shard }) =>
-      parts.host.behind(shard).map((peer) => ({ shard, peer })),
-    ),
+    behind: lateMembers(parts, here),
     ...levelsHere(parts, here),
     blockedVolumes: parts.blockedVolumes().slice(0, TOLD_MAX),
     absentData: source.absentData().slice(0, TOLD_MAX),

@@ -24,14 +24,22 @@ export function slowPeer({ number, name }: Peer): StatusReason {
   };
 }
 
-/** A shard without a leader. Recovery is advised only when too few of its members run to elect one. */
-export function leaderless({ shard, members }: ShardStatus, peers: readonly Peer[]): StatusReason {
+/**
+ * A shard without a leader. Recovery is advised only when too few of its members run to elect one.
+ * `barred` names peers that went back in time, and do not vote.
+ */
+export function leaderless(
+  { shard, members }: ShardStatus,
+  peers: readonly Peer[],
+  barred: readonly (string | undefined)[] = [],
+): StatusReason {
   const own = peers.filter(({ number }) => members.includes(number));
   const running = own.filter(({ epoch, isSlow }) => epoch !== undefined || isSlow);
   const slow = own.flatMap(({ name, isSlow }) => (isSlow ? name : [])).join(', ');
   const gone = own.flatMap((peer) => (running.includes(peer) ? [] : peer.name)).join(', ');
+  const voting = running.filter(({ name }) => !barred.includes(name));
   const fix =
-    gone !== '' && 2 * running.length <= members.length
+    gone !== '' && 2 * voting.length <= members.length
       ? `start ${gone}, or mend the network; if the hosts are gone for good, run 'holdfast cluster recover'`
       : `enough of them run, and they elect one as soon as they answer each other; if that takes long, ${relieve(slow || 'these hosts')}`;
   return {

@@ -160,6 +160,7 @@ interface StatusInput extends Silences {
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
   readonly lostVolumes?: readonly StatusReason[];
+  readonly conflicts?: readonly RatedReason[];
   readonly closedPorts?: readonly ClosedPort[];
   readonly builds?: readonly RunningBuild[];
   readonly levels?: readonly ReplicaLevel[];
@@ -178,7 +179,12 @@ function reasonsOf(
   const found = unreadable(input.absentData ?? [], peers);
   const missed = input.isDataUnchecked ? [...found, ...maybeUnreadable(volumes, peers)] : found;
   const lost = lostMetadata(peers, shards);
-  const stopped = shards.filter(({ leader }) => leader === 0).map((one) => leaderless(one, peers));
+  const barred = (input.conflicts ?? [])
+    .filter(({ code }) => code === 'peer.went-back')
+    .map(({ subject }) => subject.name);
+  const stopped = shards
+    .filter(({ leader }) => leader === 0)
+    .map((one) => leaderless(one, peers, barred));
   const copies = impossibleCopies(volumes, peers);
   const closed = input.closedPorts ?? [];
   // Mounts can do without the chunks of one peer, but not without a leader.
@@ -186,6 +192,7 @@ function reasonsOf(
   const errors = [
     ...[...lost, ...stopped].map((reason) => withShardVolumes(reason, volumes)),
     ...(input.lostVolumes ?? []),
+    ...conflictsOf(input, 'error'),
     ...missed,
     ...blocked(input.blockedVolumes ?? []).map((reason) => withShardVolumes(reason, volumes)),
     ...closed.filter(leads).map(closedPortReason),
@@ -203,11 +210,12 @@ function reasonsOf(
     ...absent(input, missed.length > 0),
     ...peers.flatMap(shakyParts),
     ...unfinishedRecovery(map),
+    ...conflictsOf(input, 'warning'),
     ...growing(map, shards),
     ...addingShards(map),
     ...thinLogs(peers, shards),
     ...movingReasons(moving),
-    ...fewCopies(map),
+    ...fewCopies(map, shards),
     ...copies.warnings,
     ...missingClasses(volumes, peers),
     ...failedDisks(peers),
@@ -260,6 +268,12 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
   };
 }
 
+/** Several peers may tell of the same. */
+function conflictsOf({ conflicts = [] }: StatusInput, wanted: Health): StatusReason[] {
+  const all = conflicts.filter(({ severity }) => severity === wanted);
+  return [...new Map(all.map((reason) => [reason.message, reason])).values()];
+}
+
 function upgradeOf(input: StatusInput): Pick<ClusterStatus, 'reminders' | 'builds' | 'level'> {
   const { map, builds = [], levels: replicas = [] } = input;
   const level = levelStatus({ current: levelOf(map), peers: map.peers, builds, replicas });
@@ -286,7 +300,7 @@ function refused(refusal: HoldfastError): StatusReason {
   return {
     code: 'host.refused',
     message: `the cluster refuses this host, so all that is shown here is out of date: ${refusal.message}`,
-    fix: 'ask another host how the cluster is; if this one was removed and is to join again, stop Holdfast here, empty its data directory (/var/lib/holdfast), delete /etc/holdfast, start it, and join',
+    fix: 'ask another host how the cluster is; if this one was removed and is to join again, stop Holdfast here, export what you miss (holdfast volume export --offline), empty its data directory (/var/lib/holdfast), delete /etc/holdfast, start it, and join',
   };
 }
 
@@ -505,6 +519,7 @@ export async function clusterStatus(
     hiddenVolumes: told.flatMap((answer) => answer.hiddenVolumes ?? []),
     tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
     lostVolumes: told.find((answer) => answer.lostVolumes)?.lostVolumes ?? [],
+    conflicts: told.flatMap((answer) => answer.conflicts ?? []),
     behind: told.flatMap((answer) => answer.behind ?? []),
     builds: distinctBuilds(told.flatMap((answer) => answer.builds ?? [])),
     levels: told.flatMap((answer) => answer.levels ?? []),
