@@ -10,6 +10,7 @@ import { HoldfastError } from './errors/errors.ts';
  * 3. Peers remember how far each other had come, and two peers both keep all metadata.
  *    Volumes count for the restricted token that made them.
  *    A volume that receives a change is sealed against other writers.
+ *    Block volumes have a greatest size, their clones the size of the snapshot, and mounts report their troubles.
  */
 export const FEATURE_LEVEL: number = 3;
 

@@ -44,6 +44,20 @@ const OF_CLIENTS: Readonly<Record<string, Wording>> = {
       `container ${container} on ${here}, which uses volume '${volume}', was killed: ${why}`,
   ],
   'image.grown': ['info', ({ here, volume }) => `${here} has grown block volume '${volume}'`],
+  'image.not-grown': [
+    'warning',
+    ({ here, volume }) => `${here} has failed to grow block volume '${volume}'; its log says why`,
+  ],
+  'image.thawed-early': [
+    'warning',
+    ({ here, volume }) =>
+      `${here} has thawed block volume '${volume}' before its snapshot was confirmed, which may show it as a power cut would`,
+  ],
+  'volume.detached': [
+    'error',
+    ({ here, volume }) =>
+      `${here} has lost volume '${volume}', or its file system has failed; 'holdfast volume attach' shows it again`,
+  ],
   'image.grows-later': [
     'warning',
     ({ here, volume }) =>
