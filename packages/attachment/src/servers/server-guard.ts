@@ -138,12 +138,11 @@ export class ServerGuard {
   }
 
   async #mayOpen(open: WaitingOpen): Promise<boolean> {
-    while (!this.#closed.signal.aborted) {
+    for (;;) {
       const isAllowed = this.#judge(open);
-      if (isAllowed !== undefined) return isAllowed;
+      if (isAllowed !== undefined || this.#closed.signal.aborted) return isAllowed === true;
       await pause(GLANCE_MS, this.#closed.signal);
     }
-    return false;
   }
 
   /** Undefined: the open has to wait. */
