@@ -156,7 +156,7 @@ describe("a volume with access 'single'", () => {
     expect(shard.do(ALONE, one)).toEqual({ isAlone: false });
   });
 
-  it('is free of who used it alone when that session has ended, or its host was started again', () => {
+  it('is free of who used it alone when that session has ended, or below level 3 its host was started again', () => {
     const { shard, one } = single();
     const session = (number: number, boot: string) => {
       const by = { session: sessionId(number) };
@@ -175,6 +175,30 @@ describe("a volume with access 'single'", () => {
     shard.do(TOUCH, beside);
     shard.do(TOUCH, one);
   });
+
+  it.each(['before', 'after'])(
+    'keeps two machines of one name apart, whose sessions began %s it got its access',
+    (when) => {
+      const shard = new TestShard();
+      for (const op of ['prepare-level', 'raise-level'] as const) shard.internal({ op, level: 3 });
+      const makeSingle = () =>
+        shard.internal({ op: 'set-access', access: 'single', attached: ['twin'] });
+      const [one, two] = [{ session: sessionId(3) }, { session: sessionId(4) }];
+      if (when === 'after') makeSingle();
+      shard.do({ op: 'open-session', host: 'twin', boot: 'one' }, one);
+      shard.do({ op: 'open-session', host: 'twin', boot: 'two' }, two);
+      if (when === 'before') makeSingle();
+      shard.do(TOUCH, one);
+      expect(shard.run(TOUCH, two)).toMatchObject({
+        code: 'DELEGATED',
+        detail: { usedBy: 'twin', isAttached: true, sessions: [one.session] },
+      });
+      const acquire: Operation = { op: 'acquire-delegation', mode: 'read' };
+      expect(shard.do(acquire, two)).toEqual({ delegation: { granted: false } });
+      shard.internal({ op: 'expire-session', expired: one.session });
+      shard.do(TOUCH, two);
+    },
+  );
 
   it('stays with the host that has it mounted, when no other keeps anything of it in memory', () => {
     const shard = new TestShard();

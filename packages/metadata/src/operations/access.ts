@@ -7,6 +7,7 @@ import { liveSessionsKey } from '../format/keys.ts';
 import { LIVE_SESSIONS } from '../format/shard-records.ts';
 import { FOR_MANY_HOSTS } from '../format/use-record.ts';
 import {
+  areNamesakes,
   displaceOthers,
   enter,
   type HostSession,
@@ -68,17 +69,23 @@ function usersLeft(context: Context, keptBy: string | undefined): number[] {
   const user = keptBy ?? holders[0]?.host;
   // Without a delegation, nothing shows which of the host's sessions serves the containers.
   if (holders.length === 0 && user !== undefined) return sessionsOf(context, user);
-  const others = holders.filter(({ host }) => host !== user);
+  const first = holders.find(({ host }) => host === user);
+  const others = holders.filter(
+    ({ host, session }) =>
+      host !== user || areNamesakes(context.transaction, session, first?.session ?? session),
+  );
   if (others.length === 0) return holders.map(({ ordinal }) => ordinal);
   const sessions = others.map(({ session }) => session);
   throw new HoldfastError('DELEGATED', undefined, { detail: { sessions } });
 }
 
-/** Ordinals of all open sessions of a host. */
+/** Ordinals of all open sessions of a host. None if two machines may have its name: the first that acts gets the volume then. */
 function sessionsOf(context: Context, host: string): number[] {
-  return allSessions(context)
-    .filter((open) => open.host === host)
-    .map(({ ordinal }) => ordinal);
+  const own = allSessions(context).filter((open) => open.host === host);
+  const isAmbiguous = own.some((a) =>
+    own.some((b) => areNamesakes(context.transaction, a.session, b.session)),
+  );
+  return isAmbiguous ? [] : own.map(({ ordinal }) => ordinal);
 }
 
 function allSessions({ transaction }: Context): HostSession[] {

@@ -19,6 +19,7 @@ import { type Context, changeVolume, type InVolume, volumeOf } from '../context.
 import { ordinalKey, sessionKey } from '../format/keys.ts';
 import { SESSION, SESSION_ID } from '../format/shard-records.ts';
 import type { Transaction } from '../state/transaction.ts';
+import { countersOf } from './counters.ts';
 
 /**
  * Operations that any host may send while another uses the volume. They do not count as using it.
@@ -101,6 +102,11 @@ export function enter(context: Context, session: SessionId): void {
   if (record === undefined || record.ended) throw new HoldfastError('SESSION_EXPIRED');
   if (volumeOf(context).users.includes(record.ordinal)) return;
   refuseBesideOthers(context, record.host);
+  const namesake = namesakeUser(context, session);
+  if (namesake !== undefined) {
+    const message = `volume '${volumeOf(context).name}' is in use on another machine that is also named ${record.host}, or on this one before it was booted`;
+    throw new HoldfastError('DELEGATED', message, { detail: { ...namesake } });
+  }
   const users = openAmong(context.transaction, volumeOf(context).users);
   changeVolume(context, { users: [...users.map(({ ordinal }) => ordinal), record.ordinal] });
   displaceOthers(context, record);
@@ -170,13 +176,36 @@ export function hostOf(transaction: Transaction, session: SessionId): string {
   return transaction.read(SESSION, sessionKey(session))?.host ?? '';
 }
 
-/** Whether a session is from an earlier boot of the sender's host, so that its kernel is gone. */
+/** Whether a session is taken to be from an earlier boot of the sender's host, so that its kernel is gone. */
 export function isFromBeforeBoot({ transaction, session }: Context, user: HostSession): boolean {
-  const [sender, other] = [session, user.session].map((one) =>
-    transaction.read(SESSION, sessionKey(one)),
-  );
+  return countersOf(transaction).level < 3 && haveOtherBoots(transaction, session, user.session);
+}
+
+/**
+ * Whether two sessions have the same host name and count as two hosts all the same. Another boot may be that of a second machine
+ * with this name, such as a clone, so from level 3 on its sessions have to leave or end like those of any other host.
+ */
+export function areNamesakes(transaction: Transaction, a: SessionId, b: SessionId): boolean {
+  return haveOtherBoots(transaction, a, b) && countersOf(transaction).level >= 3;
+}
+
+function haveOtherBoots(transaction: Transaction, a: SessionId, b: SessionId): boolean {
+  const [sender, other] = [a, b].map((one) => transaction.read(SESSION, sessionKey(one)));
   if (sender === undefined || other === undefined || sender.host !== other.host) return false;
   return sender.boot !== '' && other.boot !== '' && sender.boot !== other.boot;
+}
+
+/** The host that uses the volume, if it has only its name in common with that of a session. */
+function namesakeUser(context: InVolume, session: SessionId): UsedBy | undefined {
+  const { transaction } = context;
+  const { users, attached } = volumeOf(context);
+  const open = openAmong(transaction, users).filter((one) =>
+    areNamesakes(transaction, session, one.session),
+  );
+  const usedBy = open[0]?.host;
+  if (usedBy === undefined) return undefined;
+  const sessions = open.map((one) => one.session);
+  return { usedBy, isAttached: attached.includes(usedBy), sessions };
 }
 
 /** The host that uses the volume, if it is another one. */
@@ -206,6 +235,7 @@ export function refuseBesideOthers(context: InVolume, host: string): void {
 export function mayCache(context: Context): boolean {
   if (!isOutside(context)) return true;
   if (otherUser(context, hostOf(context.transaction, context.session)) !== undefined) return false;
+  if (namesakeUser(context, context.session) !== undefined) return false;
   enter(context, context.session);
   return true;
 }
