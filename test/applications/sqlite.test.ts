@@ -23,6 +23,22 @@ while True:
     print(count, flush=True)
     if len(sys.argv) == 2: break`;
 
+/** The same in Berkeley DB. With 'stay' it counts to ten and keeps the database open. After a crash it has to 'recover'. */
+const BERKELEY_COUNTER = `
+import sys
+from bsddb3 import db
+environment = db.DBEnv()
+flags = db.DB_CREATE | db.DB_INIT_MPOOL | db.DB_INIT_LOCK | db.DB_INIT_LOG | db.DB_INIT_TXN
+environment.open(sys.argv[1], flags | (db.DB_RECOVER if 'recover' in sys.argv else 0))
+table = db.DB(environment)
+table.open('counts', db.DB_BTREE, db.DB_CREATE | db.DB_AUTO_COMMIT)
+while True:
+    count = int(table.get(b'count', b'0')) + 1
+    table.put(b'count', b'%d' % count)
+    print(count, flush=True)
+    if 'stay' not in sys.argv: break
+    if count == 10: sys.stdin.read()`;
+
 let cluster: LocalCluster;
 beforeAll(async () => {
   cluster = await startLocalCluster({ peers: 3 });
@@ -124,6 +140,21 @@ describe('a database that shares memory through a file', () => {
     await writer.kill();
     const last = Number(writer.acknowledged.at(-1));
     expect(Number(await command('/usr/bin/python3', count(1)))).toBeGreaterThan(last);
+  });
+
+  it('is refused to Berkeley DB on a second host, which takes over when the first program has died', async () => {
+    mkdirSync(at(0, 'berkeley'));
+    const count = (peer: number) => ['-c', BERKELEY_COUNTER, at(peer, 'berkeley')];
+    const writer = new Acknowledger('/usr/bin/python3', [...count(0), 'stay']);
+    onTestFinished(() => writer.kill());
+    await writer.atLeast(10);
+    await expect(command('/usr/bin/python3', count(1))).rejects.toThrow('temporarily unavailable');
+    await command('cksum', [at(1, 'berkeley', '__db.001')]); // as a backup reads it
+    await writer.kill();
+    const last = Number(writer.acknowledged.at(-1));
+    expect(Number(await command('/usr/bin/python3', [...count(1), 'recover']))).toBeGreaterThan(
+      last,
+    );
   });
 
   it('is refused to SQLite in WAL mode on a second host, which takes over after a power cut', {

@@ -86,6 +86,7 @@ async function list(
     if (!listing.add(told, handles.generation(entry.node))) break;
     freshEntries.told(request.node, told, nowMs);
     state.movedDirectories.told({ parent: request.node, name: entry.name }, entry);
+    state.lockOwners.named(entry.node, entry.name);
     invalidator.nameAnswered(request, entry.name, entry);
   }
   return listing.finish();

@@ -18,6 +18,7 @@ import { type ByteSpan, NO_BYTES, WHOLE_FILE } from '../page-cache/write-order.t
 import type { PendingRequest } from '../server/pending-request.ts';
 import { createOrFind } from './create-or-find.ts';
 import { done, type HandlerTable, kept, type MountState, modesOf } from './handler.ts';
+import { keepUntilClosed } from './locks.ts';
 
 type Files =
   | 'open'
@@ -51,6 +52,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         ...wayOf(pages, openFlags, request, state),
       });
     }
+    if (state.lockOwners.isRegion(request.node)) await keepRegion(handle, request, state);
     try {
       await mappedPages.refresh(request.node);
     } catch (error) {
@@ -84,6 +86,8 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
         ...wayOf(pages, openFlags, request, state),
       });
     }
+    state.lockOwners.named(answer.node, name);
+    if (state.lockOwners.isRegion(answer.node)) await keepRegion(handle, request, state);
     // With O_EXCL a second try would find this very file, and a lock file would stay with nobody to remove it.
     if (handles.isStale(handle) && !exclusive) return refuseStaleOpen(handle, state);
     answer = unlessDropped(answer);
@@ -231,6 +235,25 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     return encodeOffset(await fileSystem.seek(node, offset, kind, request));
   },
 };
+
+/** Keeps a region of Berkeley DB for this host, if it was opened for writing. Throws EAGAIN while another host has it. */
+async function keepRegion(
+  handle: number,
+  request: PendingRequest,
+  state: MountState,
+): Promise<void> {
+  const file = state.handles.get(handle);
+  if (file?.write !== true) return;
+  try {
+    await keepUntilClosed({ node: file.node, handle }, request, state);
+  } catch (error) {
+    // The kernel sends no RELEASE for an open that has failed. After an outage, the lock may have been granted.
+    await state.endedLocks.giveUp({ node: file.node, family: 'open', owner: String(handle) });
+    state.lockOwners.closed(handle);
+    await close(handle, state);
+    throw error;
+  }
+}
 
 /** Why the kernel may read a file from its own pages, if it may. */
 type PageUse = 'alone' | 'close-to-open' | 'none';

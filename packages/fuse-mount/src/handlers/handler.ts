@@ -101,6 +101,7 @@ export function entryReply(
   state: MountState,
 ): Reply {
   state.movedDirectories.told({ parent: request.node, name }, answer);
+  state.lockOwners.named(answer.node, name);
   state.invalidator.nameAnswered(request, name, answer);
   return encodeEntry(kept(answer, state), state.handles.generation(answer.node));
 }

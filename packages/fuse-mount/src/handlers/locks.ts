@@ -1,4 +1,5 @@
 /** Locks of fcntl(2) and flock(2) that hold across hosts. */
+import type { NodeReference, RequestContext } from '@holdfast/protocol';
 import type { Reply } from '../device/channel.ts';
 import { encodeLock } from '../kernel/encode.ts';
 import type { BodyOf } from '../kernel/requests.ts';
@@ -34,7 +35,8 @@ async function setLock(
     const how = { wait: wait && isLocking };
     const { isSharedMemory } = await state.fileSystem.setLock(request.node, lock, how, request);
     if (isPosixLock) state.lockOwners.locking(request.node, lock.owner, handle);
-    if (isSharedMemory === true) await keepUntilClosed(handle, request, state);
+    if (isSharedMemory === true)
+      await keepUntilClosed({ node: request.node, handle }, request, state);
   };
   await (isPosixLock ? state.endedLocks.locking(request.node, lock.owner, set) : set());
   inodes.ensure(request.node).writeLocks.changed(handle, lock);
@@ -53,14 +55,14 @@ async function setLock(
  * Keeps a shared memory file for this host until the last close of a handle, which comes after its last munmap(2). The
  * program's own locks can end earlier: when it closes any other descriptor of the file, or goes on as a forked child.
  */
-async function keepUntilClosed(
-  handle: number,
-  request: PendingRequest,
+export async function keepUntilClosed(
+  { node, handle }: { readonly node: NodeReference; readonly handle: number },
+  request: RequestContext,
   { fileSystem, lockOwners }: MountState,
 ): Promise<void> {
   if (lockOwners.mayKeep(handle)) return;
   lockOwners.keeping(handle);
   const whole = { start: 0, end: Number.MAX_SAFE_INTEGER };
   const lock = { family: 'open', type: 'read', ...whole, owner: String(handle), pid: 0 } as const;
-  await fileSystem.setLock(request.node, lock, { wait: false }, request);
+  await fileSystem.setLock(node, lock, { wait: false }, request);
 }

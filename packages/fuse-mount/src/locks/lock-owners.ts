@@ -1,6 +1,10 @@
 /** Remembers who may hold locks, so that a close releases the right ones. */
-import { HoldfastError, type NodeReference } from '@holdfast/protocol';
+import { HoldfastError, isRegionName, type NodeReference } from '@holdfast/protocol';
+import { LRUCache } from 'lru-cache';
 import { LineJournal } from '../restart/line-journal.ts';
+
+/** Regions of Berkeley DB that are remembered. */
+const REGIONS_MAX = 10_000;
 
 /**
  * Tracks which owners may hold fcntl(2) locks, and through which handles they took them. Two kinds of owner look the same here.
@@ -19,6 +23,8 @@ export class LockOwners {
   readonly #flocked = new Set<number>();
   /** Handles that keep a shared memory file for this host, by a lock of the family 'open'. */
   readonly #keeping = new Set<number>();
+  /** Files that the kernel knows by the name of a region of Berkeley DB. An open does not tell the name. */
+  readonly #regions = new LRUCache<string, true>({ max: REGIONS_MAX });
   readonly #journal: LineJournal | undefined;
 
   /** Loads and continues the journal at `path`, like OpenHandles. */
@@ -54,6 +60,16 @@ export class LockOwners {
   /** Whether an open file may hold a lock of flock(2). */
   mayHoldFlock(handle: number): boolean {
     return this.#flocked.has(handle);
+  }
+
+  /** Must be called with each name that the kernel is told. */
+  named(node: NodeReference, name: string): void {
+    if (isRegionName(name)) this.#regions.set(keyOf(node, ''), true);
+  }
+
+  /** Whether a file has to be kept for this host as soon as it is opened for writing. */
+  isRegion(node: NodeReference): boolean {
+    return this.#regions.size > 0 && this.#regions.get(keyOf(node, '')) === true;
   }
 
   /** Must be called before a lock of the family 'open' is requested. */

@@ -1,8 +1,15 @@
 /** Names in directories. Each is stored twice: by name for lookups, and by its place in the listing. */
-import { HoldfastError, type InodeNumber, isSharedMemoryName, LIMITS } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  type InodeNumber,
+  isRegionName,
+  isSharedMemoryName,
+  LIMITS,
+} from '@holdfast/protocol';
 import type { Context, InVolume } from '../context.ts';
 import { dentryKey, listingKey } from '../format/keys.ts';
 import { DENTRY, type DentryRecord, LISTING } from '../format/records.ts';
+import { countersOf } from '../sessions/counters.ts';
 import { putHead, removeHead } from '../snapshots/history.ts';
 import { changeInode, type Inode } from './inodes.ts';
 
@@ -39,8 +46,9 @@ function putEntry(context: Context, { parent, name }: Place, target: Inode, cook
   const { transaction, volume } = context;
   const { ino, record } = target;
   // Locks are per inode, so the inode must remember that it had the name of a shared memory file.
-  if (record.kind === 'file' && isSharedMemoryName(name))
-    changeInode(context, ino, { isSharedMemory: true });
+  const isShared =
+    isSharedMemoryName(name) || (isRegionName(name) && countersOf(transaction).level >= 3);
+  if (record.kind === 'file' && isShared) changeInode(context, ino, { isSharedMemory: true });
   const listing = { volume, key: listingKey(volume, parent, cookie) };
   putHead(transaction, LISTING, listing, { name, ino });
   putHead(

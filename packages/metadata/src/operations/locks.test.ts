@@ -218,6 +218,17 @@ describe('shared memory files', () => {
     }
   });
 
+  it.each([
+    [2, undefined],
+    [3, true],
+  ])('include the regions of Berkeley DB from level 3 on: level %d', (level, isSharedMemory) => {
+    const shard = new TestShard();
+    for (const op of ['prepare-level', 'raise-level'] as const) shard.internal({ op, level });
+    const { ino } = shard.create('__db.001');
+    const answer = shard.do({ op: 'set-lock', ino, lock: posix('read', 0, 1) });
+    expect(answer.isSharedMemory).toBe(isSharedMemory);
+  });
+
   it('are locked as a whole for other sessions while one has any lock', async () => {
     const { shard, ino, lock } = sharedFile();
     expect(lock(posix('read', 128, 129), OTHER)).toBe('ok');
