@@ -107,21 +107,26 @@ describe('a volume that one host at a time may use', () => {
     const path = (host: number, ...names: string[]): string =>
       join(cluster.peer(host).mountPath, 'files', ...names);
     await cluster.volume('files');
-    for (const directory of ['copy', 'redis']) await fs.mkdir(path(0, directory));
+    const redis = 'deep/among/others';
+    for (const directory of ['copy', `${redis}/other`])
+      await fs.mkdir(path(0, directory), { recursive: true });
     for (const name of ['PG_VERSION', 'postmaster.pid'])
       await fs.writeFile(path(0, 'copy', name), '');
     // Like Redis, it keeps no file open.
     const server = await asServer(
       'redis-server',
-      `test -e ${path(1, 'redis', 'dump.rdb')}; read end`,
+      `test -e ${path(1, redis, 'dump.rdb')}; read end`,
     );
     const inspect = (): Promise<string> => cluster.peer(0).holdfast('volume', 'inspect', 'files');
     await until('the new access', async () => (await inspect()).includes('because'));
     expect(await inspect()).toMatch(/because Redis/);
-    expect(await codeOf(fs.readdir(path(0, 'redis')))).toBe('EBUSY');
+    expect(await codeOf(fs.readdir(path(0, redis)))).toBe('EBUSY');
+    process.kill(await cluster.peer(1).mountDaemonPid(), 'SIGKILL');
+    await fs.readdir(path(1, redis));
+    expect(await codeOf(fs.readdir(path(0, redis)))).toBe('EBUSY');
     server.stdin?.end('\n');
     await once(server, 'exit');
-    expect(await fs.readdir(path(0, 'redis'))).toEqual([]);
+    expect(await fs.readdir(path(0, redis))).toEqual(['other']);
   });
 
   it('is not what an empty volume becomes when its first host stops in the middle of the copy', {

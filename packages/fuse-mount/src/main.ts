@@ -122,11 +122,18 @@ class LoggingObserver implements MountObserver {
   }
 }
 
-async function run(options: DaemonOptions): Promise<number> {
-  const { stateDirectory, mountpoint } = options;
+/** Returns whether an earlier daemon has served this mount. Otherwise what is left of an earlier mount is removed. */
+function takeOverState(stateDirectory: string): boolean {
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const isSuccessor = inherited(() => loadInit(stateDirectory)) !== undefined;
   if (!isSuccessor) clearState(stateDirectory);
+  runningServers.keepIn(join(stateDirectory, STATE_FILE.servers));
+  return isSuccessor;
+}
+
+async function run(options: DaemonOptions): Promise<number> {
+  const { stateDirectory, mountpoint } = options;
+  const isSuccessor = takeOverState(stateDirectory);
   const journalDirectory = memoryDirectory(stateDirectory, 'session');
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed

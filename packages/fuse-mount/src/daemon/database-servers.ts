@@ -1,7 +1,7 @@
 /** Notices a database server that starts on this host, with or without Docker, and makes the cluster keep other hosts out. */
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { ClusterClient } from '@holdfast/client';
 import {
-  DATABASE_DEPTH_MAX,
   DATABASE_ENTRIES_MAX,
   type Database,
   databaseAdvice,
@@ -9,7 +9,6 @@ import {
   isRefusal,
   isServerProcess,
   type NodeReference,
-  ROOT_INODE,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/waiting';
@@ -32,15 +31,42 @@ export interface ServerFile {
 export class RunningServers {
   readonly #threads = new Map<VolumeNumber, Set<number>>();
 
+  #path: string | undefined;
+
+  /** Reads the servers of the last daemon from a file, and keeps them there. Its lines are `VOLUME THREAD`. */
+  keepIn(path: string): void {
+    this.#path = path;
+    const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
+    for (const [, number, pid] of text.matchAll(/^(\d+) (\d+)$/gm)) {
+      const volume = Number(number) as VolumeNumber;
+      this.#threads.set(volume, this.#livingIn(volume).add(Number(pid)));
+    }
+  }
+
   /** Records the thread if it is a server's, and returns whether it is. */
   add({ directory, pid }: ServerFile): boolean {
     if (!isServerProcess(processNameOf(pid))) return false;
+    if (this.#threads.get(directory.volume)?.has(pid) === true) return true;
     this.#threads.set(directory.volume, this.#livingIn(directory.volume).add(pid));
+    this.#save();
     return true;
   }
 
   runIn(volume: VolumeNumber): boolean {
     return this.#livingIn(volume).size > 0;
+  }
+
+  #save(): void {
+    if (this.#path === undefined) return;
+    const lines = [...this.#threads].flatMap(([volume, pids]) =>
+      [...pids].map((pid) => `${volume} ${pid}\n`),
+    );
+    try {
+      writeFileSync(`${this.#path}.new`, lines.join(''));
+      renameSync(`${this.#path}.new`, this.#path);
+    } catch {
+      // A full disk must not fail the server's call. Only a later daemon misses it.
+    }
   }
 
   #livingIn(volume: VolumeNumber): Set<number> {
@@ -96,12 +122,10 @@ export class DatabaseServers {
 
   async #databaseAround({ directory, name }: ServerFile): Promise<Database | undefined> {
     const fileSystem = this.#client.fileSystem();
-    let above = directory;
-    for (let depth = 0; above.ino !== ROOT_INODE; depth++) {
-      if (depth === DATABASE_DEPTH_MAX) return undefined;
-      above = await fileSystem.parentOf(above, OWN_REQUEST);
-    }
     const page = await fileSystem.readDirectory(directory, 0, DATABASE_ENTRIES_MAX, OWN_REQUEST);
-    return databaseAmong([name, ...page.entries.map((entry) => entry.name)]);
+    // A dump among other files may be a backup, but not when a server reaches for it.
+    return (
+      databaseAmong([name, ...page.entries.map((entry) => entry.name)]) ?? databaseAmong([name])
+    );
   }
 }

@@ -41,6 +41,8 @@ export const STATE_FILE = {
   watermark: 'watermark',
   /** The block volumes that this host has used. */
   images: 'images',
+  /** The database servers that have started on this mount. */
+  servers: 'servers',
   /** Where the running daemon serves its metrics. */
   metrics: 'metrics.sock',
   /** Directory of the client's session. */

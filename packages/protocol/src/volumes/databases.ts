@@ -17,7 +17,7 @@ export const DATABASES = [
 /** One of {@link DATABASES}. */
 export type Database = (typeof DATABASES)[number];
 
-/** Levels below a volume's root at which a data directory counts: PostgreSQL's image uses `18/docker`. */
+/** Levels below a volume's root at which a data directory without a running server is found: PostgreSQL's image uses `18/docker`. */
 export const DATABASE_DEPTH_MAX = 2;
 
 /** Entries of a directory that are read to recognize it. They are listed oldest first, and a server makes its own files first. */
@@ -52,7 +52,7 @@ const MADE_BY_SERVER =
 export const LOOKED_UP_BY_SERVER = 'dump.rdb';
 
 const SERVER_PROCESS =
-  /^(postgres|postmaster|mysqld|mariadbd|mongod|redis-server|valkey-server|etcd|prometheus)$/;
+  /^((.*-)?(postgres|postmaster)|mysqld|mariadbd|mongod|(redis|valkey|keydb)-server|etcd|prometheus)$/;
 
 /** The server whose data directory has entries of these names; undefined for any other directory. */
 export function databaseAmong(names: readonly string[]): Database | undefined {
