@@ -32,6 +32,32 @@ export async function expectReplicasFindAllFiles(lab: Lab, base: string): Promis
   await lab.host(1).docker(['volume', 'rm', 'site']);
 }
 
+/** A host loses power while its engine copies the files of an image. No container starts on that part of them. */
+export async function expectPartialCopyRefused(lab: Lab, base: string): Promise<void> {
+  const [dying, other] = [lab.host(3), lab.host(1)];
+  const fill = 'mkdir /many; cd /many; seq 20000 | xargs touch';
+  await dying.docker(['run', '--name', 'many', base, 'sh', '-c', fill]);
+  await dying.docker(['commit', 'many', 'many:1']);
+  await other.docker(['volume', 'create', '-d', 'holdfast', 'part']);
+  const create = ['create', '--volume-driver', 'holdfast', '-v', 'part:/many', 'many:1', 'true'];
+  const copying = dying.docker(create, { check: false }).catch(() => {});
+  // Seen from another host, the mark is stored.
+  const mark = ['getfattr', '-n', 'trusted.holdfast.copying', '/mnt/cluster/part'];
+  await waitFor(
+    'the mark',
+    async () => (await other.exec(mark, { check: false })).status === 0,
+    120_000,
+  );
+  await dying.powercut();
+  await copying;
+  const run = ['run', '--rm', '--volume-driver', 'holdfast', '-v', 'part:/many', base, 'true'];
+  const { stderr } = await other.docker(run, { check: false, timeoutMs: 120_000 });
+  expect(stderr).toMatch(/has not finished copying .* remove the volume/);
+  await other.exec(['setfattr', '-x', ...mark.slice(2)]);
+  await other.docker(run, { timeoutMs: 120_000 });
+  await dying.start();
+}
+
 /** Runs the machine's PostgreSQL as its official image does: it makes a database in /data/18/docker unless there is one. */
 function runPostgres(host: Host, base: string): ReturnType<Host['docker']> {
   const script = `[ -s $PGDATA/PG_VERSION ] || initdb -A trust -N; exec postgres -h '' -k /tmp`;

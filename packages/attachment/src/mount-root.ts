@@ -14,6 +14,7 @@ import {
   stageAdvice,
 } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/waiting';
+import { hasCopyMark, setCopyMark } from './copy-mark.ts';
 import { syncFileSystem } from './system-calls.ts';
 
 /** linux/magic.h FUSE_SUPER_MAGIC, as statfs(2) tells it. */
@@ -122,6 +123,22 @@ export class MountRoot {
       usage = { inodes: files - ffree - own, blocks: blocks - bfree };
     });
     return usage;
+  }
+
+  /** Whether an engine has begun to copy an image's files into the volume, and not finished. Throws UNREACHABLE and DEADLINE. */
+  async isCopying(volume: string): Promise<boolean> {
+    let isMarked = false;
+    await this.#questions.runWithin(`looking at volume '${volume}'`, ANSWER_MS, async () => {
+      isMarked = await hasCopyMark(this.mountpointOf(volume));
+    });
+    return isMarked;
+  }
+
+  /** Changes what {@link isCopying} says, and throws as it does. */
+  async markCopying(volume: string, isCopying: boolean): Promise<void> {
+    await this.#questions.runWithin(`marking volume '${volume}'`, ANSWER_MS, () =>
+      setCopyMark(this.mountpointOf(volume), isCopying),
+    );
   }
 
   /** Stores what was written to the volume through this mount, as far as it is not stored yet. DEADLINE after `limitMs`. */

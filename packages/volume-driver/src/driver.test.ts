@@ -33,6 +33,12 @@ class SilentMount extends MountRoot {
     return filesNamed('file');
   }
 
+  override async isCopying(): Promise<boolean> {
+    return false;
+  }
+
+  override async markCopying(): Promise<void> {}
+
   override flush(_volume: string, limitMs: number): Promise<void> {
     return new Promise((_, reject) => setTimeout(() => reject(new Error('no answer')), limitMs));
   }

@@ -297,6 +297,9 @@ export class VolumeDriver {
     // The claim is read after the listing: whoever has made those entries had it before.
     const volume = await this.#volume(name, time);
     if (volume?.populating !== undefined) return false;
+    await quorum.askForContainer(what, time.atMost(CALL_MS), () =>
+      populating.refusePartialCopy(name),
+    );
     if (!isUsedHere && volume?.isAccessUnset === true) await this.#guardDatabase(volume, time);
     return true;
   }
@@ -360,6 +363,7 @@ export class VolumeDriver {
         return this.#flush(name, time).then(onUnsettled, leaveUnsettled('unmount.not-flushed'));
       try {
         await this.#flush(name, time);
+        if (await populating.unmounted(name)) await this.#flush(name, time);
         if (mounts.count(name) === 1) void this.#search(name); // Docker does not wait for it
       } finally {
         // Not before: when this driver is killed during the flush, the next one gets the same call.

@@ -9,12 +9,20 @@ describe('the claim to populate an empty volume', () => {
   let event: PromiseWithResolvers<void>;
   /** Whether files are being added, and how many inodes there are. */
   let [isGrowing, inodes] = [false, 1];
+  let isMarked = false;
   const { signal } = new AbortController();
 
   const on = (host: string, hasEngine = true): Populating => {
     const usageOf = async () => ({ inodes: isGrowing ? ++inodes : inodes, blocks: 0 });
     const engine = hasEngine ? { untilMounted: () => event.promise } : undefined;
-    return new Populating({ backend, mountRoot: { usageOf }, engine, host, log });
+    const mountRoot = {
+      usageOf,
+      isCopying: async () => isMarked,
+      async markCopying(_: string, isCopying: boolean) {
+        isMarked = isCopying;
+      },
+    };
+    return new Populating({ backend, mountRoot, engine, host, log });
   };
   /** What has become of the wait of another host after so many milliseconds. */
   const waited = async (ms: number, isLate = () => false): Promise<string> => {
@@ -35,7 +43,7 @@ describe('the claim to populate an empty volume', () => {
   beforeEach(async () => {
     vi.useFakeTimers();
     [backend, log, event] = [new MemoryBackend(), new QuietLog(), Promise.withResolvers()];
-    [isGrowing, inodes] = [false, 1];
+    [isGrowing, inodes, isMarked] = [false, 1, false];
     await backend.create('v', {});
   });
   afterEach(() => vi.useRealTimers());
@@ -80,6 +88,40 @@ describe('the claim to populate an empty volume', () => {
     expect(await waited(9_000)).toBe('waits');
     expect(await waited(11_000)).toBe('free');
     expect(log.events).toEqual(['volume.populate-abandoned']);
+  });
+
+  it.each([
+    ['its host', (first: Populating) => first.close()],
+    ['its engine', () => event.reject(new Error('the engine has ended'))],
+  ])('leaves a volume that is refused when %s dies in the middle of the copy', async (_, die) => {
+    const first = on('h1');
+    await first.claim('v', 'a', signal);
+    inodes = 700;
+    await vi.advanceTimersByTimeAsync(100);
+    die(first);
+    expect(await waited(11_000)).toBe('free');
+    await expect(on('h2').refusePartialCopy('v')).rejects.toThrow('has not finished copying');
+  });
+
+  it.each([
+    ['the copy has ended', (first: Populating) => first.end('v', 'a')],
+    [
+      'a later driver gets the Unmount',
+      (first: Populating) => {
+        first.close();
+        return on('h1').unmounted('v');
+      },
+    ],
+    ["the files were a container's, whose event came late", () => event.resolve()],
+  ])('leaves no mark when %s', async (_, finish) => {
+    const first = on('h1');
+    await first.claim('v', 'a', signal);
+    inodes = 700;
+    await vi.advanceTimersByTimeAsync(100);
+    expect(isMarked).toBe(true);
+    await Promise.resolve(finish(first));
+    await vi.advanceTimersByTimeAsync(100);
+    expect(isMarked).toBe(false);
   });
 
   it('is named to a Mount that has run out of time', async () => {

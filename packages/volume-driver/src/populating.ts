@@ -6,9 +6,11 @@
  * Mount of an empty volume takes a claim in the registry, and all other Mounts wait until that is released.
  *
  * The Mount for the start of a container looks the same, and has no Unmount for a long time. But the engine reports it with an
- * event, which releases the claim.
+ * event, which releases the claim. Files that appear without that event are therefore the image's. The volume is then marked
+ * until the Unmount, so that no container starts on a part of them after the host or its engine has died.
  */
 import { randomUUID } from 'node:crypto';
+import { COPY_MARK } from '@holdfast/attachment/copy-mark';
 import type { MountRoot } from '@holdfast/attachment/mount-root';
 import { codeOf, HoldfastError, type PopulateClaim } from '@holdfast/protocol';
 import { pause, withDeadline } from '@holdfast/waiting';
@@ -18,6 +20,8 @@ import type { DriverLog } from './log.ts';
 
 /** Milliseconds between two heartbeats of a claim. At each, its holder also checks whether the volume grows. */
 const HEARTBEAT_MS = 500;
+/** Milliseconds between two looks for the first file. */
+const FIRST_FILE_MS = 50;
 /** Milliseconds without a heartbeat after which a waiting Mount takes the holder for dead. */
 const EXPIRY_MS = 10_000;
 /** Milliseconds between two questions of a waiting Mount: at first, and at most. */
@@ -36,7 +40,7 @@ const WITHOUT_ENGINE = { emptyMs: 1_000, idleMs: 3_000, totalMs: 30_000 } as con
 /** What {@link Populating} works with. */
 export interface PopulatingParts {
   readonly backend: Pick<VolumeBackend, 'claimPopulate' | 'releasePopulate'>;
-  readonly mountRoot: Pick<MountRoot, 'usageOf'>;
+  readonly mountRoot: Pick<MountRoot, 'usageOf' | 'isCopying' | 'markCopying'>;
   readonly engine: Pick<EngineClient, 'untilMounted'> | undefined;
   readonly host: string;
   readonly log: DriverLog;
@@ -85,6 +89,22 @@ export class Populating {
     if (held?.caller === caller) held.end.abort();
   }
 
+  /** For a volume that has files and no claim. Throws CONFLICT if they are a part of an image's, and as `MountRoot.isCopying`. */
+  async refusePartialCopy(volume: string): Promise<void> {
+    if (!(await this.#parts.mountRoot.isCopying(volume))) return;
+    throw new HoldfastError(
+      'CONFLICT',
+      `Docker has not finished copying the files of an image into volume '${volume}', because it or its host has died: remove the volume, and create the containers again. To use the files as they are, run 'setfattr -x ${COPY_MARK}' on the volume's directory`,
+    );
+  }
+
+  /** For the Unmount of a caller that was counted, also by an earlier driver: if it was for a copy, that is over. True: a mark was removed. Never throws. */
+  async unmounted(volume: string): Promise<boolean> {
+    const isMarked = await this.#parts.mountRoot.isCopying(volume).catch(() => false);
+    if (isMarked) await this.#mark(volume, false);
+    return isMarked;
+  }
+
   /** Stops the heartbeats. The claims are left to expire, because the engine may still be copying. */
   close(): void {
     this.#closed.abort();
@@ -128,7 +148,7 @@ export class Populating {
   }
 
   async #expire(volume: string, { host, token }: PopulateClaim): Promise<void> {
-    const message = `${host} fell silent while it may have been copying the files of an image into this volume; if some are missing, remove the volume and create the containers again`;
+    const message = `${host} fell silent while it may have been copying the files of an image into this volume`;
     this.#parts.log.warn({ event: 'volume.populate-abandoned', volume, host, message });
     await this.#release(volume, token);
   }
@@ -138,12 +158,15 @@ export class Populating {
     const { backend, mountRoot, engine, host } = this.#parts;
     const over = AbortSignal.any([end.signal, this.#closed.signal]);
     let limits: typeof WITH_ENGINE | typeof WITHOUT_ENGINE = engine ? WITH_ENGINE : WITHOUT_ENGINE;
+    const engineGone = new AbortController();
     engine?.untilMounted(volume, over).then(
       () => end.abort(),
       () => {
         limits = WITHOUT_ENGINE;
+        if (!over.aborted) engineGone.abort();
       },
     );
+    const marking = engine && this.#markCopy(volume, AbortSignal.any([over, engineGone.signal]));
     const beganAtMs = performance.now();
     let [grewAtMs, before] = [beganAtMs, { inodes: 1, blocks: 0 }];
     for (;;) {
@@ -163,7 +186,32 @@ export class Populating {
       ).catch(() => {});
     }
     end.abort();
-    if (!this.#closed.signal.aborted) await this.#release(volume, token);
+    if (this.#closed.signal.aborted) return;
+    // The volume may also have the mark of an earlier copy, and have been emptied since.
+    const isCutShort = (await marking) === true && engineGone.signal.aborted;
+    if (!isCutShort) await this.#mark(volume, false);
+    await this.#release(volume, token);
+  }
+
+  /** Marks the volume when it has got its first file, unless `over` fires before. Resolves to whether it has. Never throws. */
+  async #markCopy(volume: string, over: AbortSignal): Promise<boolean> {
+    for (;;) {
+      await pause(FIRST_FILE_MS, over);
+      if (over.aborted) return false;
+      const usage = await this.#parts.mountRoot.usageOf(volume).catch(() => undefined);
+      if (over.aborted || (usage?.inodes ?? 0) <= 1) continue;
+      await this.#mark(volume, true);
+      return true;
+    }
+  }
+
+  async #mark(volume: string, isCopying: boolean): Promise<void> {
+    const { mountRoot, log } = this.#parts;
+    await mountRoot
+      .markCopying(volume, isCopying)
+      .catch((error: unknown) =>
+        log.debug({ event: 'populate.not-marked', volume, reason: String(error) }),
+      );
   }
 
   /** Never throws: a claim that stays is released by the next Mount that waits for it. */
