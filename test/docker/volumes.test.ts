@@ -12,8 +12,17 @@ import { expectBlockVolumeMoves } from './block-volume.ts';
 import { expectDemoWorks } from './compose-demo.ts';
 import { expectOnlyHostPathsWritten } from './container-paths.ts';
 import { expectOtherOptionsRefused } from './other-options.ts';
-import { expectDatabaseKeptToOneHost, expectReplicasFindAllFiles } from './replicas.ts';
+import {
+  expectDatabaseKeptToOneHost,
+  expectPartialCopyRefused,
+  expectReplicasFindAllFiles,
+} from './replicas.ts';
 import { expectStartsAtBoot, expectStrandedFound } from './restarts.ts';
+import {
+  expectOneReplicaServes,
+  expectSecondRunRefused,
+  expectUpdatesLoseNoRow,
+} from './second-server.ts';
 import { expectTakeOver } from './take-over.ts';
 import { expectKilledUpgradeFinished, expectUpgradeInPlace } from './upgrade-in-place.ts';
 
@@ -132,6 +141,25 @@ describe('Docker volumes on three hosts', () => {
     'keeps a second host from a database whose volume was made without access=single',
     { tags: 'long' },
     () => expectDatabaseKeptToOneHost(lab, BASE),
+  );
+
+  it('refuses a second server that is run on a block volume', () =>
+    expectSecondRunRefused(host(1), BASE, 'block'));
+
+  it('lets no second server lose rows of a block volume in a rolling update', async () => {
+    await lab.ready();
+    await expectUpdatesLoseNoRow(host(1), BASE, 'block');
+  });
+
+  it('keeps a second server off a file volume, too', { tags: 'long' }, async () => {
+    await expectSecondRunRefused(host(1), BASE, 'file');
+    await expectUpdatesLoseNoRow(host(1), BASE, 'file');
+  });
+
+  it.for(['file', 'block'])(
+    'lets no second server start on an empty %s volume',
+    { tags: 'long' },
+    (type) => expectOneReplicaServes(host(1), BASE, type),
   );
 
   it(
@@ -453,6 +481,11 @@ describe('Docker volumes on three hosts', () => {
     { tags: 'long' },
     () => expectStrandedFound(host(3), BASE),
   );
+
+  it('starts no container on a part of the files of an image', { tags: 'long' }, async () => {
+    await expectPartialCopyRefused(lab, BASE);
+    await waitFor('the driver again', () => hasDriver(host(3)), 90_000);
+  });
 
   it('comes back after a crash of Docker', { tags: 'long' }, async () => {
     await host(3).engine.stop('SIGKILL');
