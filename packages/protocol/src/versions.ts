@@ -11,6 +11,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Volumes count for the restricted token that made them.
  *    A volume that receives a change is sealed against other writers.
  *    Block volumes have a greatest size, their clones the size of the snapshot, and mounts report their troubles.
+ *    The regions of Berkeley DB are shared memory files, and two boots of one host name count as two hosts.
  */
 export const FEATURE_LEVEL: number = 3;
 

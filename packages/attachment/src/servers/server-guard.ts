@@ -1,4 +1,4 @@
-/** Keeps a second database server of this host off the files of a first. docs/decisions has the reasons for this way. */
+/** Keeps a second database server of this host off the files of a first. See docs/decisions/0051-one-server.md. */
 import { dirname, join } from 'node:path';
 import { type Log, pause, Rounds } from '@holdfast/waiting';
 import { containerOf, processIds } from '../container-mounts.ts';
