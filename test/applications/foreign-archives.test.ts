@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { createReadStream, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { exportTree, type ImportOptions, importFile, importTree } from '@holdfast/archive';
 import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -191,10 +191,8 @@ describe('an import', () => {
 describe('an export of files with holes', () => {
   it('is unpacked right by BusyBox', async () => {
     const { bytes } = exportTree(new DirectorySource(join(base, 'top')), { format: 'tar' });
-    const to = join(base, 'by-busybox');
-    mkdirSync(to);
-    const input = await buffer(bytes);
-    execFileSync('busybox', ['tar', '-x', '-C', to], { input });
+    await writeFile(join(base, 'export.tar'), bytes);
+    const to = shell('mkdir $A; busybox tar -xf export.tar -C $A');
     expect(await contents(to)).toEqual(await contents(join(base, 'top')));
   });
 
