@@ -428,8 +428,7 @@ export class VolumeDriver {
       });
       if (removed?.until !== undefined) {
         const restore = `holdfast trash restore ${name}`;
-        const note = "it is deleted earlier when space is short: 'holdfast status' warns of that";
-        this.#parts.log.info({ event: 'volume.removed', volume: name, ...removed, restore, note });
+        this.#parts.log.info({ event: 'volume.removed', volume: name, ...removed, restore });
       }
       catalogue.forget(name);
     });
