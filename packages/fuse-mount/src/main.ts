@@ -162,7 +162,7 @@ async function run(options: DaemonOptions): Promise<number> {
   if (!isSuccessor) await refuseOldBuild(client);
   watchCertificate(client, options);
   const blocks = blockVolumesOf(options, client, () => server);
-  const reports = startReports(client, mountpoint, log);
+  const reports = startReports(client, mountpoint, log, blocks.watch);
   const metrics = new MountMetrics(() => ({
     openFiles: server.openFiles,
     inFlight: server.inFlight,

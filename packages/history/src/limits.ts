@@ -21,6 +21,8 @@ export const HISTORY_LIMITS = {
   reportedContainersMax: 2_048,
   /** Volumes in one report that are hidden on its host. */
   reportedHiddenMax: 64,
+  /** Block volumes in one report that are in trouble. */
+  reportedImagesMax: 64,
   /** Events in one report, in one answer, and in all. */
   reportedEventsMax: 100,
   answeredEventsMax: 1_000,

@@ -283,6 +283,7 @@ async function serve(
     absentData: () => absent.status(),
     isDataChecked: () => absent.isChecked,
     hiddenVolumes: () => past.hiddenVolumes(),
+    troubledImages: () => past.troubledImages(),
     leftVolumes: (countMax: number) => left.status(countMax),
     ...conditionOf(chunks),
     refusal: () => heartbeat?.refusal,

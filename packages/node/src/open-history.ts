@@ -16,6 +16,7 @@ export function openHistory(
 ): {
   readonly operations: HistoryOperations;
   readonly hiddenVolumes: PeerHistory['hiddenVolumes'];
+  readonly troubledImages: PeerHistory['troubledImages'];
   start(): void;
   close(): Promise<void>;
 } {
@@ -28,6 +29,7 @@ export function openHistory(
   return {
     operations: { hostName: identity.name, outbox, askHistory: history.ask, webhook },
     hiddenVolumes: () => history.hiddenVolumes(),
+    troubledImages: () => history.troubledImages(),
     start() {
       for (const part of parts) part.start();
     },

@@ -1,11 +1,13 @@
-/** Reports a mount's load and events to the peers that keep the history. It asks the cluster nothing, so it recalls nothing. */
+/** Reports a mount's load, events and troubled block volumes to the peers that keep the history. It recalls nothing from other hosts. */
 import type { ClusterClient } from '@holdfast/client';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
+import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import { LoadMeter } from '@holdfast/history/reports/load-meter';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
-import type { VolumeNumber } from '@holdfast/protocol';
+import { levelOf, type VolumeNumber } from '@holdfast/protocol';
 import type { Log } from '@holdfast/waiting';
+import type { ImageWatch } from '../block-volumes/image-watch.ts';
 
 /** Where a mount puts what is to be reported. */
 export interface MountReports {
@@ -15,15 +17,25 @@ export interface MountReports {
 }
 
 /** Reports from now on, until the process ends. */
-export function startReports(client: ClusterClient, mountpoint: string, log: Log): MountReports {
+export function startReports(
+  client: ClusterClient,
+  mountpoint: string,
+  log: Log,
+  watch: Pick<ImageWatch, 'troubles'>,
+): MountReports {
   const [meter, outbox] = [new LoadMeter(), new EventOutbox()];
   const nameOf = (volume: number): string | undefined =>
     client.volumes.knownByNumber(volume as VolumeNumber)?.name;
+  const route = routeOfClient(client.cluster);
   new Reporter({
-    ...routeOfClient(client.cluster),
+    ...route,
     source: `mount ${mountpoint.slice(-200)}`,
     outbox,
-    measure: async () => ({ load: meter.take(nameOf) }),
+    measure: async () => {
+      const load = meter.take(nameOf);
+      if (levelOf(route.map()) < 3) return { load };
+      return { load, images: (await watch.troubles()).slice(0, HISTORY_LIMITS.reportedImagesMax) };
+    },
   }).start();
   return { meter, log: notingEvents(log, outbox, client.cluster.identity.name, nameOf) };
 }

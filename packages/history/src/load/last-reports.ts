@@ -2,7 +2,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { HISTORY_LIMITS } from '../limits.ts';
 import type { PresentLoad } from '../questions.ts';
-import type { HiddenOnHost, HostReport } from '../reports/report.ts';
+import type { HiddenOnHost, HostReport, TroubleOnHost } from '../reports/report.ts';
 import {
   type Amounts,
   added,
@@ -16,7 +16,9 @@ import {
 /** Milliseconds for which a silent host is still listed. */
 const LISTED_MS = 86_400_000;
 
-type Source = Pick<HostReport, 'load' | 'containers' | 'hidden'> & { readonly atMs: number };
+type Source = Pick<HostReport, 'load' | 'containers' | 'hidden' | 'images'> & {
+  readonly atMs: number;
+};
 
 interface Host {
   atMs: number;
@@ -30,7 +32,11 @@ export class LastReports {
   readonly #hosts = new Map<string, Host>();
 
   /** Notes a report. Throws OVERLOADED when the host reports too often or for too many parts, or there are too many hosts. */
-  take(name: string, { source, load, containers, hidden }: HostReport, nowMs: number): void {
+  take(
+    name: string,
+    { source, load, containers, hidden, images }: HostReport,
+    nowMs: number,
+  ): void {
     const host = this.#hosts.get(name) ?? this.#newHost(name, nowMs);
     if (Math.abs(nowMs - host.taken.sinceMs) >= HISTORY_LIMITS.reportMs)
       host.taken = { sinceMs: nowMs, count: 0 };
@@ -41,7 +47,7 @@ export class LastReports {
     for (const [known, last] of host.sources) if (!isFresh(last, nowMs)) host.sources.delete(known);
     if (!host.sources.has(source) && host.sources.size >= HISTORY_LIMITS.sourcesMax)
       throw new HoldfastError('OVERLOADED', `too many parts of host '${name}' report`);
-    host.sources.set(source, { atMs: nowMs, load, containers, hidden });
+    host.sources.set(source, { atMs: nowMs, load, containers, hidden, images });
   }
 
   #newHost(name: string, nowMs: number): Host {
@@ -70,6 +76,15 @@ export class LastReports {
       [...sources.values()]
         .filter((source) => isFresh(source, nowMs))
         .flatMap(({ hidden = [] }) => hidden.map((one) => ({ ...one, host }))),
+    );
+  }
+
+  /** What the mounts that are not silent have reported of their block volumes. */
+  troubledImages(nowMs: number): TroubleOnHost[] {
+    return [...this.#hosts].flatMap(([host, { sources }]) =>
+      [...sources.values()]
+        .filter((source) => isFresh(source, nowMs))
+        .flatMap(({ images = [] }) => images.map((one) => ({ ...one, host }))),
     );
   }
 

@@ -1,5 +1,5 @@
 /** What a part of a host reports. It does not name the host: the receiver takes that from the certificate. */
-import { checkVolumeName } from '@holdfast/protocol';
+import { checkVolumeName, type ImageTrouble, STALL_CAUSES } from '@holdfast/protocol';
 import { z } from 'zod';
 import { printableText, REPORTED_EVENT } from '../events/event.ts';
 import { BUCKETS, HISTORY_LIMITS } from '../limits.ts';
@@ -48,6 +48,16 @@ const HIDDEN_VOLUME = z.object({
   container: printableText(256).optional(),
 });
 
+const IMAGE_TROUBLE = z.discriminatedUnion('kind', [
+  z.object({
+    volume: VOLUME_NAME,
+    kind: z.literal('stalled'),
+    cause: z.enum(STALL_CAUSES),
+    seconds: z.int().min(0),
+  }),
+  z.object({ volume: VOLUME_NAME, kind: z.enum(['read-only', 'not-grown']) }),
+]);
+
 /** One report. */
 export const HOST_REPORT = z.object({
   /** Which part of the host reports, such as 'peer'. It stays the same when that part restarts. */
@@ -57,6 +67,8 @@ export const HOST_REPORT = z.object({
   containers: z.array(CONTAINER_USE).max(HISTORY_LIMITS.reportedContainersMax).optional(),
   /** Volumes whose name a local volume of the host's Docker Engine has. Since feature level 3. */
   hidden: z.array(HIDDEN_VOLUME).max(HISTORY_LIMITS.reportedHiddenMax).optional(),
+  /** What is wrong with block volumes that are attached through a mount. Since feature level 3. */
+  images: z.array(IMAGE_TROUBLE).max(HISTORY_LIMITS.reportedImagesMax).optional(),
   events: z.array(REPORTED_EVENT).max(HISTORY_LIMITS.reportedEventsMax).optional(),
 });
 
@@ -70,5 +82,7 @@ export type Traffic = z.infer<typeof TRAFFIC>;
 export type HiddenVolume = z.infer<typeof HIDDEN_VOLUME>;
 /** The same, with the host that has reported it. */
 export type HiddenOnHost = HiddenVolume & { readonly host: string };
+/** What is wrong with a block volume, with the host that has reported it. */
+export type TroubleOnHost = ImageTrouble & { readonly host: string };
 /** A container that uses a volume. */
 export type ContainerUse = z.infer<typeof CONTAINER_USE>;

@@ -28,7 +28,7 @@ export interface ReporterOptions extends ReportRoute {
   readonly source: string;
   readonly outbox: EventOutbox;
   /** Asked for each regular report. If it rejects, that report is left out. */
-  readonly measure: () => Promise<Pick<HostReport, 'load' | 'containers' | 'hidden'>>;
+  readonly measure: () => Promise<Pick<HostReport, 'load' | 'containers' | 'hidden' | 'images'>>;
 }
 
 /** Load is sent once, every five seconds. Events are sent at once, and again until each peer has them. */

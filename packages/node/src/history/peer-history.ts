@@ -13,6 +13,7 @@ import {
   type HostReport,
   type MeasuredLoad,
   REPORT_METHOD,
+  type TroubleOnHost,
 } from '@holdfast/history/reports/report';
 import { REPORT_MS_MAX, Reporter } from '@holdfast/history/reports/reporter';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
@@ -128,6 +129,11 @@ export class PeerHistory {
   /** What volume drivers report to this peer now. It never waits for the disk. */
   hiddenVolumes(): readonly HiddenOnHost[] {
     return this.#store?.hiddenVolumes() ?? [];
+  }
+
+  /** What mounts report of their block volumes, likewise. */
+  troubledImages(): readonly TroubleOnHost[] {
+    return this.#store?.troubledImages() ?? [];
   }
 
   #open(): Promise<{ store: HistoryStore; first: CatchUpPoint }> {

@@ -2,7 +2,7 @@
 import type { StoreSpace } from '@holdfast/chunk-store';
 import type { ShardHost } from '@holdfast/consensus';
 import type { Encryption } from '@holdfast/encryption';
-import type { HiddenOnHost } from '@holdfast/history/reports/report';
+import type { HiddenOnHost, TroubleOnHost } from '@holdfast/history/reports/report';
 import {
   type CopyGoal,
   type CopyProgress,
@@ -215,6 +215,8 @@ export interface PeerAnswer {
   readonly isDataChecked?: boolean;
   /** What volume drivers have reported to this peer. */
   readonly hiddenVolumes?: readonly HiddenOnHost[];
+  /** What mounts have reported to it. */
+  readonly troubledImages?: readonly TroubleOnHost[];
   /** Of the shards that this peer leads. */
   readonly leftVolumes?: readonly LeftVolume[];
   /** Likewise. */
@@ -242,6 +244,7 @@ export interface ConditionSource {
   readonly absentData: () => readonly AbsentData[];
   readonly isDataChecked: () => boolean;
   readonly hiddenVolumes: () => readonly HiddenOnHost[];
+  readonly troubledImages: () => readonly TroubleOnHost[];
   readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
 }
@@ -302,6 +305,7 @@ export async function answerHere(
     absentData: source.absentData().slice(0, TOLD_MAX),
     isDataChecked: source.isDataChecked(),
     hiddenVolumes: source.hiddenVolumes().slice(0, TOLD_MAX),
+    troubledImages: source.troubledImages().slice(0, TOLD_MAX),
     leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes }),
     ...(space === undefined

@@ -1,6 +1,6 @@
 /** Puts together `holdfast status`: what there is, what is wrong, and what to do about it. */
 
-import type { HiddenOnHost } from '@holdfast/history/reports/report';
+import type { HiddenOnHost, TroubleOnHost } from '@holdfast/history/reports/report';
 import {
   type ClusterMap,
   HoldfastError,
@@ -42,6 +42,7 @@ import {
 import { fewCopies } from './few-copies.ts';
 import { hiddenByDocker } from './hidden-volumes.ts';
 import { downParts, type HostPart, shakyParts } from './host-parts.ts';
+import { troubledImages } from './image-reasons.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import {
   type HaltedReplica,
@@ -157,6 +158,7 @@ interface StatusInput extends Silences {
   readonly isDataUnchecked?: boolean;
   readonly knownVolumes?: readonly KnownVolume[];
   readonly hiddenVolumes?: readonly HiddenOnHost[];
+  readonly troubledImages?: readonly TroubleOnHost[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
   readonly lostVolumes?: readonly StatusReason[];
@@ -186,6 +188,7 @@ function reasonsOf(
     .filter(({ leader }) => leader === 0)
     .map((one) => leaderless(one, peers, barred));
   const copies = impossibleCopies(volumes, peers);
+  const images = troubledImages(input.troubledImages ?? [], volumes);
   const closed = input.closedPorts ?? [];
   // Mounts can do without the chunks of one peer, but not without a leader.
   const leads = ({ peer }: ClosedPort) => shards.some(({ leader }) => leader === peer.number);
@@ -201,6 +204,7 @@ function reasonsOf(
     ...(input.tooFewPeers ?? []),
     ...withoutSpace(volumes, peers),
     ...copies.errors,
+    ...images.errors,
   ];
   const warnings = [
     ...haltedPeers(peers, halted),
@@ -217,6 +221,7 @@ function reasonsOf(
     ...movingReasons(moving),
     ...fewCopies(map, shards),
     ...copies.warnings,
+    ...images.warnings,
     ...missingClasses(volumes, peers),
     ...failedDisks(peers),
     ...failingBucket(peers),
@@ -517,6 +522,7 @@ export async function clusterStatus(
     isDataUnchecked: !told.some((answer) => answer.isDataChecked),
     knownVolumes: volumes,
     hiddenVolumes: told.flatMap((answer) => answer.hiddenVolumes ?? []),
+    troubledImages: told.flatMap((answer) => answer.troubledImages ?? []),
     tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
     lostVolumes: told.find((answer) => answer.lostVolumes)?.lostVolumes ?? [],
     conflicts: told.flatMap((answer) => answer.conflicts ?? []),

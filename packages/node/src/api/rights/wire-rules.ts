@@ -163,7 +163,7 @@ function backupRules({ registry }: WireRuleParts): Record<string, WireRule> {
 
 /** Drops what a report says of other volumes. */
 function reportOfOwn({ header, rights, pass }: RestrictedCall<HostReport>) {
-  const { load, containers, hidden, events } = header;
+  const { load, containers, hidden, images, events } = header;
   const isOwn = ({ volume }: { readonly volume?: string | undefined }): boolean =>
     volume === undefined || rights.allows('read', volume);
   return pass({
@@ -171,6 +171,7 @@ function reportOfOwn({ header, rights, pass }: RestrictedCall<HostReport>) {
     ...(load && { load: { ...load, volumes: visible(rights, load.volumes) } }),
     ...(containers && { containers: containers.filter(isOwn) }),
     ...(hidden && { hidden: hidden.filter(isOwn) }),
+    ...(images && { images: images.filter(isOwn) }),
     ...(events && { events: events.filter(isOwn) }),
   });
 }
