@@ -227,14 +227,17 @@ it('makes a cluster of two hosts of five, though it is killed at each step', LON
   // The whole command can be repeated, too.
   await recoverOn(left);
 
-  // While no survivor answers, the lost hosts go on as the old cluster.
+  // While no survivor answers, the lost hosts go on as the old cluster. They may have been cut off only, so nothing stops them.
   await kill(...survivors);
   for (const peer of lost) peer.startNode();
   await Promise.all(lost.map((peer) => peer.ready()));
   for (const peer of survivors) peer.startNode();
-  for (const peer of lost)
-    await until(`${peer.name} has stopped`, () => peer.log('node').includes('peer.stopped'));
-  for (const peer of lost) await expect(peer.holdfast('status')).rejects.toThrow('to join anew');
+  for (const peer of [left, ...lost])
+    await until(`${peer.name} tells of the split`, async () => {
+      const status = await peer.status().catch(() => undefined);
+      return status?.reasons.some(({ code }) => code === 'cluster.split') === true;
+    });
+  await kill(...lost);
   expect(await stateOf(join(volume, 'after'), data)).toBe('whole');
 });
 

@@ -1,7 +1,7 @@
 import { type ClusterMap, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { RPC, RpcClient } from '@holdfast/rpc';
 import { WireClient } from '@holdfast/wire';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { eventually, TestCluster } from '../testing/peers.ts';
 import { readIdentity } from './identity.ts';
 
@@ -133,4 +133,24 @@ describe('a cluster that grows', () => {
     await groups.reconcile();
     expect(host.status(SYSTEM_SHARD)?.commit).toBeGreaterThanOrEqual(commit);
   });
+});
+
+it('two peers both vote, until one is drained', async () => {
+  const pair = await TestCluster.begin(flags);
+  onTestFinished(() => pair.close());
+  await pair.join('n2');
+  const { peer } = await pair.start('n2', flags);
+  const { host, registry, volumes } = pair.peer('n1').core;
+  const untilVoters = (wanted: string): Promise<void> =>
+    eventually(`the voters ${wanted}`, () =>
+      host.shards().every((shard) => {
+        const status = host.status(shard);
+        return status?.isMembershipSettled && status.membership.voters.join() === wanted;
+      }),
+    );
+  await untilVoters('1,2');
+  await registry.execute({ op: 'drain-peer', peer, force: true });
+  await untilVoters('1');
+  await pair.stop('n2');
+  expect(await volumes.create('alone', {})).toMatchObject({ state: 'ready' });
 });
