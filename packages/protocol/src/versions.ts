@@ -7,7 +7,7 @@ import { HoldfastError } from './errors/errors.ts';
  *
  * 1. Shared file volumes on one disk for each peer.
  * 2. Block volumes and close-to-open; disk classes, compression and the archive; rights by volume, witnesses and added shards.
- * 3. Peers remember how far each other had come, and two peers both keep all metadata.
+ * 3. Peers remember how far each other had come.
  *    Volumes count for the restricted token that made them.
  *    A volume that receives a change is sealed against other writers.
  *    Block volumes have a greatest size, their clones the size of the snapshot, and mounts report their troubles.

@@ -27,11 +27,11 @@ import {
   writeGenerationNote,
 } from './generation-note.ts';
 
-/** See {@link Greeting}. */
+/** See {@link GenerationGreeting}. */
 export const GREETING = z.strictObject({ address: z.string().max(300), generations: GENERATIONS });
 
 /** What peers tell each other when they meet, and before any Raft message. `address` is that of the sender's gRPC. */
-export type Greeting = z.infer<typeof GREETING>;
+export type GenerationGreeting = z.infer<typeof GREETING>;
 
 /** What {@link GenerationKeeper} works with. */
 export interface GenerationKeeperParts {
@@ -97,7 +97,7 @@ export class GenerationKeeper implements RaftAdmission {
     return this.#note.forgotten.find((one) => one.shard === shard);
   }
 
-  get greeting(): Greeting {
+  get greeting(): GenerationGreeting {
     const { self, address } = this.#parts;
     return { address, generations: { ...this.#note.generations, [self]: this.#stored } };
   }
@@ -117,7 +117,7 @@ export class GenerationKeeper implements RaftAdmission {
   }
 
   /** Takes in what a peer remembers. True if the two may work together. */
-  hear(sender: PeerNumber, { address, generations }: Greeting): boolean {
+  hear(sender: PeerNumber, { address, generations }: GenerationGreeting): boolean {
     const { self } = this.#parts;
     const verdict = judgeGenerations({ self, sender }, this.greeting.generations, generations);
     if (verdict.kind === 'fork' && verdict.isLeft) this.#stop(verdict.peer);

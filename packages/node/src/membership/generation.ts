@@ -29,10 +29,7 @@ export function generationOf(all: Generations, peer: PeerNumber): Generation {
 }
 
 /** How `a` lies to `b`. All generations of one unbroken history are in order, so `apart` proves that there are two. */
-export function compareGenerations(
-  a: Generation,
-  b: Generation,
-): 'same' | 'earlier' | 'later' | 'apart' {
+function compareGenerations(a: Generation, b: Generation): 'same' | 'earlier' | 'later' | 'apart' {
   if (a.era !== b.era) return a.era < b.era ? 'earlier' : 'later';
   const exceeds = (one: Generation, other: Generation): boolean =>
     Object.entries(one.met).some(([peer, at]) => at > (other.met[peer] ?? 0));

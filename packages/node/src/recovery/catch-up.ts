@@ -20,8 +20,8 @@ const ROUND_MS = 1_000;
 /** Peers that are asked at a time. */
 const ASKED_MAX = 64;
 
-/** What {@link CatchUp} works with. */
-export interface CatchUpParts extends Pick<SurveyParts, 'self' | 'peers' | 'book'> {
+/** What {@link PeerCatchUp} works with. */
+export interface PeerCatchUpParts extends Pick<SurveyParts, 'self' | 'peers' | 'book'> {
   readonly config: { readonly dataDirectory: string };
   readonly map: Pick<MapCache, 'current'>;
   readonly generations: GenerationKeeper;
@@ -29,8 +29,8 @@ export interface CatchUpParts extends Pick<SurveyParts, 'self' | 'peers' | 'book
 }
 
 /** Asks the other peers until enough have answered. It does nothing on a peer that has not gone back. */
-export class CatchUp {
-  readonly #parts: CatchUpParts;
+export class PeerCatchUp {
+  readonly #parts: PeerCatchUpParts;
   readonly #rounds = new Rounds(async (signal) => {
     await this.#round(signal).catch((error: unknown) =>
       this.#parts.log.warn({ event: 'catch-up.failed', error }),
@@ -40,7 +40,7 @@ export class CatchUp {
   #awaited: readonly PeerNumber[] = [];
   #isDone = false;
 
-  constructor(parts: CatchUpParts) {
+  constructor(parts: PeerCatchUpParts) {
     this.#parts = parts;
   }
 

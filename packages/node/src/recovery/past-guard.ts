@@ -4,26 +4,26 @@ import type { RpcServer } from '@holdfast/rpc';
 import { type MeetingParts, Meetings, serveMeetings } from '../membership/meetings.ts';
 import { conflictReasons } from '../status/recovery-reasons.ts';
 import type { RatedReason } from '../status/volume-reasons.ts';
-import { CatchUp, type CatchUpParts } from './catch-up.ts';
+import { PeerCatchUp, type PeerCatchUpParts } from './catch-up.ts';
 import { type LeftBehindParts, LeftBehindWatch } from './left-behind.ts';
 
 /** What {@link PastGuard} works with. */
 export type PastGuardParts = MeetingParts &
-  CatchUpParts &
+  PeerCatchUpParts &
   LeftBehindParts & { readonly rpc: RpcServer };
 
 /** Watches for hosts that went back in time, and for recoveries without this peer. */
 export class PastGuard {
   readonly #parts: PastGuardParts;
   readonly #meetings: Meetings;
-  readonly #catchUp: CatchUp;
+  readonly #catchUp: PeerCatchUp;
   #leftBehind: LeftBehindWatch | undefined;
 
   /** Adds its call to the server. */
   constructor(parts: PastGuardParts) {
     this.#parts = parts;
     this.#meetings = new Meetings(parts);
-    this.#catchUp = new CatchUp(parts);
+    this.#catchUp = new PeerCatchUp(parts);
     serveMeetings(parts.rpc, parts.generations);
   }
 

@@ -43,7 +43,7 @@ export interface ConflictFacts {
   readonly self: PeerNumber;
   readonly map: ClusterMap | undefined;
   readonly note: Pick<GenerationNote, 'wentBack' | 'forks'>;
-  /** See CatchUp.awaited. */
+  /** See PeerCatchUp.awaited. */
   readonly awaited: readonly PeerNumber[];
   /** See LeftBehindWatch.rival. */
   readonly rival: ClusterIncarnation | undefined;
