@@ -1,8 +1,8 @@
-import { symlinkSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { SessionId, ShardId } from '@holdfast/protocol';
+import { codeOf, type SessionId, type ShardId } from '@holdfast/protocol';
 import { expect, it, onTestFinished } from 'vitest';
 import { FileJournal } from './request-journal.ts';
 
@@ -28,4 +28,32 @@ it('refuses to go on with another session while there is no space to note it', a
   const next = new FileJournal(directory);
   expect(next.successor(SHARD)?.session).toBe(THIRD);
   next.close();
+});
+
+it('never goes on with other numbers than it has written, whichever bit flips', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-journal-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const session = '0123456789abcdef' as SessionId;
+  const journal = new FileJournal(directory);
+  journal.begin(session);
+  const base = journal.reserve(6);
+  const highest = journal.reserve(10);
+  journal.close();
+  const path = join(directory, 'requests');
+  const sound = readFileSync(path);
+  const outcomes = new Set<string | undefined>();
+  for (let bit = 0; bit < 8 * sound.length; bit++) {
+    const damaged = Buffer.from(sound);
+    damaged.writeUInt8(sound.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
+    writeFileSync(path, damaged);
+    try {
+      const next = new FileJournal(directory);
+      const isRight = next.session === session && next.reserve(6) === base;
+      outcomes.add(isRight && next.reserve(12) > highest ? 'right' : `wrong at bit ${bit}`);
+      next.close();
+    } catch (error) {
+      outcomes.add(codeOf(error));
+    }
+  }
+  expect(outcomes).toEqual(new Set(['right', 'CORRUPT', 'NEWER_FORMAT']));
 });

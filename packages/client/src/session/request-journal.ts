@@ -9,6 +9,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import {
   HoldfastError,
   isSessionId,
@@ -163,11 +164,17 @@ export class MemoryJournal implements RequestJournal {
  * | 0               | 8     | magic "HFJRNL02"                                  |
  * | 8               | 16    | session id, hexadecimal text                      |
  * | 24              | 8     | a number above every sequence number handed out   |
+ * | 32              | 8     | that number again                                 |
+ * | 40              | 4     | exclusive or of the CRC-32s of session and slots  |
+ * | 44              | 4     | the same before the last change of a slot         |
  * | 64 + 16 * slot  | 8     | request id, 0: slot free                          |
  * | 72 + 16 * slot  | 8     | first sequence number                             |
+ *
+ * With a wrong number, a shard would take a new command for one that it has answered. Builds before feature level 3 neither
+ * read nor write bytes 32 to 47. The two numbers differ after one of these, and the checksums then do not count.
  */
 const MAGIC = 'HFJRNL02';
-const HEADER_BYTES = 32;
+const HEADER_BYTES = 48;
 const SLOTS = REQUESTS_MAX;
 const SLOTS_OFFSET = 64;
 const SLOT_BYTES = 16;
@@ -186,8 +193,11 @@ export class FileJournal implements RequestJournal {
   /** The file with each shard's successor session. It is JSON, and replaced as a whole. */
   readonly #successorsPath: string;
   #reservedUpTo = 0;
+  /** The CRC-32 of each slot in use, and the exclusive or of all of them. */
+  readonly #checksums = new Map<number, number>();
+  #slotsChecksum = 0;
 
-  /** Opens or creates `<directory>/requests`. Throws CORRUPT if that is not a journal, and NEWER_FORMAT. */
+  /** Opens or creates `<directory>/requests`. Throws CORRUPT if that is not a sound journal, and NEWER_FORMAT. */
   constructor(directory: string) {
     const path = join(directory, 'requests');
     this.#successorsPath = join(directory, 'successors');
@@ -275,18 +285,31 @@ export class FileJournal implements RequestJournal {
     closeSync(this.#descriptor);
   }
 
-  #writeHeader(): void {
+  /** `slotsBefore` is the checksum of the slots as they are in the file, while one is about to change. */
+  #writeHeader(slotsBefore = this.#slotsChecksum): void {
     const header = Buffer.alloc(HEADER_BYTES);
     header.write(MAGIC, 0, 'latin1');
     header.write(this.#memory.session ?? '', 8, 'latin1');
     header.writeBigUInt64LE(BigInt(this.#reservedUpTo), 24);
+    header.writeBigUInt64LE(BigInt(this.#reservedUpTo), 32);
+    const ofSession = crc32(header.subarray(8, 24));
+    header.writeInt32LE(ofSession ^ this.#slotsChecksum, 40);
+    header.writeInt32LE(ofSession ^ slotsBefore, 44);
     writeSync(this.#descriptor, header, 0, header.length, 0);
   }
 
   #writeSlot(slot: number, requestId: number, base: number): void {
     this.#scratch.writeBigUInt64LE(BigInt(requestId), 0);
     this.#scratch.writeBigUInt64LE(BigInt(base), 8);
+    const before = this.#slotsChecksum;
+    this.#count(slot, requestId === 0 ? 0 : crc32(this.#scratch));
+    this.#writeHeader(before);
     writeSync(this.#descriptor, this.#scratch, 0, SLOT_BYTES, SLOTS_OFFSET + slot * SLOT_BYTES);
+  }
+
+  #count(slot: number, checksum: number): void {
+    this.#slotsChecksum ^= (this.#checksums.get(slot) ?? 0) ^ checksum;
+    this.#checksums.set(slot, checksum);
   }
 
   #load(path: string): void {
@@ -302,15 +325,31 @@ export class FileJournal implements RequestJournal {
         `${path} is not a request journal; remove it while nothing is mounted`,
       );
     }
-    this.#reservedUpTo = Number(bytes.readBigUInt64LE(24));
+    const [reserved, again] = [
+      Number(bytes.readBigUInt64LE(24)),
+      Number(bytes.readBigUInt64LE(32)),
+    ];
+    this.#reservedUpTo = Math.max(reserved, again);
     const outstanding: [number, number][] = [];
     for (let slot = 0; slot < SLOTS; slot++) {
-      const id = Number(bytes.readBigUInt64LE(SLOTS_OFFSET + slot * SLOT_BYTES));
+      const record = bytes.subarray(SLOTS_OFFSET + slot * SLOT_BYTES).subarray(0, SLOT_BYTES);
+      const id = Number(record.readBigUInt64LE());
       if (id === 0) continue;
-      outstanding.push([id, Number(bytes.readBigUInt64LE(SLOTS_OFFSET + slot * SLOT_BYTES + 8))]);
+      outstanding.push([id, Number(record.readBigUInt64LE(8))]);
+      this.#count(slot, crc32(record));
       this.#slots.set(id, slot);
       this.#free.splice(this.#free.indexOf(slot), 1);
     }
+    const checksum = crc32(bytes.subarray(8, 24)) ^ this.#slotsChecksum;
+    const isSound =
+      reserved !== again ||
+      reserved === 0 ||
+      [40, 44].some((at) => bytes.readInt32LE(at) === checksum);
+    if (!isSound || !Number.isSafeInteger(2 * this.#reservedUpTo))
+      throw new HoldfastError(
+        'CORRUPT',
+        `${path} is damaged; test this host's memory, and mount again`,
+      );
     this.#memory.restore(session, this.#reservedUpTo, outstanding);
     this.#loadSuccessors();
   }
