@@ -51,7 +51,7 @@ try {
   if (existsSync(PLUGIN_SOCKET)) await answers('volume driver', { socketPath: PLUGIN_SOCKET });
   for (const line of readFileSync('/proc/self/mounts', 'utf8').split('\n')) {
     const [, path, type] = line.split(' ');
-    if (type === 'fuse.holdfast' && path !== undefined) statfsSync(path);
+    if (type?.endsWith('.holdfast') === true && path !== undefined) statfsSync(path);
   }
 } catch (error) {
   process.stderr.write(`unhealthy: ${String(error)}\n`);

@@ -220,7 +220,13 @@ it('lets tokens for peers expire, and a service with such a token wait for a new
   ];
   // This machine is not to remember the host.
   const script = 'mkdir -p /etc/holdfast; mount -t tmpfs none /etc/holdfast; exec env "$@"';
-  const apart = ['-m', 'sh', '-ec', `umount -a -c -l -t fuse.holdfast || true; ${script}`, 'sh'];
+  const apart = [
+    '-m',
+    'sh',
+    '-ec',
+    `umount -a -c -l -t fuse.holdfast,fuseblk.holdfast || true; ${script}`,
+    'sh',
+  ];
   const run = [LAUNCHER, ...data, 'run', '--wait', '--no-mount', '--no-driver', '--no-backups'];
   const token = `HOLDFAST_JOIN_TOKEN=${expired.token}`;
   const service = spawn('unshare', [...apart, ...variables, token, ...run]);

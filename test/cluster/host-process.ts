@@ -26,7 +26,7 @@ export async function spawnHost(
   await peer.stopNode();
   const script = [
     // Copies of the mounts of other tests would keep these from ending.
-    'umount -a -c -l -t fuse.holdfast || true',
+    'umount -a -c -l -t fuse.holdfast,fuseblk.holdfast || true',
     // This machine is not to remember the peer, nor to keep an immutable mountpoint.
     `for path in ${IN_MEMORY}; do mkdir -p "$path"; mount -t tmpfs -o mode=700 none "$path"; done`,
     'if [ -S /var/run/docker.sock ]; then mount --bind /dev/null /var/run/docker.sock; fi',

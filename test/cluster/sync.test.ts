@@ -16,17 +16,14 @@ import { type LocalCluster, startLocalCluster, until } from '../demo/local-clust
 import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { hangUp, startWholeHost, type WholeHost } from './whole-host.ts';
 
+const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 const DAEMON = fileURLToPath(new URL('../../packages/fuse-mount/src/main.ts', import.meta.url));
-const MOUNT_OPTIONS = 'fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other';
 
-/**
- * The mount of a host, without a keeper. Before Linux 7.4 it is made on a block device that nobody reads: those
- * mounts get SYNCFS without asking for it, from Linux 6.18 on.
- */
+/** The mount of a host whose power can be cut. */
 class SyncedMount {
   readonly path: string;
   readonly #state: string;
-  readonly #daemon: ChildProcess;
+  readonly #keeper: ChildProcess;
   readonly #ended: Promise<unknown>;
 
   constructor(cluster: LocalCluster, options: readonly string[] = []) {
@@ -34,32 +31,23 @@ class SyncedMount {
     this.path = join(place, 'mnt');
     this.#state = join(place, 'state');
     fs.mkdirSync(this.path);
-    fs.mkdirSync(this.#state);
-    const image = join(place, 'image');
-    fs.writeFileSync(image, Buffer.alloc(4096));
-    const how = isLinuxFrom('7.4')
-      ? ['-t', 'fuse.holdfast', '-o', MOUNT_OPTIONS, 'holdfast']
-      : ['-t', 'fuseblk.holdfast', '-o', `loop,${MOUNT_OPTIONS}`, image];
-    const device = fs.openSync('/dev/fuse', 'r+');
-    try {
-      execFileSync('mount', ['-i', ...how, this.path], { stdio: [0, 1, 2, device] });
-      const { dataDirectory } = cluster.peer(0);
-      const args = ['--mountpoint', this.path, '--state', this.#state, '--data', dataDirectory];
-      this.#daemon = spawn(process.execPath, [DAEMON, ...args, ...options], {
-        stdio: ['ignore', 'ignore', 'ignore', device],
-      });
-    } finally {
-      fs.closeSync(device);
-    }
-    this.#ended = once(this.#daemon, 'exit');
+    const { dataDirectory } = cluster.peer(0);
+    const args = ['--mountpoint', this.path, '--state', this.#state, '--data', dataDirectory];
+    const daemon = [process.execPath, DAEMON, ...args, ...options];
+    this.#keeper = spawn('sh', [KEEPER, this.path, this.#state, ...daemon], {
+      stdio: 'ignore',
+      detached: true,
+    });
+    this.#ended = once(this.#keeper, 'exit');
     onTestFinished(async () => {
       await this.losePower();
-      execFileSync('umount', ['-l', this.path]);
+      execFileSync('umount', ['-l', '-c', this.path]);
     });
   }
 
   /** Opens a new file in each volume; resolves when changes of all of them use write-back. */
   async openWithWriteBack(volumes: readonly string[]): Promise<number[]> {
+    await until('the mount', () => fs.existsSync(join(this.#state, 'init.json')));
     const files = volumes.map((volume) => fs.openSync(join(this.path, volume, 'file'), 'w'));
     onTestFinished(async () => {
       await this.losePower();
@@ -75,7 +63,7 @@ class SyncedMount {
 
   /** Nobody reads its state again. */
   async losePower(): Promise<void> {
-    this.#daemon.kill('SIGKILL');
+    if (this.#keeper.signalCode === null) process.kill(-Number(this.#keeper.pid), 'SIGKILL');
     await this.#ended;
   }
 }

@@ -92,7 +92,7 @@ describe('three hosts of an earlier commit', { tags: 'long', timeout: 1_500_000 
     // No holder is left: an ordinary stop unmounts.
     const stop = way === 'systemd' ? ['systemctl', 'stop'] : ['docker', 'stop'];
     expect(await first.exec([...stop, 'holdfast'], PATIENT)).toMatchObject({ status: 0 });
-    expect((await first.exec(['cat', '/proc/mounts'])).stdout).not.toContain('fuse.holdfast');
+    expect((await first.exec(['cat', '/proc/mounts'])).stdout).not.toMatch(/fuse(blk)?\.holdfast/);
   }
 
   it.each(['container', 'systemd', 'stack'] as const)(

@@ -5,5 +5,5 @@ export async function leftoversOn(host: Host): Promise<string[]> {
   const { stdout } = await host.exec(['cat', '/proc/mounts']);
   return stdout
     .split('\n')
-    .filter((line) => /^\/dev\/loop\S+ \S*(cluster|\.attached)\//.test(line));
+    .filter((line) => /^\/dev\/loop\S+ \S*(cluster|\.attached)\/\S* ext4 /.test(line));
 }

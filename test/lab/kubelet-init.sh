@@ -2,7 +2,7 @@
 # The part of host-init.sh that makes a host safe for a kubelet. It runs before the host's mounts are shared.
 
 # The host has copies of the machine's FUSE mounts, which would keep these alive after their owners have unmounted them.
-awk '$3 == "fuse" || $3 ~ /^fuse\./ { print $2 }' /proc/mounts | tac | while read -r copy; do
+awk '$3 ~ /^fuse(blk)?($|\.)/ { print $2 }' /proc/mounts | tac | while read -r copy; do
   umount --lazy --no-canonicalize --internal-only "$copy" || true
 done
 

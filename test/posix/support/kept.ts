@@ -88,7 +88,7 @@ export class Kept {
   }
 
   get isMounted(): boolean {
-    return readFileSync('/proc/mounts', 'utf8').includes(` ${this.mountpoint} fuse.holdfast `);
+    return readFileSync('/proc/mounts', 'utf8').includes(` ${this.mountpoint} fuse`);
   }
 
   /** Ends the keeper as a supervisor does; resolves with its exit status. */

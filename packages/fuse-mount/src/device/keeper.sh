@@ -109,9 +109,7 @@ is_mounted() {
   # The kernel writes blanks in paths as \040 there.
   escaped=$(printf '%s' "${1:-$mountpoint}" | sed 's/\\/\\134/g; s/ /\\040/g')
   while read -r _ where type _; do
-    if [ "$where" = "$escaped" ] && [ "$type" = fuse.holdfast ]; then
-      return 0
-    fi
+    case $type in fuse.holdfast | fuseblk.holdfast) [ "$where" != "$escaped" ] || return 0 ;; esac
   done </proc/mounts
   return 1
 }
@@ -187,7 +185,8 @@ thaw_image() {
 unmount_images() {
   escaped=$(printf '%s' "$mountpoint" | sed 's/\\/\\134/g; s/ /\\040/g')
   devices=
-  while read -r source where _; do
+  while read -r source where type _; do
+    [ "$type" != fuseblk.holdfast ] || continue
     case "$source $where" in "/dev/loop"*" $escaped/"*) devices="$devices $source" ;; esac
   done </proc/mounts
   for device in $devices; do
@@ -217,6 +216,49 @@ provide_memory() {
   fi
 }
 
+# -i: no helper program; the kernel is told the descriptor itself.
+mount_as() {
+  mount -i -t "$1.holdfast" -o "${3-}nosuid,nodev,fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other" \
+    "$2" "$mountpoint" 2>&1
+}
+
+# Whether this kernel passes sync(2) and syncfs(2) on to a mount on a block device, and to no other.
+syncs_only_block_devices() {
+  IFS=.-+ read -r major minor _ </proc/sys/kernel/osrelease || return 1
+  [ $((major * 1000 + minor)) -ge 6018 ] && [ $((major * 1000 + minor)) -lt 7004 ]
+}
+
+# A container's /dev has no loop devices. The first try to mount makes the kernel add a free one.
+make_loop_nodes() {
+  [ -e /dev/loop-control ] || mknod -m 600 /dev/loop-control c 10 237
+  for loop in /sys/block/loop*; do
+    [ ! -e "/dev/${loop##*/}" ] && IFS=: read -r major minor <"$loop/dev" &&
+      mknod -m 600 "/dev/${loop##*/}" b "$major" "$minor"
+  done
+}
+
+# Mounts on an empty loop device, which nobody reads and which goes with the mount. Sets $refusal.
+mount_on_loop() {
+  : >"$state/device"
+  for _ in 1 2 3; do
+    make_loop_nodes 2>/dev/null
+    refusal=$(mount_as fuseblk "$state/device" loop,) && break
+  done
+  rm -f "$state/device"
+  is_mounted && return
+  say warn sync.unheard "cannot mount on a loop device, so sync(2) and syncfs(2) will not wait for this mount: allow loop devices, or use 'sync $mountpoint' ($refusal)"
+  return 1
+}
+
+# Unmounts while no daemon runs. The kernel would wait for one to answer its last request, so the connection is ended first.
+unmount_unserved() {
+  exec 3>&-
+  # A killed daemon may still have the device.
+  if [ -n "$lingering" ] && is_killed "$lingering"; then umount -f -c "$mountpoint" 2>/dev/null; fi
+  hide_volumes
+  ! is_mounted || umount -l "$mountpoint"
+}
+
 mount_device() {
   if ! command -v mount >/dev/null; then
     say error mount.failed "the program 'mount' is missing: install it (util-linux or busybox) on the host, or in the image"
@@ -229,10 +271,8 @@ mount_device() {
   # First: who sees the mount expects keeper.pid a moment later.
   provide_memory
   exec 3<>/dev/fuse
-  # -i: no helper program; the kernel is told the descriptor itself.
-  if ! refusal=$(mount -i -t fuse.holdfast \
-    -o nosuid,nodev,fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other \
-    holdfast "$mountpoint" 2>&1); then
+  if syncs_only_block_devices && mount_on_loop; then return; fi
+  if ! refusal=$(mount_as fuse holdfast); then
     say error mount.failed "cannot mount at $mountpoint: a directory and the right to mount (root, CAP_SYS_ADMIN) are needed ($refusal)"
     exit 78
   fi
@@ -252,6 +292,8 @@ forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
     "$state/sent" "$state/pages" "$state/requests" "$state/images" "$state/memory" "$state/holder"
+  # Not with the others: it may have a mount.
+  rmdir "$state/volumes" 2>/dev/null || :
 }
 
 # Sleeps so many seconds, once a process can be started again. Outside of 'command eval', a failed fork ends this shell.
@@ -421,7 +463,7 @@ while :; do
   leave_if_stopping
   if [ -n "$stopping" ] && [ ! -e "$state/init.json" ]; then
     # The signal came while this was being mounted. Nobody was served.
-    umount -l "$mountpoint" 2>/dev/null
+    unmount_unserved 2>/dev/null
     status=0
   else
     start_daemon "$@"
@@ -452,17 +494,14 @@ while :; do
   leave_if_stopping
   # During an upgrade, the earlier build can still serve it.
   if [ "$status" -eq 78 ] && ! is_held; then
-    hide_volumes
-    umount -l "$mountpoint"
+    unmount_unserved
     clean_up
     exit 78
   fi
   if [ ! -e "$state/init.json" ]; then
     # The kernel introduces itself only once; nobody can have used this connection yet.
     say warn mount.repeated "the mount daemon ended with status $status before it was ready: mounting again"
-    hide_volumes
-    umount -l "$mountpoint"
-    exec 3>&-
+    unmount_unserved
     forget_state
     mount_device
   fi

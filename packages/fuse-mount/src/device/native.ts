@@ -9,6 +9,8 @@ const libc = koffi.load(null);
 
 const cRead = libc.func('long read(int fd, void *buffer, size_t length)');
 const cWrite = libc.func('long write(int fd, const void *buffer, size_t length)');
+const VECTOR = koffi.struct({ base: 'const void *', length: 'size_t' });
+const cWritev = libc.func('writev', 'long', ['int', koffi.pointer(VECTOR), 'int']);
 const cFcntl = libc.func('int fcntl(int fd, int command, ...)');
 const cPoll = libc.func('int poll(void *descriptors, unsigned long count, int timeout)');
 const cMount = libc.func(
@@ -66,6 +68,18 @@ export function readInto(descriptor: number, buffer: Uint8Array): number {
 /** write(2): bytes, or the negative errno. Where failure is the usual outcome, this is much cheaper than an exception. */
 export function writeFrom(descriptor: number, buffer: Uint8Array): number {
   return orErrno(cWrite(descriptor, buffer, buffer.length));
+}
+
+/** writev(2) in a thread of the pool: the buffer, and then one byte at an address that cannot be read. Never rejects. */
+export function writeWithBadByte(descriptor: number, buffer: Uint8Array): Promise<void> {
+  const vectors = [
+    { base: buffer, length: buffer.length },
+    { base: null, length: 1 },
+  ];
+  return new Promise((resolve) => {
+    // The callback keeps the buffer from being collected.
+    cWritev.async(descriptor, vectors, vectors.length, () => resolve(void vectors));
+  });
 }
 
 /** Makes reads return EAGAIN instead of waiting; holds for every process that shares the descriptor. */
@@ -144,6 +158,13 @@ export function mount(
 /** umount2(2): 0 or the negative errno. */
 export function umount(target: string, flags: number): number {
   return orErrno(cUmount(target, flags));
+}
+
+/** Like {@link umount}, in a thread of the pool. Never rejects; resolves to whether it has unmounted. */
+export function umountInThread(target: string, flags: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    cUmount.async(target, flags, (_error: unknown, result: number) => resolve(result === 0));
+  });
 }
 
 /**

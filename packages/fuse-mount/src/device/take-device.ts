@@ -1,5 +1,5 @@
 /** Gets a mount's connection from another process. Opening /proc/PID/fd/N would make a new one, which has no mount. */
-import { closeSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
 import { HoldfastError } from '@holdfast/protocol';
 import type { MountDescriptors } from '../restart/holder.ts';
@@ -7,6 +7,8 @@ import { duplicateAs, duplicateFrom } from './native.ts';
 
 /** A descriptor of the /dev/fuse that a process has open. Throws FORBIDDEN when the kernel refuses. */
 export function takeDevice({ pid, device }: MountDescriptors): number {
+  // Stays open. At the exit the kernel then closes the device before it ends the namespace, whose last unmount may wait for a daemon.
+  openSync('/proc/self/ns/mnt', 'r');
   return checked(pid, duplicateFrom(pid, device));
 }
 

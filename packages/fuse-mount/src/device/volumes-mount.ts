@@ -4,10 +4,11 @@
  * a second mount of the same file system, below a directory that only root can enter. Docker does the same for its local
  * volumes.
  */
-import { chmodSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
+import { rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
+import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount, umountInThread } from './native.ts';
 
 /**
  * Shows the file system at `mountpoint` at `path` as well, with set-user-ID programs and devices; does
@@ -15,23 +16,36 @@ import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
  * system, so its own daemon may call it. Throws FORBIDDEN without the right to mount.
  */
 export function showVolumes(mountpoint: string, path: string, stage: string): void {
-  while (umount(stage, UMOUNT_FLAG.detach) === 0); // left by a daemon that was killed in this function
-  if (typesAt(path).length > 0) return;
+  try {
+    if (typesAt(path).length === 0) bind(mountpoint, path, stage);
+  } finally {
+    void cleanUp(mountpoint, path, stage);
+  }
+}
+
+function bind(mountpoint: string, path: string, stage: string): void {
   mkdirSync(path, { recursive: true, mode: 0o700 });
   chmodSync(dirname(path), 0o700); // Docker makes the source of a bind for everyone
   mkdirSync(stage, { recursive: true, mode: 0o700 });
   check(stage, mount(mountpoint, stage, { flags: MOUNT_FLAG.bind }));
-  try {
-    // Other mount namespaces see a mount as it was when it appeared: it must be ready by then.
-    check(stage, mount('none', stage, { flags: MOUNT_FLAG.remount | MOUNT_FLAG.bind }));
-    check(path, mount(stage, path, { flags: MOUNT_FLAG.bind }));
-  } finally {
-    umount(stage, UMOUNT_FLAG.detach);
-    rmdirSync(stage);
-  }
-  // The keeper may have unmounted by now. This is the bare directory then, or keeps the file system from ending.
-  if (!typesAt(mountpoint).some((type) => type.startsWith('fuse')))
-    umount(path, UMOUNT_FLAG.detach);
+  // Other mount namespaces see a mount as it was when it appeared: it must be ready by then.
+  check(stage, mount('none', stage, { flags: MOUNT_FLAG.remount | MOUNT_FLAG.bind }));
+  check(path, mount(stage, path, { flags: MOUNT_FLAG.bind }));
+  // The keeper had unmounted already, so this is the bare directory. This daemon is about to end, and cannot wait.
+  if (!hasFuseAt(path)) for (const bare of [path, stage]) umount(bare, UMOUNT_FLAG.detach);
+}
+
+/** Unmounts in another thread, since the last unmount of a mount on a block device waits for its daemon. */
+async function cleanUp(mountpoint: string, path: string, stage: string): Promise<void> {
+  // More than once: an earlier daemon may have been killed before this.
+  while (await umountInThread(stage, UMOUNT_FLAG.detach));
+  await rmdir(stage).catch(() => {});
+  // The keeper may have unmounted by now, and this would keep the file system from ending.
+  if (!hasFuseAt(mountpoint)) await umountInThread(path, UMOUNT_FLAG.detach);
+}
+
+function hasFuseAt(path: string): boolean {
+  return typesAt(path).some((type) => type.startsWith('fuse'));
 }
 
 /** The types of the file systems that are mounted at a path. */

@@ -22,7 +22,8 @@ export interface MountTarget {
 /** All that is mounted in this mount namespace, the latest last; touches none of it. */
 export function mountedHere(table = readFileSync('/proc/self/mounts', 'utf8')): MountTarget[] {
   return table.split('\n').flatMap((line) => {
-    const [, path, type] = line.split(' ');
+    const [, path, shown] = line.split(' ');
+    const type = shown === 'fuseblk.holdfast' ? FILE_SYSTEM_TYPE : shown;
     return path === undefined || type === undefined ? [] : [{ path: unescaped(path), type }];
   });
 }

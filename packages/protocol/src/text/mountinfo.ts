@@ -1,6 +1,6 @@
 /** The kernel's table of mounts. */
 
-/** The type that the table shows for Holdfast's mounts. */
+/** The type of Holdfast's mounts. On a loop device the kernel's table says `fuseblk.holdfast`, which is read as this too. */
 export const FILE_SYSTEM_TYPE = 'fuse.holdfast';
 
 /** One line of /proc/PID/mountinfo, proc(5). */
@@ -27,7 +27,8 @@ export function parseMountinfo(text: string): MountEntry[] {
   return text.split('\n').flatMap((line) => {
     const [head = '', tail = ''] = line.split(' - ');
     const [, , device, root, mountPoint, own = ''] = head.split(' ');
-    const [type, , shared = ''] = tail.split(' ');
+    const [shown, , shared = ''] = tail.split(' ');
+    const type = shown === 'fuseblk.holdfast' ? FILE_SYSTEM_TYPE : shown;
     if (device === undefined || root === undefined || mountPoint === undefined || !type) return [];
     const options = { options: own.split(','), fileSystemOptions: shared.split(',') };
     return [{ device, root: plain(root), mountPoint: plain(mountPoint), type, ...options }];
