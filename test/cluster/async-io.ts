@@ -3,20 +3,28 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { command } from '../applications/processes.ts';
 
+/** Gives a function that runs Python, where `here` and `there` are the paths of one new file on two hosts. It resolves to what is printed. */
+export function pythonOnTwoHosts(pathOn: (host: number) => string) {
+  let files = 0;
+  return (...lines: string[]): Promise<string> => {
+    const head = [
+      'import fcntl, os, subprocess, sys, time',
+      'from async_io import *',
+      'here, there = sys.argv[1:]',
+    ];
+    files += 1;
+    const paths = [0, 1].map((host) => `${pathOn(host)}-${files}`);
+    const cwd = join(import.meta.dirname, '../posix/support');
+    return command('python3', ['-Bc', [...head, ...lines].join('\n'), ...paths], { cwd });
+  };
+}
+
 /** `pathOn`: the path of a file in one volume, on the host with this index. `newVolume`: makes one with a quota of 1 MiB. */
 export function describeAsyncIo(
   pathOn: (host: number) => string,
   newVolume: (name: string) => Promise<string>,
 ): void {
-  let files = 0;
-  /** Runs Python, where `here` and `there` are the paths of one new file on two hosts. Resolves to what it prints. */
-  async function python(...lines: string[]): Promise<string> {
-    const head = ['import os, sys', 'from async_io import *', 'here, there = sys.argv[1:]'];
-    files += 1;
-    const paths = [0, 1].map((host) => `${pathOn(host)}-async-${files}`);
-    const cwd = join(import.meta.dirname, '../posix/support');
-    return command('python3', ['-Bc', [...head, ...lines].join('\n'), ...paths], { cwd });
-  }
+  const python = pythonOnTwoHosts((host) => `${pathOn(host)}-async`);
 
   describe.each(['Ring', 'Aio'])('an asynchronous write (%s)', (kind) => {
     const open = 'fd = os.open(here, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_DIRECT)';

@@ -32,6 +32,7 @@ import { waitFor } from '../lab/processes.ts';
 import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { Probe } from '../posix/support/probe.ts';
 import { SEED, useAtRandom } from '../posix/support/random-use.ts';
+import { describeKeptBytes } from './kept-bytes.ts';
 import { nameAtRandom } from './names-at-random.ts';
 
 const run = promisify(execFile);
@@ -44,9 +45,17 @@ describe('one truth on every host', () => {
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 3 });
     await cluster.volume('v');
+    await cluster.volume('bytes');
   });
   afterAll(async () => {
     await cluster?.close();
+  });
+
+  describe('no call loses bytes:', () => {
+    describeKeptBytes(
+      (host) => join(cluster.peer(host).mountPath, 'bytes', 'f'),
+      () => cluster.peer(0),
+    );
   });
 
   it('shows names, contents, attributes and removals of one host to the next call of another', () => {

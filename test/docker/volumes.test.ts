@@ -491,7 +491,7 @@ describe('Docker volumes on three hosts', () => {
     await host(3).engine.stop('SIGKILL');
     await host(3).engine.start();
     await waitFor('the driver again', () => hasDriver(host(3)), 90_000);
-    await expect(inContainer(host(3), 'grep fuse.holdfast /proc/mounts')).resolves.toBeDefined();
+    await expect(inContainer(host(3), 'grep fuse.*holdfast /proc/mounts')).resolves.toBeDefined();
   });
 
   it('moves a Swarm service to another host, with its data, when its host loses power', async () => {

@@ -128,6 +128,7 @@ export async function readHostState(root: string): Promise<string[]> {
 
 function pageText(record: PageRecord): string {
   if (record.what === 'frozen') return `page: ${record.parts.size} frozen parts`;
+  if (record.what === 'checksums') return `page: ${record.checksums.length} checksums`;
   const what = 'bytes' in record ? Buffer.from(record.bytes).toString() : record.length;
   return `page: ${record.what} at ${record.offset}: ${what}`;
 }

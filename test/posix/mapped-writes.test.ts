@@ -11,6 +11,7 @@ import { Probe } from './support/probe.ts';
 
 const { O_APPEND, O_CREAT, O_RDWR, O_WRONLY } = constants;
 const PAGE = 4096;
+const LOCK_SH = 1;
 
 /**
  * What is stored through a mapping (mmap(2)) beside other changes of the same file, as on a local disk.
@@ -108,6 +109,26 @@ describe('what is stored through a mapping', () => {
     await expect(probe.call('close', fd)).rejects.toMatchObject({ code: 'ENOSPC' });
     expect(problems.map(({ event }) => event)).toContain('pages.lost');
     fileSystem.writeBack = act;
+  });
+
+  it('stays in a shared memory file that has no space for it, or SQLite would forget a commit', async () => {
+    onTestFinished(() => void vi.restoreAllMocks());
+    vi.spyOn(mounted.fileSystem, 'setLock').mockResolvedValue({ isSharedMemory: true });
+    const full = vi.spyOn(mounted.fileSystem, 'writeBack');
+    const shown = async () => {
+      await other.call('readFile', path); // an open drops the pages
+      return Buffer.from(await probe.call('mapped', map, 3)).toString();
+    };
+    await probe.call('flock', fd, LOCK_SH);
+    full.mockRejectedValueOnce(new HoldfastError('ENOSPC'));
+    await store(0, 'A');
+    await expect(probe.call('msync', map)).rejects.toMatchObject({ code: 'ENOSPC' });
+    expect(await shown()).toBe('Aaa');
+    await store(1, 'B');
+    expect(await shown()).toBe('ABa');
+    // As the first user of a database does.
+    for (const size of [0, PAGE]) await probe.call('ftruncate', fd, size);
+    expect(await shown()).toBe('\0\0\0');
   });
 
   it('counts as written before a time that is set after it', async () => {

@@ -39,8 +39,8 @@ class Ring:
         self.entry = mmap.mmap(self.fd, 64, offset=OFFSET_SQES)
         self.count = 0
 
-    def run(self, op, fd, data, offset):
-        struct.pack_into('BBHiqQI', self.entry, 0, op, 0, 0, fd, offset, *place_of(data))
+    def run(self, op, fd, data, offset, flags=0):
+        struct.pack_into('BBHiqQII', self.entry, 0, op, 0, 0, fd, offset, *place_of(data), flags)
         self.rings[self.sq_tail // 4] = self.count + 1
         call(RING_ENTER, self.fd, 1, 1, ENTER_GETEVENTS | ENTER_SQ_WAKEUP, 0, 0)
         result = self.rings[(self.cqes + self.count % 2 * 16 + 8) // 4]
@@ -48,8 +48,8 @@ class Ring:
         self.rings[self.cq_head // 4] = self.count
         return result
 
-    def write(self, fd, data, offset=AT_POSITION):
-        return self.run(OP_WRITE, fd, data, offset)
+    def write(self, fd, data, offset=AT_POSITION, flags=0):
+        return self.run(OP_WRITE, fd, data, offset, flags)
 
     def read(self, fd, length, offset=AT_POSITION):
         data = ctypes.create_string_buffer(length)
@@ -65,8 +65,8 @@ class Aio:
         self.context = ctypes.c_ulong(0)
         call(AIO_SETUP, 1, ctypes.byref(self.context))
 
-    def write(self, fd, data, offset=0):
-        iocb = ctypes.c_char_p(struct.pack('16xHHIQQq16x', AIO_PWRITE, 0, fd, *place_of(data), offset))
+    def write(self, fd, data, offset=0, flags=0):
+        iocb = ctypes.c_char_p(struct.pack('12xIHHIQQq16x', flags, AIO_PWRITE, 0, fd, *place_of(data), offset))
         call(AIO_SUBMIT, self.context, 1, ctypes.byref(iocb))
         event = ctypes.create_string_buffer(32)
         call(AIO_EVENTS, self.context, 1, 1, event, 0)

@@ -30,7 +30,7 @@ import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from '../free-space/
 import type { OpenVolume } from '../volume/open-volume.ts';
 import type { OpenVolumes } from '../volume/open-volumes.ts';
 import { attributesOf, staleWhenGone } from './answers.ts';
-import type { WriteOptions } from './file-data.ts';
+import { asAppend, type WriteOptions } from './file-data.ts';
 import type { FilesInUse } from './files-in-use.ts';
 import { Locks, type LocksOptions } from './locks.ts';
 import { isRoot, type ListAccess, ROOT_NODE, refuseAcross, VolumeList } from './volume-list.ts';
@@ -215,14 +215,15 @@ export class ClusterFileSystem implements FileSystem {
       const wasNoCache = this.#volumes.get(node.volume)?.metadata.wasNoCache(node.ino) === true;
       const isThere = wasNoCache && this.#inUse.isFound(node);
       if (truncate) await this.setAttributes(node, { size: 0, killPrivileges }, context);
-      else if (!isThere) await this.getAttributes(node, context);
+      const found = truncate || isThere ? undefined : await this.getAttributes(node, context);
+      const known = found && { size: found.attributes.size };
       const record = await this.#volumes.recordOf(node, context);
       // Now, as on a read-only mount. The refusal of a store through a mapping would reach no program.
       if (options.write) this.#volumes.checkWritable(record);
-      if (options.write) return { isAlone: false };
+      if (options.write) return { isAlone: false, ...known };
       const isAlone = await this.#volumes.of(record).isAlone(record);
       const isCloseToOpen = !isAlone && record.policy.consistency === 'close-to-open';
-      return { isAlone, ...(isCloseToOpen && { isCloseToOpen }) };
+      return { isAlone, ...(isCloseToOpen && { isCloseToOpen }), ...known };
     } catch (error) {
       void this.#inUse.closed(node);
       throw staleWhenGone(error);
@@ -295,12 +296,16 @@ export class ClusterFileSystem implements FileSystem {
     this.#inUse.changing(node.volume, 'write-extents');
     const record = await this.#volumes.recordOf(node, context);
     const volume = this.#volumes.use(record);
+    const { mayAppend } = options;
+    const forShard =
+      mayAppend && (async (write: Operation) => ((await mayAppend()) ? asAppend(write) : write));
     return volume.withSpace(context, (index) => {
       const commit = (operation: Operation, by: RequestContext): Promise<OperationAnswer> =>
         volume.execute(operation, by, {
           generation,
           index,
           delegationEpoch: options.delegationEpoch,
+          forShard,
         });
       return this.#volumes.data.write(
         record,

@@ -67,6 +67,7 @@ export interface WriteOptions {
   readonly append: boolean;
   readonly killPrivileges: boolean;
   readonly mayKeep?: boolean;
+  readonly mayAppend?: () => Promise<boolean>;
   readonly keepSize?: boolean;
   /** See FileSystem.writeBack. */
   readonly delegationEpoch?: number | undefined;
@@ -450,6 +451,15 @@ export class FileData {
       source: { kind: 'chunk', chunk, chunkOffset: 0, chunkLength },
     };
   }
+}
+
+/** The same write, but at the end of the file. */
+export function asAppend(write: Operation): Operation {
+  if (write.op !== 'write-extents') return write;
+  const { claimsBlocks: _claimsBlocks, ...plain } = write;
+  const start = write.extents[0]?.offset ?? 0;
+  const extents = write.extents.map((extent) => ({ ...extent, offset: extent.offset - start }));
+  return { ...plain, append: true, extents };
 }
 
 /** Extents that contain their bytes. */

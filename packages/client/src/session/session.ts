@@ -83,6 +83,8 @@ export interface ExecuteOptions {
   readonly generation?: number;
   /** The epoch of the write delegation that it must run under. A session refuses it with EAGAIN. */
   readonly delegationEpoch?: number | undefined;
+  /** Gives the operation that the shard gets in its place, if it is not applied under a write delegation. */
+  readonly forShard?: ((operation: Operation) => Promise<Operation>) | undefined;
 }
 
 /**

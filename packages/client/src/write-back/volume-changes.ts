@@ -336,7 +336,8 @@ export class VolumeChanges {
     const { session, address, contents } = this.#options;
     try {
       const told = await contents.durable(operation);
-      const answer = await session.execute(address, told, context, options);
+      const sent = options.forShard === undefined ? told : await options.forShard(told);
+      const answer = await session.execute(address, sent, context, options);
       const isCachedAgain = answer.noCache && this.#delegation.local?.hasEndedPart(answer.noCache);
       // The local records refer to other chunks than were sent, or still forbid caching.
       if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);

@@ -4,11 +4,18 @@ import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
 import { markResent } from '../kernel/decode.ts';
 import { emptyReply, finishReply } from '../kernel/encode.ts';
-import { encodeInvalidateInode } from '../kernel/notify.ts';
+import { encodeInvalidateInode, lacksLastByte } from '../kernel/notify.ts';
 import type { RequestHeader } from '../kernel/requests.ts';
 import type { UnansweredRequests } from '../quirks/unanswered-requests.ts';
 import { ManyNotifications } from './many-notifications.ts';
-import { DEVICE_ERRNO, readInto, setCloseOnExec, setNonBlocking, writeFrom } from './native.ts';
+import {
+  DEVICE_ERRNO,
+  readInto,
+  setCloseOnExec,
+  setNonBlocking,
+  writeFrom,
+  writeWithBadByte,
+} from './native.ts';
 import { NotificationPool } from './notification-pool.ts';
 import { NotifierThreads } from './notifier-threads.ts';
 import { type Readiness, watch } from './readiness.ts';
@@ -43,8 +50,10 @@ export class Channel {
   readonly #descriptor: number;
   #buffer: Buffer = Buffer.allocUnsafeSlow(REQUEST_BYTES_MAX);
   readonly #readiness: Readiness;
-  readonly #pool = new NotificationPool(
-    (message) => new Promise((resolve) => write(this.#descriptor, message, () => resolve())),
+  readonly #pool = new NotificationPool((message) =>
+    lacksLastByte(message)
+      ? writeWithBadByte(this.#descriptor, message)
+      : new Promise((resolve) => write(this.#descriptor, message, () => resolve())),
   );
   readonly #threads: NotifierThreads;
   readonly #many = new ManyNotifications({

@@ -40,6 +40,8 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
       ? state.ownerRights.change(request, set, change)
       : set(request));
     state.ownerRights.settled(answer, request);
+    if (body.size !== undefined)
+      state.mappedPages.replaced(request.node, { ...WHOLE_FILE, start: body.size });
     return attributesReply(answer, state);
   },
 };

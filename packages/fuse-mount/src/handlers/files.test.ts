@@ -3,9 +3,12 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { OpenHandles } from '../inodes/handles.ts';
 import { OwnerRights } from '../inodes/owner-rights.ts';
 import { OPEN_FLAG } from '../kernel/flags.ts';
+import { LockOwners } from '../locks/lock-owners.ts';
 import { MappedPages } from '../page-cache/mapped-pages.ts';
 import { WriteOrder } from '../page-cache/write-order.ts';
 import { RingPollers } from '../quirks/async-callers.ts';
+import { ReadsIntoMappings } from '../quirks/reads-into-mappings.ts';
+import { RingPositions } from '../quirks/ring-positions.ts';
 import { PendingRequest } from '../server/pending-request.ts';
 import { FILE_HANDLERS } from './files.ts';
 import type { MountState } from './handler.ts';
@@ -33,6 +36,9 @@ it('leaves nothing open when an open fails because stored pages cannot be writte
     handles,
     mappedPages,
     ringPollers: new RingPollers(),
+    lockOwners: new LockOwners(),
+    ringPositions: new RingPositions(false),
+    readsIntoMappings: new ReadsIntoMappings(handles.inodes, undefined),
     closeToOpen: { openedOtherwise: () => {} },
   } as unknown as MountState;
   const request = new PendingRequest({ node, requestId: 2, pid: 0 } as never, 'open', 0);
@@ -59,9 +65,12 @@ function openWhileRevoked(op: 'open' | 'create', openFlags: number) {
   const attributes = { ino: 5, kind: 'file', mode: 0o644, uid: 0, gid: 0, ...sizes, ...times };
   const create = async () => ({ node, attributes, validMs: 0, created: true });
   const state = {
-    fileSystem: { create, open, release },
+    fileSystem: { create, open, release, delegationEpochOf: () => undefined },
     handles,
     mappedPages,
+    lockOwners: new LockOwners(),
+    ringPositions: new RingPositions(false),
+    readsIntoMappings: new ReadsIntoMappings(handles.inodes, undefined),
     hasDirectIo: true,
     invalidator: { watchDrops: () => (answer: unknown) => answer, nameAnswered: () => {} },
     movedDirectories: { told: () => {} },

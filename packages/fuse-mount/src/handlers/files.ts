@@ -1,4 +1,4 @@
-/** Operations on open files: open, read, write, flush, sync, release. */
+/** Operations on open files: open, flush, sync, release. Reads and writes are in contents.ts. */
 import {
   HoldfastError,
   isMadeByServer,
@@ -7,31 +7,16 @@ import {
   type Opened,
   type RequestContext,
 } from '@holdfast/protocol';
-import { isBodyBuffer } from '@holdfast/wire';
-import type { Reply } from '../device/channel.ts';
 import type { OpenFile } from '../inodes/handles.ts';
-import { encodeCreated, encodeLength, encodeOffset, encodeOpen } from '../kernel/encode.ts';
-import { OPEN_FLAG, OPEN_REPLY, RELEASE_FLOCK_UNLOCK, SEEK, WRITE_FLAG } from '../kernel/flags.ts';
-import type { BodyOf } from '../kernel/requests.ts';
-import { writePagesBack } from '../page-cache/write-back.ts';
+import { encodeCreated, encodeOffset, encodeOpen } from '../kernel/encode.ts';
+import { OPEN_FLAG, OPEN_REPLY, RELEASE_FLOCK_UNLOCK, SEEK } from '../kernel/flags.ts';
 import { type ByteSpan, NO_BYTES, WHOLE_FILE } from '../page-cache/write-order.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
 import { createOrFind } from './create-or-find.ts';
 import { done, type HandlerTable, kept, type MountState, modesOf } from './handler.ts';
 import { keepUntilClosed } from './locks.ts';
 
-type Files =
-  | 'open'
-  | 'create'
-  | 'tmpfile'
-  | 'read'
-  | 'write'
-  | 'flush'
-  | 'fsync'
-  | 'release'
-  | 'lseek';
-
-const EMPTY = { data: [] } as const;
+type Files = 'open' | 'create' | 'tmpfile' | 'flush' | 'fsync' | 'release' | 'lseek';
 
 /** Handlers of open files. */
 export const FILE_HANDLERS: HandlerTable<Files> = {
@@ -44,13 +29,10 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const truncate = (openFlags & OPEN_FLAG.truncate) !== 0;
       const age = handles.age(request.node.volume);
       const options = { openFlags, write, truncate, killPrivileges };
-      const pages = await open(request.node, options, request, state);
-      handles.opened(handle, {
-        node: request.node,
-        write,
-        age,
-        ...wayOf(pages, openFlags, request, state),
-      });
+      const { pages, size } = await open(request.node, options, request, state);
+      const way = wayOf(pages, openFlags, request, state);
+      handles.opened(handle, { node: request.node, write, age, ...way });
+      noteSize(request.node, size, state);
     }
     if (state.lockOwners.isRegion(request.node)) await keepRegion(handle, request, state);
     try {
@@ -78,13 +60,10 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
       const write = isForWriting(openFlags);
       const truncate = !answer.created && (openFlags & OPEN_FLAG.truncate) !== 0;
       const options = { openFlags, write, truncate, killPrivileges };
-      const pages = await open(answer.node, options, request.secondStep(), state);
-      handles.opened(handle, {
-        node: answer.node,
-        write,
-        age,
-        ...wayOf(pages, openFlags, request, state),
-      });
+      const { pages } = await open(answer.node, options, request.secondStep(), state);
+      const way = wayOf(pages, openFlags, request, state);
+      handles.opened(handle, { node: answer.node, write, age, ...way });
+      if (answer.created) noteSize(answer.node, 0, state);
     }
     state.lockOwners.named(answer.node, name);
     if (state.lockOwners.isRegion(answer.node)) await keepRegion(handle, request, state);
@@ -98,7 +77,9 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);
     const file = { generation, handle, openFlags: replyFlagsOf(handle, state) };
-    return encodeCreated(kept(answer, state), file);
+    const told = kept(answer, state);
+    if ((openFlags & OPEN_FLAG.truncate) !== 0) handles.inodes.get(answer.node)?.size.told(0);
+    return encodeCreated(told, file);
   },
 
   // The kernel itself refuses to link a file that was opened with O_EXCL.
@@ -114,7 +95,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const handle = request.requestId;
     if (handles.get(handle) === undefined) {
       const how = { openFlags, write: true, truncate: false, killPrivileges: false };
-      const pages = await open(node, how, request.secondStep(), state);
+      const { pages } = await open(node, how, request.secondStep(), state);
       const way = wayOf(pages, openFlags, request, state);
       handles.opened(handle, { node, write: true, age, ...way });
     }
@@ -125,60 +106,6 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     const generation = handles.generation(node);
     const file = { generation, handle, openFlags: replyFlagsOf(handle, state) };
     return encodeCreated(kept(answer, state), file);
-  },
-
-  read: async ({ handle, offset, length, isForCache, openFlags }, request, state) => {
-    const { fileSystem, mappedPages } = state;
-    const wanted = Math.min(length, LIMITS.ioBytesMax, LIMITS.fileBytesMax - offset);
-    if (!(wanted > 0)) return EMPTY;
-    if (isForCache && isForWriting(openFlags)) state.handles.refuseUnknown(handle);
-    if (!isForCache) state.slowDrops.called(request.node);
-    // The buffers of a direct read can be reused after the reply. Those of mapped pages are kept for comparison.
-    if (!isForCache) request.doneReading = request.answered();
-    const read = () => fileSystem.read(request.node, offset, wanted, request);
-    const inOrder = () =>
-      state.writeOrder.readPages(request.node, { start: offset, end: offset + wanted }, read);
-    const data = isForCache ? mappedPages.pageIn(request.node, offset, inOrder) : read();
-    const reply = { data: await data };
-    if ((openFlags & OPEN_FLAG.noAccessTime) === 0) fileSystem.accessed(request.node);
-    return reply;
-  },
-
-  write: async (body, request, state) => {
-    const { handle, offset, bytes, openFlags, writeFlags } = body;
-    const { fileSystem, handles, invalidator, writeOrder } = state;
-    if ((writeFlags & WRITE_FLAG.fromCache) !== 0) return writeBack(body, request, state);
-    state.slowDrops.called(request.node);
-    const append = (openFlags & OPEN_FLAG.append) !== 0;
-    const killPrivileges = (writeFlags & WRITE_FLAG.killPrivileges) !== 0;
-    const write = (): Promise<number> => {
-      handles.refuseStale(handle);
-      const how = { append, killPrivileges, mayKeep: !isBodyBuffer(bytes) };
-      return fileSystem.write(request.node, offset, bytes, how, request);
-    };
-    if (isThroughPages(body, state)) {
-      const through = () => state.mappedPages.writeThrough(request.node, { offset, bytes }, write);
-      const range = { start: offset, end: offset + bytes.length };
-      try {
-        await writeOrder.writePages(request.node, range, through);
-      } catch (error) {
-        // Not inside `writePages`: the drop may need a read or a write-back, and these wait for it.
-        await state.mappedPages.writeFailed(request.node, range);
-        throw error;
-      }
-    } else
-      await writeOrder.write(
-        request.node,
-        append ? () => state.appendOrder.run(handle, write) : write,
-        (start) => ({ start, end: start + bytes.length }),
-      );
-    if (killPrivileges) invalidator.privilegesDropped(request.node);
-    // For writes that bypass the page cache, the kernel sends no FSYNC for O_SYNC and O_DSYNC.
-    if ((openFlags & OPEN_FLAG.dataSync) !== 0) {
-      const dataOnly = (openFlags & OPEN_FLAG.fileSync) === 0;
-      await fileSystem.sync(request.node, { dataOnly }, request.secondStep());
-    }
-    return encodeLength(bytes.length);
   },
 
   flush: async ({ handle, lockOwner: owner }, request, state) => {
@@ -193,10 +120,11 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     return done();
   },
 
-  fsync: async ({ dataOnly }, request, { fileSystem, mappedPages, slowDrops }) => {
+  fsync: async ({ dataOnly }, request, { fileSystem, grownFiles, mappedPages, slowDrops }) => {
     slowDrops.called(request.node);
     await fileSystem.sync(request.node, { dataOnly }, request);
     // This is for msync(2), whose own pages the kernel has already written back.
+    if (mappedPages.mayHave(request.node)) await grownFiles.catchUp(request.node);
     await mappedPages.refresh(request.node);
     return done();
   },
@@ -258,13 +186,13 @@ async function keepRegion(
 /** Why the kernel may read a file from its own pages, if it may. */
 type PageUse = 'alone' | 'close-to-open' | 'none';
 
-/** Opens a file; O_TRUNC is a change of its bytes like a write. */
+/** Opens a file, and resolves to its size if that is known. O_TRUNC is a change of its bytes like a write. */
 async function open(
   node: NodeReference,
   how: { openFlags: number; write: boolean; truncate: boolean; killPrivileges: boolean },
   context: RequestContext,
   state: MountState,
-): Promise<PageUse> {
+): Promise<{ pages: PageUse; size: number | undefined }> {
   const { closeToOpen, fileSystem, handles, invalidator, writeOrder } = state;
   const { openFlags, ...options } = how;
   const act = (): Promise<Opened> => fileSystem.open(node, options, context);
@@ -283,16 +211,24 @@ async function open(
     }
     if (options.killPrivileges) invalidator.privilegesDropped(node);
     closeToOpen.openedOtherwise(node);
-    return 'none';
+    handles.inodes.get(node)?.size.told(0);
+    return { pages: 'none', size: 0 };
   }
-  const { isAlone, isCloseToOpen } = await act();
+  const { isAlone, isCloseToOpen, size } = await act();
   // With each change of the file the kernel drops all of its pages: reads would cost more requests, not fewer.
   const isWritten = options.write || handles.inodes.get(node)?.isWritten;
   const mayUsePages = state.hasDirectIo && !isWritten && (openFlags & PAST_PAGES) === 0;
   if (mayUsePages && isCloseToOpen && (await checkPages(node, context, state)))
-    return 'close-to-open';
+    return { pages: 'close-to-open', size };
   closeToOpen.openedOtherwise(node);
-  return mayUsePages && isAlone ? 'alone' : 'none';
+  return { pages: mayUsePages && isAlone ? 'alone' : 'none', size };
+}
+
+/** Records the size of a file at an open. The kernel has just checked its attributes, for the permissions. */
+function noteSize(node: NodeReference, size: number | undefined, state: MountState): void {
+  const inode = state.handles.inodes.ensure(node);
+  if (size === undefined) return;
+  inode.size.compare(size, inode.isWritten ? state.fileSystem.delegationEpochOf(node) : undefined);
 }
 
 /** Drops the outdated pages of a file that was just opened, and resolves to whether it may be read through the page cache. */
@@ -322,9 +258,12 @@ async function close(handle: number, state: MountState): Promise<void> {
 }
 
 /** Drops all that the mount keeps of a handle, and of its node if that was the last one. */
-export function forgetOpen(handle: number, { handles, mappedPages }: MountState): void {
-  const dropped = handles.closed(handle);
-  if (dropped !== undefined) mappedPages.closed(dropped);
+export function forgetOpen(handle: number, state: MountState): void {
+  const dropped = state.handles.closed(handle);
+  state.ringPositions.closed(handle);
+  if (dropped === undefined) return;
+  state.mappedPages.closed(dropped);
+  state.readsIntoMappings.closed(dropped.node);
 }
 
 /** Fails an open whose handle became stale meanwhile. On ESTALE the kernel looks the name up again, and opens what it finds. */
@@ -340,8 +279,8 @@ async function refuseStaleOpen(handle: number, state: MountState): Promise<never
 const PAST_PAGES = OPEN_FLAG.direct | OPEN_FLAG.noAccessTime;
 
 /**
- * Decides whether an open file is buffered. With direct I/O, io_uring does not advance the file position. So programs that are
- * known to rely on that use the page cache, unless they ask for O_DIRECT or append: the kernel would split an append at a page
+ * Decides whether an open file is buffered. With direct I/O, io_uring does not advance the file position. So programs that may
+ * rely on that (see RingPositions, RingPollers) use the page cache, unless they ask for O_DIRECT or append: the kernel would split an append at a page
  * boundary, and another host's could come in between. Before Linux 6.6, every file that could be mapped is buffered, because
  * mmap(2) would fail otherwise.
  */
@@ -349,12 +288,14 @@ function wayOf(
   pages: PageUse,
   openFlags: number,
   { pid }: RequestContext,
-  { hasDirectIo, ringPollers }: MountState,
+  { hasDirectIo, ringPollers, ringPositions }: MountState,
 ): Pick<OpenFile, 'isPaged' | 'isBuffered' | 'isCloseToOpen'> {
   const isPaged = pages === 'alone';
   if (pages === 'close-to-open') return { isPaged, isCloseToOpen: true };
   const mayBeMapped = (openFlags & OPEN_FLAG.accessMode) !== OPEN_FLAG.writeOnly;
   if (mayBeMapped && !hasDirectIo) return { isPaged, isBuffered: true };
+  if (!mayBeMapped && ringPositions.needsPageCache(openFlags, pid))
+    return { isPaged, isBuffered: true };
   if (isPaged || (openFlags & (OPEN_FLAG.direct | OPEN_FLAG.append)) !== 0) return { isPaged };
   return ringPollers.has(pid) ? { isPaged, isBuffered: true } : { isPaged };
 }
@@ -369,39 +310,12 @@ function replyFlagsOf(handle: number, { handles, mappedPages }: MountState): num
   return mappedPages.openedForPages(file.node) ? OPEN_REPLY.keepCache : 0;
 }
 
-/** Writes back pages of a mapped file. Their offset is fixed, and the program that stored the bytes is not waiting. */
-async function writeBack(
-  { handle, offset, bytes }: BodyOf<'write'>,
-  request: PendingRequest,
-  { fileSystem, handles, mappedPages, slowDrops, writeOrder }: MountState,
-): Promise<Reply> {
-  slowDrops.writingBack(request.node, offset, bytes.length);
-  handles.refuseUnknown(handle);
-  const { node } = request;
-  const refuseStale = (): void => handles.refuseStale(handle);
-  await writeOrder.writeBack(node, (written) =>
-    writePagesBack({ offset, bytes }, written, {
-      fileSystem,
-      mappedPages,
-      node,
-      request,
-      refuseStale,
-    }),
-  );
-  return encodeLength(bytes.length);
-}
-
 /** The range to drop from the page cache after O_TRUNC or a punched hole. Before Linux 6.6, that is left to the kernel. */
 export function passingTheCache(range: ByteSpan, state: MountState): ByteSpan {
   return state.hasDirectIo ? range : NO_BYTES;
 }
 
-/** Whether the kernel has put the bytes of a write into its pages. Only direct writes name an owner of locks. */
-function isThroughPages({ handle, writeFlags }: BodyOf<'write'>, state: MountState): boolean {
-  if ((writeFlags & WRITE_FLAG.lockOwner) !== 0) return false;
-  return !state.hasDirectIo || state.handles.get(handle)?.isBuffered === true;
-}
-
-function isForWriting(openFlags: number): boolean {
+/** Whether flags of open(2) allow writing. */
+export function isForWriting(openFlags: number): boolean {
   return (openFlags & OPEN_FLAG.accessMode) !== OPEN_FLAG.readOnly;
 }

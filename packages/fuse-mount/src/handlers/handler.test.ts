@@ -5,6 +5,7 @@ import { Invalidator } from '../dentries/invalidate.ts';
 import { OpenHandles } from '../inodes/handles.ts';
 import { OwnerRights } from '../inodes/owner-rights.ts';
 import { DIRENT_HEADER_BYTES, ENTRY_BYTES, REPLY_HEADER_BYTES } from '../kernel/abi.ts';
+import { LockOwners } from '../locks/lock-owners.ts';
 import { RingPollers } from '../quirks/async-callers.ts';
 import { MovedDirectories } from '../quirks/moved-directories.ts';
 import { MovedNames } from '../quirks/moved-names.ts';
@@ -65,6 +66,7 @@ describe.each([
         to: 'b',
         isExchange: false,
       })),
+      lockOwners: new LockOwners(),
       ownerRights: new OwnerRights(),
       closeToOpen: { openedOtherwise: () => {} },
       ringPollers: new RingPollers(),

@@ -12,6 +12,7 @@ import type { BodyOf, RequestName } from '../kernel/requests.ts';
 import type { DeferredRelease } from '../locks/deferred-release.ts';
 import type { LockOwners } from '../locks/lock-owners.ts';
 import type { CloseToOpen } from '../page-cache/close-to-open.ts';
+import type { GrownFiles } from '../page-cache/grown-files.ts';
 import type { MappedPages } from '../page-cache/mapped-pages.ts';
 import type { SlowDrops } from '../page-cache/slow-drops.ts';
 import type { UnlockedStores } from '../page-cache/unlocked-stores.ts';
@@ -19,6 +20,8 @@ import type { WriteOrder } from '../page-cache/write-order.ts';
 import type { RingPollers } from '../quirks/async-callers.ts';
 import type { MovedDirectories } from '../quirks/moved-directories.ts';
 import type { MovedNames } from '../quirks/moved-names.ts';
+import type { ReadsIntoMappings } from '../quirks/reads-into-mappings.ts';
+import type { RingPositions } from '../quirks/ring-positions.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
 
 /** What all handlers of one mount share. */
@@ -29,6 +32,8 @@ export interface MountState {
   readonly lockOwners: LockOwners;
   readonly endedLocks: DeferredRelease;
   readonly mappedPages: MappedPages;
+  readonly grownFiles: GrownFiles;
+  readonly readsIntoMappings: ReadsIntoMappings;
   readonly closeToOpen: CloseToOpen;
   readonly unlockedStores: UnlockedStores;
   readonly slowDrops: SlowDrops;
@@ -39,6 +44,7 @@ export interface MountState {
   readonly writeOrder: WriteOrder;
   readonly appendOrder: AppendOrder;
   readonly ringPollers: RingPollers;
+  readonly ringPositions: RingPositions;
   readonly movedNames: MovedNames;
   readonly movedDirectories: MovedDirectories;
   readonly ownerRights: OwnerRights;
@@ -76,7 +82,7 @@ export function done(): Reply {
   return emptyReply(0);
 }
 
-/** Prepares attributes for the kernel: records their owner, and makes them uncacheable while the file's pages may be stale. */
+/** Prepares attributes for the kernel: records their owner and size, and makes them uncacheable while the file's pages may be stale. */
 export function kept<Answer extends NodeAnswer>(
   answer: Answer,
   { handles, invalidator, mappedPages, ownerRights, writeOrder }: MountState,
@@ -85,6 +91,7 @@ export function kept<Answer extends NodeAnswer>(
   const { node } = answer;
   const inode = handles.inodes.get(node);
   if (inode === undefined) return answer;
+  inode.size.told(answer.attributes.size);
   const { isBuffered } = inode;
   // The cached last page has zeros past the old end. Until a direct write has dropped it, the kernel must not learn the new size.
   if (isBuffered && inode.isUnbuffered && writeOrder.isWriting(node))

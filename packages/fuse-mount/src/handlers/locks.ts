@@ -41,6 +41,8 @@ async function setLock(
   await (isPosixLock ? state.endedLocks.locking(request.node, lock.owner, set) : set());
   inodes.ensure(request.node).writeLocks.changed(handle, lock);
   // The new holder must see what the previous one wrote, in mappings too.
+  if (isLocking && inodes.get(request.node)?.mayHavePages)
+    await state.grownFiles.catchUp(request.node);
   if (isLocking)
     await state.mappedPages.locked(
       request.node,

@@ -29,6 +29,7 @@ export const SPACE_HANDLERS: HandlerTable<'statfs' | 'fallocate'> = {
       },
       () => passingTheCache(range, state),
     );
+    if (!keepSize) handles.inodes.get(request.node)?.size.reached(offset + length);
     if (killPrivileges) invalidator.privilegesDropped(request.node);
     return done();
   },

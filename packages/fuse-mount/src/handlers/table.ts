@@ -1,4 +1,5 @@
 import { ATTRIBUTE_HANDLERS } from './attributes.ts';
+import { CONTENT_HANDLERS } from './contents.ts';
 import { DIRECTORY_HANDLERS } from './directories.ts';
 import { FILE_HANDLERS } from './files.ts';
 import { done, type HandledOperation, type HandlerTable } from './handler.ts';
@@ -11,6 +12,7 @@ import { XATTR_HANDLERS } from './xattrs.ts';
 export const HANDLERS: HandlerTable<HandledOperation> = {
   ...NAME_HANDLERS,
   ...FILE_HANDLERS,
+  ...CONTENT_HANDLERS,
   ...DIRECTORY_HANDLERS,
   ...ATTRIBUTE_HANDLERS,
   ...XATTR_HANDLERS,

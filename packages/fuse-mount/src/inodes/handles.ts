@@ -89,6 +89,14 @@ export class OpenHandles {
     if (this.isStale(handle)) throw new HoldfastError('ESTALE', 'the file has to be opened again');
   }
 
+  /** Whether a stale handle has a file open for writing. */
+  hasStaleWriter({ volume, ino }: NodeReference): boolean {
+    const current = this.age(volume);
+    const isOne = ({ node, write, age }: OpenFile): boolean =>
+      write && age !== current && node.volume === volume && node.ino === ino;
+    return current > 0 && this.#files.values().some(isOne);
+  }
+
   /** Throws ESTALE for a handle that an earlier daemon had no space to journal: nothing is known of its mapped pages. */
   refuseUnknown(handle: number): void {
     if (!this.#files.has(handle))

@@ -2,7 +2,9 @@
 import type { InodeNumber, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import { WriteLocks } from '../locks/write-locks.ts';
 import { DelegatedPages } from '../page-cache/delegated-pages.ts';
+import type { RefusedPages } from '../page-cache/refused-pages.ts';
 import type { PageTwins } from '../page-cache/twins.ts';
+import { KernelSize } from './kernel-size.ts';
 
 /** How one handle has the inode open. */
 interface OpenMode {
@@ -22,6 +24,9 @@ export class OpenInode {
   readonly delegated = new DelegatedPages();
   /** Copies of the pages that the kernel got without a delegation. */
   twins: PageTwins | undefined;
+  /** The pages of a shared memory file that could not be written back. */
+  refused: RefusedPages | undefined;
+  readonly size = new KernelSize();
   /** The kernel may have pages of the file. */
   mayHavePages = false;
   /** No other host changes the file, so the kernel's pages are current. */

@@ -72,6 +72,7 @@ export const OPCODE = {
 export const NOTIFY = {
   invalidateInode: 2,
   invalidateEntry: 3,
+  store: 4,
   delete: 6,
   /** Linux 6.9: everything read and not answered is sent again, its id marked. */
   resend: 7,

@@ -121,6 +121,11 @@ export function hasPrune(agreement: Agreement): boolean {
   return agreement.minor >= 45;
 }
 
+/** Whether io_uring may take the kernel's asynchronous path without O_DIRECT. No flag shows that; Linux 6.12 (7.41) does not. */
+export function hasAsyncWithoutDirect(agreement: Agreement): boolean {
+  return agreement.minor > 41;
+}
+
 /** Whether the kernel can send unanswered requests again (Linux 6.9). */
 export function hasResend(agreement: Agreement): boolean {
   return (agreement.flags & INIT_FLAG.resend) !== 0n;

@@ -40,6 +40,20 @@ export function writeShownInode(reply: Buffer, at: number, node: NodeReference):
   reply.writeInt32LE(nodeIdHigh(node) ^ (repeated >>> 3), at + 4);
 }
 
+/** A node's `st_ino`: see {@link writeShownInode}. */
+export function shownInodeOf(node: NodeReference): bigint {
+  const bytes = Buffer.alloc(8);
+  writeShownInode(bytes, 0, node);
+  return bytes.readBigUInt64LE();
+}
+
+/** The node that has this `st_ino`. */
+export function nodeOfShown(inode: bigint): NodeReference {
+  const nodeWithId = (id: bigint) => nodeOf(Number(id & 0xffff_ffffn), Number(id >> 32n));
+  // The exclusive or undoes itself.
+  return nodeWithId(shownInodeOf(nodeWithId(inode)));
+}
+
 /** The place that an id's words name; ids that were never given out name inodes that do not exist. */
 export function nodeOf(low: number, high: number): NodeReference {
   return {

@@ -17,6 +17,24 @@ export function encodeInvalidateInode(node: NodeReference, offset: number, lengt
   return message;
 }
 
+/**
+ * Raises the kernel's size of a file, by a STORE of its last byte. That byte is counted but left out, since it could overwrite a
+ * program's store: the kernel takes the size before it finds the byte missing (`fuse_notify_store`).
+ */
+export function encodeGrow(node: NodeReference, size: number): Buffer {
+  const message = notification(NOTIFY.store, 24);
+  message.writeUInt32LE(message.length + 1, 0);
+  writeNode(message, REPLY_HEADER_BYTES, node);
+  message.writeBigUInt64LE(BigInt(size - 1), REPLY_HEADER_BYTES + 8);
+  message.writeBigUInt64LE(1n, REPLY_HEADER_BYTES + 16);
+  return message;
+}
+
+/** Whether a notification is of {@link encodeGrow}. */
+export function lacksLastByte(message: Buffer): boolean {
+  return message.readUInt32LE(0) > message.length;
+}
+
 /** FUSE_EXPIRE_ONLY, Linux 6.2; older kernels ignore it. Without it the kernel unmounts what is mounted on the name, or below it. */
 const EXPIRE_ONLY = 1;
 

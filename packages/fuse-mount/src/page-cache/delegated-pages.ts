@@ -1,6 +1,7 @@
 /** Knows the original content of pages that the kernel got under a delegation, without keeping a copy. */
 import { type FrozenBytes, HoldfastError, type ReadFrozen } from '@holdfast/protocol';
 import { forEachOf } from '@holdfast/waiting';
+import { PageChecksums } from './page-checksums.ts';
 import type { PageRecord } from './page-journal.ts';
 
 /** Bytes of a file that are tracked, and frozen, as one part. */
@@ -20,6 +21,9 @@ type FrozenParts = ReadonlyMap<number, FrozenBytes>;
  * kernel has are *frozen*: their extents are recorded, so that they can still be read after other hosts have changed the file.
  */
 export class DelegatedPages {
+  #checksums: PageChecksums | undefined;
+  /** The delegation may have been revoked unnoticed, so the file may no longer have what these pages held. */
+  isLapsed = false;
   /** Numbers of the parts that the kernel may write back. Undefined while it has no delegated pages at all. */
   #parts: Set<number> | undefined;
   #frozen: Promise<FrozenParts> | undefined;
@@ -31,6 +35,11 @@ export class DelegatedPages {
     return this.#parts !== undefined;
   }
 
+  get checksums(): PageChecksums {
+    this.#checksums ??= new PageChecksums();
+    return this.#checksums;
+  }
+
   get isFrozen(): boolean {
     return this.#frozen !== undefined;
   }
@@ -38,9 +47,11 @@ export class DelegatedPages {
   /** The current state, as records for the journal. */
   get records(): PageRecord[] {
     if (this.#frozenParts !== undefined) return [{ what: 'frozen', parts: this.#frozenParts }];
-    return [...(this.#parts ?? [])].map((part) => {
+    const parts = [...(this.#parts ?? [])].map((part): PageRecord => {
       return { what: 'delegated', offset: part * PART_BYTES, length: PART_BYTES };
     });
+    const runs = this.#checksums?.runs ?? [];
+    return [...parts, ...runs.map((run): PageRecord => ({ what: 'checksums', ...run }))];
   }
 
   /** Records that the kernel gets pages, and may write this range of them back. Returns whether the range touches a new part. */
@@ -105,8 +116,10 @@ export class DelegatedPages {
   async dropAll(drop: () => Promise<void>): Promise<void> {
     const frozen = this.#frozen;
     await drop();
+    this.isLapsed = false;
     if (frozen === undefined || frozen !== this.#frozen) return;
     this.#parts = undefined;
+    this.#checksums = undefined;
     this.#frozen = undefined;
     this.#frozenParts = undefined;
   }

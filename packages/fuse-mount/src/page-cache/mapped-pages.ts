@@ -1,5 +1,6 @@
 /** Drops the kernel's pages of mapped files when another host may have changed them. */
 import {
+  HoldfastError,
   type Invalidation,
   isShortage,
   type NodeReference,
@@ -13,8 +14,10 @@ import { LRUCache } from 'lru-cache';
 import type { OpenInode, OpenInodes } from '../inodes/open-inode.ts';
 import { FREEZING_MAX, type ReadNow } from './delegated-pages.ts';
 import { FailedWrites } from './failed-writes.ts';
+import { checksumsOf, unknownChecksums } from './page-checksums.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
-import { PageTwins } from './twins.ts';
+import { RefusedPages } from './refused-pages.ts';
+import { PAGE_BYTES, PageTwins } from './twins.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
 /** Milliseconds for which the kernel may keep pages that no delegation protects. */
@@ -103,15 +106,19 @@ export class MappedPages {
     const { isAlone, isCloseToOpen, isWritten } = this.#withPages(node);
     if (isAlone || (isCloseToOpen && !isWritten)) return read();
     const wasCached = this.#options.isCached(node);
-    const data = await read();
+    const inFile = await read();
     const isDelegated = wasCached && this.#isDelegated(node);
     const inode = this.#inodes.ensure(node);
+    const data = inode.refused?.over(offset, inFile) ?? inFile;
     // These pages need no twins: the kernel drops them when the file is opened for writing.
     if (!inode.isWritten) {
       if (isDelegated) inode.delegated.add();
       else this.suspect(node);
-    } else if (isDelegated) this.#note(node, { what: 'delegated', offset, length: lengthOf(data) });
-    else {
+    } else if (isDelegated) {
+      const bytes = Buffer.concat(data);
+      this.#note(node, { what: 'delegated', offset, length: bytes.length });
+      this.#note(node, { what: 'checksums', ...checksumsOf({ offset, bytes }) });
+    } else {
       this.#note(node, { what: 'copy', offset, bytes: Buffer.concat(data) });
       this.#keepWithinShare(node);
     }
@@ -130,6 +137,7 @@ export class MappedPages {
     const twins = this.#inodes.get(node)?.twins;
     if (twins === undefined && wasCached && this.#isDelegated(node)) {
       this.#note(node, { what: 'delegated', offset: written.offset, length: written.bytes.length });
+      this.#note(node, { what: 'checksums', ...unknownChecksums(written) });
       return result;
     }
     for (const page of (twins ?? new PageTwins()).after(written))
@@ -193,6 +201,12 @@ export class MappedPages {
         const isNewPart = inode.delegated.add(record.offset, record.length);
         return twins.forget(record.offset, record.length) || isNewPart;
       }
+      case 'checksums':
+        return inode.delegated.checksums.set(record);
+      case 'refused':
+        inode.refused ??= new RefusedPages();
+        inode.refused.keep(record);
+        return true;
       case 'frozen':
         inode.delegated.wasFrozen(record.parts);
         return true;
@@ -209,23 +223,27 @@ export class MappedPages {
     if (inode === undefined) return [];
     const pages = inode.twins?.pages ?? [];
     const copies = pages.map((page): PageRecord => ({ what: 'copy', ...page }));
-    return [...inode.delegated.records, ...copies];
+    const refused = (inode.refused?.pages ?? []).map(
+      (page): PageRecord => ({ what: 'refused', ...page }),
+    );
+    return [...inode.delegated.records, ...copies, ...refused];
   }
 
   /** Whether pages differ from the file only by what was stored to them. */
   areUpToDate(node: NodeReference, written: PlacedBytes): boolean {
     const covered = this.#inodes.get(node)?.twins?.covers(written) ?? 'none';
-    return covered === 'none' && !this.#isFrozen(node);
+    const isLapsed = this.#inodes.get(node)?.delegated.isLapsed === true;
+    return covered === 'none' && !this.#isFrozen(node) && !isLapsed;
   }
 
-  /** Finds the bytes that were stored through the mapping in pages that the kernel writes back, as far as that can be known. */
+  /** Finds the bytes that were stored through the mapping in pages that the kernel writes back, as far as that can be known. Throws ESTALE if another host may have changed such a page while the mount had no daemon. */
   async stored(
     node: NodeReference,
     written: PlacedBytes,
     readNow: ReadNow,
   ): Promise<readonly PlacedBytes[]> {
     const { twins = new PageTwins(), delegated } = this.#inodes.ensure(node);
-    if (twins.covers(written) === 'all') return twins.stored(written);
+    if (twins.covers(written) === 'all') return besideOthers(twins, written, undefined, readNow);
     const { offset, bytes } = written;
     const others = await delegated.originals(
       offset,
@@ -233,13 +251,37 @@ export class MappedPages {
       readNow,
       this.#options.readFrozen,
     );
-    return twins.stored(written, others);
+    for (let at = 0; delegated.isLapsed && at < bytes.length; at += PAGE_BYTES) {
+      const inFile = { offset: offset + at, bytes: others.subarray(at, at + PAGE_BYTES) };
+      const isSame = Buffer.compare(inFile.bytes, bytes.subarray(at, at + PAGE_BYTES)) === 0;
+      // Its old bytes would pass for stores, and undo that change.
+      if (!isSame && twins.covers(inFile) === 'none' && !delegated.checksums.matches(inFile))
+        throw new HoldfastError('ESTALE', 'the page was changed while this mount had no daemon');
+    }
+    const isFileOriginal = twins.covers(written) === 'none' && !delegated.isFrozen;
+    return isFileOriginal
+      ? twins.stored(written, others)
+      : besideOthers(twins, written, others, readNow);
   }
 
   /** Records a write-back. The kernel may keep the pages, so the written bytes are their original content from now on. */
   writtenBack(node: NodeReference, { offset, bytes }: PlacedBytes): void {
     const what = this.#isFrozen(node) ? 'copy' : 'written-back';
     this.#note(node, { what, offset, bytes });
+    if (this.#inodes.get(node)?.delegated.mayExist === true)
+      this.#note(node, { what: 'checksums', ...checksumsOf({ offset, bytes }) });
+    // Only the bytes that were stored since have reached the file.
+    if (this.#inodes.get(node)?.refused !== undefined) this.keepRefused(node, { offset, bytes });
+  }
+
+  /** Keeps pages of a shared memory file whose write-back has failed, so that its mappings go on showing them. */
+  keepRefused(node: NodeReference, { offset, bytes }: PlacedBytes): void {
+    this.#note(node, { what: 'refused', offset, bytes });
+  }
+
+  /** Records that a write or a truncation has replaced a range of a file. */
+  replaced(node: NodeReference, range: ByteSpan): void {
+    if (this.#inodes.get(node)?.refused?.forget(range) === true) this.#journal.rewrite(node);
   }
 
   /** Freezes the delegated pages of a volume. Afterwards other hosts may change it, although the kernel still has some pages. */
@@ -429,6 +471,15 @@ export class MappedPages {
     this.#journal.keepOnly([...known.values()]);
   }
 
+  /** Records that the delegations of an earlier daemon may have been revoked. Returns a check whether any of their pages are left. */
+  lapsed(nodes: readonly NodeReference[]): () => boolean {
+    const pagesOf = (node: NodeReference) => this.#inodes.get(node)?.delegated;
+    for (const delegated of nodes.map(pagesOf))
+      if (delegated?.mayExist === true && !delegated.isFrozen) delegated.isLapsed = true;
+    const left = nodes.filter((node) => pagesOf(node)?.isLapsed === true);
+    return () => left.some((node) => pagesOf(node)?.isLapsed === true);
+  }
+
   /** Stops the timers. The next daemon takes over the pages. */
   close(): void {
     for (const { timer } of this.#unprotected.values()) clearTimeout(timer);
@@ -437,6 +488,20 @@ export class MappedPages {
   }
 }
 
-function lengthOf(pieces: readonly Uint8Array[]): number {
-  return pieces.reduce((sum, { length }) => sum + length, 0);
+/** Like PageTwins.stored, but leaves out the bytes between two stores if another host has changed them. */
+async function besideOthers(
+  twins: PageTwins,
+  written: PlacedBytes,
+  others: Uint8Array | undefined,
+  readNow: ReadNow,
+): Promise<readonly PlacedBytes[]> {
+  let gaps = 0;
+  const joined = twins.stored(written, others, () => ++gaps > 0);
+  if (gaps === 0) return joined;
+  const { offset, bytes } = written;
+  const inFile = Buffer.concat(await readNow(offset, bytes.length), bytes.length);
+  return twins.stored(written, others, (start, end) => {
+    for (let at = start; at < end; at++) if (inFile[at] !== bytes[at]) return false;
+    return true;
+  });
 }

@@ -9,15 +9,23 @@ import {
   type NodeReference,
   type PlacedBytes,
 } from '@holdfast/protocol';
+import type { ChecksumRun } from './page-checksums.ts';
 
 /** One fact about a file's pages. */
 export type PageRecord =
   /** The kernel got these bytes, or wrote them back. */
   | ({ readonly what: 'copy' | 'written-back' } & PlacedBytes)
+  /** What the pages hold that the kernel has under a delegation. */
+  | ({ readonly what: 'checksums' } & ChecksumRun)
+  /** The kernel could not write these pages back: see RefusedPages. */
+  | ({ readonly what: 'refused' } & PlacedBytes)
   /** The kernel got this range under a delegation. */
   | { readonly what: 'delegated'; readonly offset: number; readonly length: number }
   /** The frozen parts by their numbers: see DelegatedPages. */
   | { readonly what: 'frozen'; readonly parts: ReadonlyMap<number, FrozenBytes> };
+
+/** An empty file beside the journals, whose time tells when a daemon last lived: see LapsedPages. */
+export const ALIVE_FILE = 'alive';
 
 /** Before the records of each write: their length, their CRC-32, and the CRC-32 of these two. */
 const HEADER_BYTES = 12;
@@ -56,6 +64,7 @@ export class PageJournal {
     if (this.#directory === undefined) return;
     fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
     for (const name of fs.readdirSync(this.#directory)) this.#names.add(name);
+    this.#names.delete(ALIVE_FILE);
   }
 
   /** What an earlier daemon knew of a file. Throws CORRUPT when some of that is missing. */

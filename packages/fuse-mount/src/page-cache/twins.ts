@@ -11,6 +11,9 @@ interface Original {
   readonly round: number;
 }
 
+/** Whether the unchanged bytes between two positions of a write-back may be written with their neighbours. */
+type MayJoin = (start: number, end: number) => boolean;
+
 interface Change {
   start: number;
   end: number;
@@ -67,8 +70,12 @@ export class PageTwins {
   }
 
   /** Finds the stored bytes in pages that are written back. `others` starts at the same offset, and stands in for missing twins. */
-  stored({ offset, bytes }: PlacedBytes, others?: Uint8Array): readonly PlacedBytes[] {
-    return this.#changes({ offset, bytes }, others).map(({ start, end }) => {
+  stored(
+    { offset, bytes }: PlacedBytes,
+    others?: Uint8Array,
+    mayJoin: MayJoin = () => true,
+  ): readonly PlacedBytes[] {
+    return this.#changes({ offset, bytes }, others, mayJoin).map(({ start, end }) => {
       return { offset: offset + start, bytes: bytes.subarray(start, end) };
     });
   }
@@ -96,11 +103,21 @@ export class PageTwins {
     return pages;
   }
 
-  #changes({ offset, bytes }: PlacedBytes, others: Uint8Array | undefined): readonly Change[] {
+  #changes(
+    { offset, bytes }: PlacedBytes,
+    others: Uint8Array | undefined,
+    mayJoin: MayJoin,
+  ): readonly Change[] {
     const changes: Change[] = [];
+    const add = (start: number, end: number): void => {
+      const last = changes.at(-1);
+      const isNear = last !== undefined && start - last.end < GAP_BYTES;
+      if (isNear && (last.end === start || mayJoin(last.end, start))) last.end = end;
+      else changes.push({ start, end });
+    };
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
       const page = bytes.subarray(at, at + PAGE_BYTES);
-      addChanges(changes, at, page, this.#pages.get(offset + at)?.bytes ?? others?.subarray(at));
+      addChanges(add, at, page, this.#pages.get(offset + at)?.bytes ?? others?.subarray(at));
     }
     return changes;
   }
@@ -108,16 +125,11 @@ export class PageTwins {
 
 /** Adds the ranges in which a page differs from its original, or the whole page when there is no original. */
 function addChanges(
-  changes: Change[],
+  add: (start: number, end: number) => void,
   at: number,
   page: Uint8Array,
   original: Uint8Array | undefined,
 ): void {
-  const add = (start: number, end: number): void => {
-    const last = changes.at(-1);
-    if (last !== undefined && start - last.end < GAP_BYTES) last.end = end;
-    else changes.push({ start, end });
-  };
   if (original === undefined) {
     add(at, at + page.length);
     return;

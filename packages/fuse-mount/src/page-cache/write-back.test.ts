@@ -305,3 +305,38 @@ describe('stores at many places', () => {
     expect(mapping.letters).toBe(`${'s'.repeat(4095)}Bs`);
   });
 });
+
+it("leaves another host's write alone that lies between two stores close together", async () => {
+  mapping.isCached = false;
+  await mapping.pageIn();
+  mapping.pages.write('a...c');
+  mapping.file.write('B', 2);
+  await mapping.writeBack();
+  expect(mapping.letters).toBe('aBc');
+});
+
+describe('pages from under a delegation that may have been revoked while there was no daemon', () => {
+  const comeBack = (): void => {
+    mapping.killDaemon();
+    mapping.mappedPages.lapsed([NODE]);
+  };
+
+  it('are written back if the file is as it was, also after earlier write-backs', async () => {
+    await mapping.writeBack();
+    mapping.pages.write('b', 1);
+    comeBack();
+    await mapping.writeBack();
+    expect(mapping.letters).toBe('ab');
+  });
+
+  it.each([true, false])(
+    'fail if it has changed; under a new write delegation: %s',
+    async (isDelegated) => {
+      mapping.file.write('B', 100);
+      comeBack();
+      mapping.isDelegated = isDelegated;
+      await expect(mapping.writeBack()).rejects.toMatchObject({ code: 'ESTALE' });
+      expect(mapping.letters).toBe('B');
+    },
+  );
+});

@@ -16,7 +16,8 @@ const MANY_PLACES = 64;
 const PLACES_MAX = 1_024;
 const INLINE_BYTES_MAX = 128 * 1024;
 
-const WITHOUT_ID: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+/** The context of a call that is no step of a request, and that no signal interrupts. */
+export const WITHOUT_ID: RequestContext = { uid: 0, gid: 0, pid: 0, requestId: 0 };
 
 /** What {@link writePagesBack} works with. */
 export interface WriteBackTarget {

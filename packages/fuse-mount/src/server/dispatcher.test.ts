@@ -57,6 +57,7 @@ const NOTICES: ReadonlySet<string> = new Set([
   'onLockWanted',
   'keepReferenced',
   'isCached',
+  'delegationEpochOf',
   'answered',
   'resumed',
   'forgotten',

@@ -1,5 +1,6 @@
 /** Serves one mount: puts together device, dispatcher, handlers and the caches around them. */
 
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -7,6 +8,7 @@ import {
   HoldfastError,
   type Invalidation,
   type NodeReference,
+  parseMountinfo,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/waiting';
@@ -28,6 +30,7 @@ import {
   type Agreement,
   encodeAgreement,
   hasAcls,
+  hasAsyncWithoutDirect,
   hasDirectIo,
   hasExtendedXattrs,
   hasPrune,
@@ -35,12 +38,14 @@ import {
   negotiate,
   type WantedFeatures,
 } from '../kernel/negotiate.ts';
-import { encodeDropEntry, encodeResend } from '../kernel/notify.ts';
+import { encodeDropEntry, encodeGrow, encodeResend } from '../kernel/notify.ts';
 import type { InitRequest, RequestHeader } from '../kernel/requests.ts';
 import { MOUNT_LIMITS } from '../limits.ts';
 import { DeferredRelease } from '../locks/deferred-release.ts';
 import { LockOwners } from '../locks/lock-owners.ts';
 import { CloseToOpen } from '../page-cache/close-to-open.ts';
+import { GrownFiles } from '../page-cache/grown-files.ts';
+import { LapsedPages } from '../page-cache/lapsed-pages.ts';
 import { MappedPages, UNPROTECTED_MS_MAX } from '../page-cache/mapped-pages.ts';
 import { SlowDrops } from '../page-cache/slow-drops.ts';
 import { UnlockedStores } from '../page-cache/unlocked-stores.ts';
@@ -48,6 +53,8 @@ import { WHOLE_FILE, WriteOrder } from '../page-cache/write-order.ts';
 import { RingPollers } from '../quirks/async-callers.ts';
 import { MovedDirectories } from '../quirks/moved-directories.ts';
 import { MovedNames } from '../quirks/moved-names.ts';
+import { ReadsIntoMappings } from '../quirks/reads-into-mappings.ts';
+import { RingPositions } from '../quirks/ring-positions.ts';
 import { UnansweredRequests } from '../quirks/unanswered-requests.ts';
 import { LostRequests } from '../restart/lost-requests.ts';
 import {
@@ -67,7 +74,7 @@ const NOTIFYING_POLL_MS = 10;
 export interface MountServerOptions {
   /** /dev/fuse, mounted; stays open when the server ends. */
   readonly descriptor: number;
-  /** Where it is mounted; without that, many stored pages take long to drop. */
+  /** Where it is mounted; without that, many stored pages take long to drop, and reads into mappings are not recognized. */
   readonly mountpoint?: string;
   readonly fileSystem: FileSystem;
   /**
@@ -105,6 +112,7 @@ export class MountServer {
   readonly #endedLocks: DeferredRelease;
   readonly #invalidator: Invalidator;
   readonly #mappedPages: MappedPages;
+  readonly #lapsedPages: LapsedPages;
   readonly #closeToOpen: CloseToOpen;
   readonly #writeOrder: WriteOrder;
   readonly #slowDrops = new SlowDrops({
@@ -146,14 +154,9 @@ export class MountServer {
       nowMs: () => performance.now(),
     });
     const { inodes } = this.#handles;
-    this.#mappedPages = new MappedPages({
-      inodes,
-      isCached: (node) => options.fileSystem.isCached(node),
-      drop: (node, range) => this.#slowDrops.watch(this.#invalidator.dropPages(node, range)),
-      readFrozen: (...what) => options.fileSystem.readFrozen(...what),
-      directory: directory && memoryDirectory(directory, 'pages'),
-      onFailure: (event, error) => options.observer.onProblem?.(event, { error }),
-    });
+    const pages = directory && memoryDirectory(directory, 'pages');
+    this.#mappedPages = this.#newMappedPages(pages);
+    this.#lapsedPages = new LapsedPages({ directory: pages, mappedPages: this.#mappedPages });
     this.#closeToOpen = new CloseToOpen({
       inodes,
       dropPages: (node) => this.#invalidator.dropPages(node, WHOLE_FILE),
@@ -168,7 +171,10 @@ export class MountServer {
       },
     });
     this.#writeOrder = new WriteOrder({
-      dropPages: (node, range) => this.#mappedPages.drop(node, range),
+      dropPages: (node, range) => {
+        this.#mappedPages.replaced(node, range);
+        return this.#mappedPages.drop(node, range);
+      },
     });
     this.ended = this.#ending.promise;
     this.#dispatcher = this.#newDispatcher(options);
@@ -177,12 +183,29 @@ export class MountServer {
       await this.#dispatcher.allReleased(node);
       await this.#endedLocks.allSettled(node);
     });
+    this.#inheritPages();
+    if (saved !== undefined) this.#continue(saved);
+    this.#lapsedPages.start(this.#openForWriting);
+    this.#channel.start(this.#dispatcher);
+  }
+
+  #newMappedPages(directory: string | undefined): MappedPages {
+    const { fileSystem, observer } = this.#options;
+    return new MappedPages({
+      inodes: this.#handles.inodes,
+      isCached: (node) => fileSystem.isCached(node),
+      drop: (node, range) => this.#slowDrops.watch(this.#invalidator.dropPages(node, range)),
+      readFrozen: (...what) => fileSystem.readFrozen(...what),
+      directory,
+      onFailure: (event, error) => observer.onProblem?.(event, { error }),
+    });
+  }
+
+  #inheritPages(): void {
     this.#mappedPages.inherit(this.#openForWriting, ({ volume, ino }, error) => {
-      options.observer.onProblem?.('originals.lost', { volume, ino, error });
+      this.#options.observer.onProblem?.('originals.lost', { volume, ino, error });
       this.#handles.markAllStale(volume, 'session-ended');
     });
-    if (saved !== undefined) this.#continue(saved);
-    this.#channel.start(this.#dispatcher);
   }
 
   #newDispatcher(options: MountServerOptions): Dispatcher {
@@ -327,6 +350,15 @@ export class MountServer {
       endedLocks: this.#endedLocks,
       invalidator: this.#invalidator,
       mappedPages: this.#mappedPages,
+      grownFiles: new GrownFiles({
+        inodes: this.#handles.inodes,
+        fileSystem: this.#options.fileSystem,
+        grow: (node, size) => this.#channel.notify(encodeGrow(node, size)),
+      }),
+      readsIntoMappings: new ReadsIntoMappings(
+        this.#handles.inodes,
+        deviceAt(this.#options.mountpoint),
+      ),
       closeToOpen: this.#closeToOpen,
       unlockedStores: this.#unlockedStores,
       slowDrops: this.#slowDrops,
@@ -335,6 +367,7 @@ export class MountServer {
       writeOrder: this.#writeOrder,
       appendOrder: new AppendOrder(),
       ringPollers: new RingPollers(),
+      ringPositions: new RingPositions(hasAsyncWithoutDirect(agreement)),
       movedNames: new MovedNames(this.#options.fileSystem),
       movedDirectories: new MovedDirectories(({ parent, name }) =>
         this.#channel.notify(encodeDropEntry(parent, name)),
@@ -434,8 +467,15 @@ export class MountServer {
     this.#lockOwners.close();
     this.#endedLocks.close();
     this.#mappedPages.close();
+    this.#lapsedPages.close();
     this.#watermark?.close();
     this.#watermark = undefined;
     this.#lost = undefined;
   }
+}
+
+/** The device of a mount, as major:minor. The mount itself is not asked. */
+function deviceAt(mountpoint: string | undefined): string | undefined {
+  const table = parseMountinfo(readFileSync('/proc/self/mountinfo', 'utf8'));
+  return table.findLast(({ mountPoint }) => mountPoint === mountpoint)?.device;
 }

@@ -155,6 +155,8 @@ export interface Opened {
    * (`consistency=close-to-open`). Only set for files that are opened for reading.
    */
   readonly isCloseToOpen?: true;
+  /** The file's size in bytes, where the open has found it out anyway. */
+  readonly size?: number;
 }
 
 /** The inodes that the kernel has in memory. It refers to some without opening them: for a bind mount, O_PATH or a FIFO. */
@@ -255,13 +257,19 @@ export interface FileSystem {
    * Writes all bytes or fails, and resolves with their offset. `append` writes at the end of file,
    * atomically across hosts. The caller may reuse the buffer afterwards, unless `mayKeep` promises
    * that it never changes. Also removes the file's capabilities (`security.capability`): this is
-   * the only call for which the kernel leaves that to us.
+   * the only call for which the kernel leaves that to us. `mayAppend` is for a caller that has relied on
+   * a write delegation: it is asked if the write is not made under one after all, and true makes it an append.
    */
   write(
     node: NodeReference,
     offset: number,
     bytes: Uint8Array,
-    options: { append: boolean; killPrivileges: boolean; mayKeep?: boolean },
+    options: {
+      append: boolean;
+      killPrivileges: boolean;
+      mayKeep?: boolean;
+      mayAppend?: () => Promise<boolean>;
+    },
     context: RequestContext,
   ): Promise<number>;
   /**

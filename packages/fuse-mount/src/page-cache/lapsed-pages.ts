@@ -1,0 +1,58 @@
+/** Finds out whether the mount was without a daemon for so long that its delegations may have been revoked. */
+import { statSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LIMITS, type NodeReference } from '@holdfast/protocol';
+import type { MappedPages } from './mapped-pages.ts';
+import { ALIVE_FILE } from './page-journal.ts';
+
+/** Milliseconds between two signs of life. */
+const ALIVE_EVERY_MS = 1_000;
+/** Milliseconds of absence that cost no delegation. The other half of the lease is for this daemon's first heartbeat. */
+const ABSENT_MS_MAX = LIMITS.sessionLeaseMs / 2;
+
+/** What {@link LapsedPages} works with. */
+export interface LapsedPagesOptions {
+  /** The directory of the PageJournal. Without one there is no earlier daemon, and no next one. */
+  readonly directory: string | undefined;
+  readonly mappedPages: Pick<MappedPages, 'lapsed'>;
+}
+
+/** A living daemon keeps the time of an empty file new. Its successor distrusts the delegated pages if that time is old. */
+export class LapsedPages {
+  readonly #options: LapsedPagesOptions;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: LapsedPagesOptions) {
+    this.#options = options;
+  }
+
+  /** Judges the files that an earlier daemon has left open for writing, and begins to give signs of life. */
+  start(inherited: readonly NodeReference[]): void {
+    const { directory, mappedPages } = this.#options;
+    if (directory === undefined) return;
+    const path = join(directory, ALIVE_FILE);
+    const aliveAtMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
+    // A clock that was set back hides how long it was.
+    const wasLong = Math.abs(Date.now() - aliveAtMs) > ABSENT_MS_MAX;
+    const areAnyLeft = mappedPages.lapsed(wasLong ? inherited : []);
+    const giveSign = (): void => {
+      // Until those pages are dropped, the next daemon must find the absence too.
+      if (!areAnyLeft()) touch(path);
+    };
+    giveSign();
+    this.#timer = setInterval(giveSign, ALIVE_EVERY_MS).unref();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+}
+
+function touch(path: string): void {
+  try {
+    writeFileSync(path, '', { mode: 0o600, flag: 'a' });
+    utimesSync(path, new Date(), new Date());
+  } catch {
+    // An older sign errs on the safe side.
+  }
+}
