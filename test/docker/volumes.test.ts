@@ -461,8 +461,9 @@ describe('Docker volumes on three hosts', () => {
     expect((await inContainer(lost, 'cat /data/f', 'safe')).stdout).toBe('safe\n');
     // Only then can the cluster lose another host.
     const isWhole = async (): Promise<boolean> => {
-      const ask = ['exec', '-T', 'holdfast', 'holdfast', '--json', 'status'];
-      const { shards } = JSON.parse((await compose(host(1), ask)).stdout) as {
+      const ask = ['exec', 'holdfast', 'holdfast', '--json', 'status'];
+      // While a shard has no leader, the exit status is not 0.
+      const { shards } = JSON.parse((await host(1).docker(ask, { check: false })).stdout) as {
         shards: { leader: number; members: unknown[] }[];
       };
       return shards.every(({ leader, members }) => leader !== 0 && members.length === 3);
