@@ -7,7 +7,7 @@ import {
   valueText,
 } from '@holdfast/protocol';
 import { requireVolume } from '../find-volume.ts';
-import { digestOf, parseSnapshotId, parseVolumeId, type VolumeId } from '../names.ts';
+import { parseSnapshotId, parseVolumeId, temporarySnapshotFor, type VolumeId } from '../names.ts';
 import type { CapacityRange, ContentSource, CreateVolumeRequest } from '../protocol/messages.ts';
 import { CsiRefusal } from '../protocol/status-codes.ts';
 import type { ClusterVolumes, OwnedSnapshot } from './cluster-volumes.ts';
@@ -61,7 +61,7 @@ function beginningOf({ snapshot, volume }: ContentSource, name: string): Beginni
   if (id === '') throw new CsiRefusal('INVALID_ARGUMENT', 'the content source names nothing');
   const isTemporary = snapshot === undefined;
   const meant = isTemporary
-    ? { volume: parseVolumeId(id), name: `for-clone-${digestOf(name)}` }
+    ? { volume: parseVolumeId(id), name: temporarySnapshotFor(name) }
     : parseSnapshotId(id);
   if (meant?.volume === undefined) throw noSource(id);
   return { id, volume: meant.volume, snapshot: meant.name, isTemporary };

@@ -4,7 +4,7 @@ import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { type VolumeRecord, valueText } from '@holdfast/protocol';
 import { whyUnsupported } from '../capabilities.ts';
 import { requireVolume } from '../find-volume.ts';
-import { isKept, parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
+import { finishedNameOf, isKept, parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
 import type {
   CapacityRange,
   CreateVolumeRequest,
@@ -101,7 +101,9 @@ export class VolumeCalls {
 
   async listVolumes(request: ListRequest): Promise<object> {
     const { cluster } = this.#parts;
-    const volumes = (await cluster.client.volumes.list()).filter((volume) => !isKept(volume));
+    const volumes = (await cluster.client.volumes.list()).filter(
+      (volume) => !isKept(volume) && finishedNameOf(volume.name) === undefined,
+    );
     const { page, nextToken } = pageOf(volumes, volumeIdOf, request);
     const status = await cluster.status();
     return { entries: page.map((volume) => withStatus(volume, status)), nextToken };

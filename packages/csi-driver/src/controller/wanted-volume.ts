@@ -43,7 +43,8 @@ export function wantedPolicy(request: CreateVolumeRequest): Partial<VolumePolicy
       throw new CsiRefusal('OUT_OF_RANGE', `a block volume has at least ${quotaBytes} bytes`);
   }
   refuseTooLarge(asked, quotaBytes);
-  return { access: isShared ? 'many' : 'single', ...asked, ...(quotaBytes > 0 && { quotaBytes }) };
+  // A class serves claims of all modes, so its access=many only allows sharing.
+  return { ...asked, access: isShared ? 'many' : 'single', ...(quotaBytes > 0 && { quotaBytes }) };
 }
 
 /** Throws OUT_OF_RANGE for a size that a volume of that type cannot have. */
