@@ -65,10 +65,12 @@ async function elsewhere(): Promise<ClusterVolumes> {
 /** Deletes a volume as the driver of another node does, and lets something happen before one of its steps. */
 async function deleteElsewhere(
   { volumeId }: CsiVolume,
-  step: 'trash' | 'untrash',
+  step: 'rename' | 'untrash',
   before: () => Promise<unknown>,
+  { canRename = true } = {},
 ): Promise<void> {
   const other = await elsewhere();
+  if (!canRename) vi.spyOn(other, 'rename').mockResolvedValue(false);
   vi.spyOn(other, step).mockImplementationOnce(async (...args: unknown[]) => {
     await before();
     return Reflect.apply(ClusterVolumes.prototype[step], other, args);
@@ -105,6 +107,11 @@ describe('a volume', () => {
       name: 'shop.uploads-0a1b2c3d',
       policy: { quotaBytes: 64 * MIB, access: 'many', uid: 33, snapshotSchedule: '0 0 * * *' },
     });
+  });
+
+  it('of a claim for one node is for one node, although its class lets many share', async () => {
+    const volume = await driver.create('once', { parameters: { access: 'many' } });
+    expect((await recordOf(volume)).policy.access).toBe('single');
   });
 
   it('is answered again while its size is in the range, and refused when anything else is asked', async () => {
@@ -276,20 +283,37 @@ describe('a snapshot', () => {
     expect(await snapshotIds(snapshot)).toEqual([snapshot.snapshotId]);
   });
 
-  it('does not depend on a short time in the trash while its volume is renamed', async () => {
+  it('outlives a deletion that was interrupted, although the trash is emptied before it is repeated', async () => {
+    const volume = await driver.create('emptied');
+    await writeFile(fileIn(volume), 'kept');
+    const snapshot = await driver.snapshot(volume, 'e');
+    const killed = deleteElsewhere(volume, 'untrash', () => Promise.reject(new Error('killed')));
+    await expect(killed).rejects.toThrow('killed');
+    const emptying = admin('DELETE', `/v1/trash/${parseVolumeId(volume.volumeId)?.number}`);
+    await expect(emptying).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await driver.call('DeleteVolume', volume);
+    expect(await readFile(fileIn(await driver.restore('refilled', snapshot)), 'utf8')).toBe('kept');
+  });
+
+  it('does not depend on a short time in the trash, by way of which earlier levels rename', async () => {
     const volume = await driver.create('brief', { parameters: { trash: 'none' } });
     await driver.snapshot(volume, 'b');
-    await deleteElsewhere(volume, 'untrash', async () => {
-      type Trash = { volumes: { name: string; until: string }[] };
-      const { volumes } = await admin<Trash>('GET', '/v1/trash');
-      const { until = '' } = volumes.find(({ name }) => name === 'brief') ?? {};
-      expect(Date.parse(until) - Date.now()).toBeGreaterThan(86_400_000);
-    });
+    await deleteElsewhere(
+      volume,
+      'untrash',
+      async () => {
+        type Trash = { volumes: { name: string; until: string }[] };
+        const { volumes } = await admin<Trash>('GET', '/v1/trash');
+        const { until = '' } = volumes.find(({ name }) => name === 'brief') ?? {};
+        expect(Date.parse(until) - Date.now()).toBeGreaterThan(86_400_000);
+      },
+      { canRename: false },
+    );
     const [volumeId = ''] = await namesIn('volumes', 'brief');
     expect((await recordOf({ ...volume, volumeId })).policy.trashMs).toBe(60_000);
   });
 
-  it.each(['trash', 'untrash'] as const)(
+  it.each(['rename', 'untrash'] as const)(
     "leaves nothing when it is deleted in the middle of its volume's deletion, before '%s'",
     async (step) => {
       const volume = await driver.create(`both-${step}`);

@@ -188,6 +188,7 @@ export class RegistryState {
         return volumes.beginRemove(records, change);
       case 'volume-trashed':
       case 'measure-trash':
+      case 'begin-rename':
       case 'restore-trash':
       case 'delete-trash':
         return changeTrash(records, change, time);

@@ -5,4 +5,6 @@ export interface Removal {
   readonly keepMs: number;
   /** See TrashOperation. */
   readonly revision: number;
+  /** It comes back under this name in the same command that would put it into the trash. */
+  readonly renamedTo?: string;
 }

@@ -2,6 +2,16 @@ import type { VolumeNumber } from '@holdfast/protocol';
 
 /** Changes of what is in the trash. `since`: NOT_FOUND for a volume that was removed in this revision or later (late-changes.ts). */
 export type TrashChange =
+  /**
+   * As a forced `begin-remove` and then `restore-trash`, but the volume is never in the trash, where it could be deleted. EEXIST when
+   * another volume is called `to`, CONFLICT while it is being removed.
+   */
+  | {
+      readonly op: 'begin-rename';
+      readonly name: string;
+      readonly to: string;
+      readonly since?: number;
+    }
   /** The shard has made the volume unreachable: it is in the trash, and its name is free again. */
   | {
       readonly op: 'volume-trashed';

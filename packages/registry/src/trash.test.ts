@@ -28,6 +28,44 @@ function remove(bench: RegistryBench, name: string): VolumeRecord | undefined {
   return bench.do({ op: 'volume-trashed', volume: number, revision, ...kept }).volume;
 }
 
+describe('a volume that is renamed', () => {
+  const rename = { op: 'begin-rename', name: 'v', to: 'w' } as const;
+
+  it.each([
+    ['nothing', () => {}, 'w'],
+    ['the same again', (bench: RegistryBench) => bench.do(rename), 'w'],
+    [
+      'a removal for good',
+      (bench: RegistryBench) =>
+        bench.do({ op: 'begin-remove', name: 'v', force: false, forGood: true }),
+      'w',
+    ],
+    [
+      'a new volume of that name',
+      (bench: RegistryBench) => bench.do({ op: 'create-volume', name: 'w', policy: {} }),
+      'v',
+    ],
+  ])('is never in the trash, with %s in between', (_, between, name) => {
+    const { bench } = withVolume();
+    bench.do({ op: 'set-policy', name: 'v', policy: { trashMs: 0 } });
+    const { revision = 0, keepMs } = bench.do(rename).removal ?? {};
+    expect(keepMs).toBeGreaterThan(0);
+    between(bench);
+    const { volume } = bench.do({ op: 'volume-trashed', volume: v, revision, ...kept });
+    expect(volume).toMatchObject({ name, state: 'creating' });
+    expect(volume?.trash?.revision).toBeGreaterThan(revision);
+    expect(bench.state.volumeNamed(name)?.record.number).toBe(v);
+    expect(bench.try({ op: 'delete-trash', volume: v, isDue: false }).ok).toBe(false);
+  });
+
+  it('gets no name that is taken, and none while it is being removed', () => {
+    const { bench } = withVolume();
+    expect(bench.try({ ...rename, to: 'v' })).toMatchObject({ code: 'EEXIST' });
+    bench.do({ op: 'begin-remove', name: 'v', force: true });
+    expect(bench.try(rename)).toMatchObject({ code: 'CONFLICT' });
+  });
+});
+
 describe('the trash', () => {
   it('tells clones the name under which their origin came back', () => {
     const { bench } = withVolume();

@@ -2,6 +2,7 @@
 import {
   checkVolumeName,
   lastRemovedFirst,
+  POLICY_FIELDS,
   type TrashRecord,
   type VolumeNumber,
   type VolumeRecord,
@@ -12,6 +13,7 @@ import type { RegistryRecords, StoredVolume } from './records.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 import type { TrashChange } from './trash-change.ts';
 import { whyInUse } from './volume-uses.ts';
+import { beginRemove } from './volumes.ts';
 
 type Of<Op extends TrashChange['op']> = Extract<TrashChange, { op: Op }>;
 
@@ -30,6 +32,8 @@ export function changeTrash(
   time: string,
 ): RegistryResult {
   switch (change.op) {
+    case 'begin-rename':
+      return beginRename(records, change);
     case 'volume-trashed':
       return volumeTrashed(records, change, time);
     case 'measure-trash':
@@ -39,6 +43,23 @@ export function changeTrash(
     case 'delete-trash':
       return deleteTrash(records, change, time);
   }
+}
+
+function beginRename(records: RegistryRecords, change: Of<'begin-rename'>): RegistryResult {
+  const { to, ...asked } = change;
+  const wrong = checkVolumeName(to);
+  if (wrong !== undefined) return refuse('EINVAL', wrong);
+  if (records.volumeNamed(to) !== undefined) return refuse('EEXIST', `there is a volume '${to}'`);
+  const earlier = records.volumeNamed(asked.name)?.removal;
+  if (earlier !== undefined && earlier.renamedTo !== to)
+    return refuse('CONFLICT', `volume '${asked.name}' is being removed`);
+  const begun = beginRemove(records, { ...asked, op: 'begin-remove', force: true });
+  const volume = records.volumeNamed(asked.name);
+  if (!begun.ok || earlier !== undefined || volume?.removal === undefined) return begun;
+  // Without a time in the trash, the shard would be told to delete it.
+  const removal = { ...volume.removal, keepMs: POLICY_FIELDS.trashMs.absent, renamedTo: to };
+  records.putVolume({ ...volume, removal });
+  return done({ volume: volume.record, removal });
 }
 
 function volumeTrashed(
@@ -51,9 +72,13 @@ function volumeTrashed(
     return unchanged(volume && { volume: volume.record });
   const trash: TrashRecord = { removedAt: time, until, snapshots, revision };
   const record: VolumeRecord = { ...volume.record, state: 'trashed', trash };
-  const { removal: _, ...rest } = volume;
+  const { removal, ...rest } = volume;
   records.putVolume({ ...rest, record });
-  return done({ volume: record });
+  const { renamedTo } = removal;
+  if (renamedTo === undefined) return done({ volume: record });
+  // It keeps its name if another volume has taken the new one meanwhile.
+  const name = records.volumeNamed(renamedTo) === undefined ? renamedTo : record.name;
+  return bringBack(records, { ...rest, record, cameRevision: records.present.answered }, name);
 }
 
 function measureTrash(
@@ -83,6 +108,10 @@ function restoreTrash(records: RegistryRecords, change: Of<'restore-trash'>): Re
       'EEXIST',
       `there is a volume '${name}' now; bring the removed one back under another name (--as)`,
     );
+  return bringBack(records, { ...volume, ...cameNow(records, change) }, name);
+}
+
+function bringBack(records: RegistryRecords, volume: StoredVolume, name: string): RegistryResult {
   const { trash } = volume.record;
   const revision = records.present.answered;
   const record: VolumeRecord = {
@@ -91,7 +120,7 @@ function restoreTrash(records: RegistryRecords, change: Of<'restore-trash'>): Re
     state: 'creating',
     ...(trash !== undefined && { trash: { ...trash, revision } }),
   };
-  records.putVolume({ ...volume, record, ...cameNow(records, change) });
+  records.putVolume({ ...volume, record });
   renameInClones(records, record);
   return done({ volume: record });
 }

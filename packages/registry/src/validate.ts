@@ -229,6 +229,7 @@ const CHANGES: {
   'cancel-create': ofVolume,
   'volume-ready': { ...ofVolume, revision: maybeNumber },
   'begin-remove': { name: text, number: maybeNumber, force: flag, forGood: maybeFlag, since },
+  'begin-rename': { op: FIELD_CHECKS.since(3, any), name: text, to: text, since },
   'volume-trashed': { ...ofVolume, revision: number, snapshots: number, until: text },
   'measure-trash': { ...ofVolume, bytes: number },
   'restore-trash': { ...ofVolume, name: text, since },

@@ -1,11 +1,12 @@
 /** The steps of the Controller that need more than one call to the cluster, or rights that only the admin API gives. */
 import type { ClusterClient } from '@holdfast/client';
-import type {
-  PeerRecord,
-  RunningBuild,
-  Snapshot,
-  VolumePolicy,
-  VolumeRecord,
+import {
+  levelOf,
+  type PeerRecord,
+  type RunningBuild,
+  type Snapshot,
+  type VolumePolicy,
+  type VolumeRecord,
 } from '@holdfast/protocol';
 import { findVolume, requireVolume } from '../find-volume.ts';
 import { keptNameOf, parseSnapshotId, type VolumeId } from '../names.ts';
@@ -100,12 +101,25 @@ export class ClusterVolumes {
 
   /** Moves the volume to the trash, for at least `leastMs`, which is at most the default. CONFLICT while a host uses it. */
   async trash(volume: VolumeRecord, leastMs: number = TRASH_MS_MIN): Promise<void> {
-    const { trashMs = leastMs } = volume.policy;
-    if (trashMs < leastMs) await this.update(volume, { trashMs: leastMs });
+    await this.#allowTrash(volume, leastMs);
     await this.client.volumes.remove(volume, { force: true });
   }
 
-  /** Brings a volume back from the trash under a name. That is the only way in which a volume gets another one. */
+  /** In one step, which the cluster ends by itself if this is interrupted. False, and nothing is done, below feature level 3. */
+  async rename(volume: VolumeRecord, name: string): Promise<boolean> {
+    if (levelOf(this.client.cluster.map) < 3) return false;
+    await this.#allowTrash(volume, TRASH_MS_MIN);
+    const path = `/v1/volumes/${volume.name}/rename${await this.#whileStill(volume)}`;
+    await this.#admin('POST', path, { name });
+    return true;
+  }
+
+  async #allowTrash(volume: VolumeRecord, leastMs: number): Promise<void> {
+    const { trashMs = leastMs } = volume.policy;
+    if (trashMs < leastMs) await this.update(volume, { trashMs: leastMs });
+  }
+
+  /** Brings a volume back from the trash under a name. */
   async untrash({ number }: Pick<VolumeRecord, 'number'>, name: string): Promise<VolumeRecord> {
     const path = `/v1/trash/${number}/restore${await this.#now()}`;
     return (await this.#admin<{ volume: VolumeRecord }>('POST', path, { name })).volume;

@@ -11,7 +11,7 @@ import { TRASH_MS_MIN } from './wanted-volume.ts';
 /** A volume that nobody can change needs no more snapshots or backups, and these would push the useful ones out. */
 const NO_SCHEDULES = { snapshotSchedule: '', backupSchedule: '', backupPeriodMs: 0 };
 
-/** Milliseconds in the trash, at least, on the way to the other name. An outage there must not cost the snapshots. */
+/** Milliseconds in the trash, at least, where a cluster of an earlier level has no other way to the new name. An outage there must not cost the snapshots. */
 const RENAMING_MS = POLICY_FIELDS.trashMs.absent;
 
 /** Success when there is no such volume. Throws CONFLICT while a host that is up uses it, and outages. */
@@ -20,7 +20,7 @@ export async function deleteVolume(cluster: ClusterVolumes, id: VolumeId): Promi
   if (volume === undefined) return keep(cluster, id, {});
   await cluster.releaseDeadHosts(volume);
   if (volume.isLost || !(await hasCsiSnapshots(cluster, volume))) return cluster.trash(volume);
-  await cluster.trash(volume, RENAMING_MS);
+  if (!(await cluster.rename(volume, keptNameOf(volume)))) await cluster.trash(volume, RENAMING_MS);
   const { trashMs = RENAMING_MS } = volume.policy;
   await keep(cluster, volume, { trashMs: Math.max(trashMs, TRASH_MS_MIN) });
 }

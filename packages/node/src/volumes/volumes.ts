@@ -202,6 +202,16 @@ export class VolumeLifecycle {
     return this.#remove(volume, removal);
   }
 
+  /**
+   * Gives a volume another name. If this is interrupted, the leader of the system shard ends it. Throws as {@link remove}, EEXIST,
+   * and a refusal below feature level 3.
+   */
+  async rename(name: string, to: string, when: AskedSince = {}): Promise<void> {
+    const change = { op: 'begin-rename', name, to, since: await this.#since(when) } as const;
+    const { volume, removal } = await this.#registry.execute(change);
+    await this.#remove(volume, removal);
+  }
+
   #remove(volume: VolumeRecord | undefined, removal: Removal | undefined): Promise<RemovedVolume> {
     if (volume === undefined || removal === undefined)
       throw new HoldfastError('INTERNAL', 'the registry answered without a removal');
@@ -210,7 +220,7 @@ export class VolumeLifecycle {
 
   async #moveToTrash(
     volume: VolumeRecord,
-    { force, revision, keepMs }: Removal,
+    { force, revision, keepMs, renamedTo }: Removal,
   ): Promise<RemovedVolume> {
     const operation = { op: 'trash-volume', force, revision } as const;
     const answer = await this.#orCancel(volume, operation);
@@ -218,7 +228,9 @@ export class VolumeLifecycle {
     const { snapshots = 0 } = answer;
     const until = new Date(Date.now() + keepMs).toISOString();
     const kept = { revision, snapshots, until };
-    await this.#registry.execute({ op: 'volume-trashed', volume: volume.number, ...kept });
+    const change = { op: 'volume-trashed', volume: volume.number, ...kept } as const;
+    const { volume: now } = await this.#registry.execute(change);
+    if (renamedTo !== undefined && now?.state === 'creating') await this.#finishCreate(now);
     return { snapshots, until };
   }
 

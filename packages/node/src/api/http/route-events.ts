@@ -53,6 +53,11 @@ const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
     did: `changed volume '${params.name}': ${optionsText(body.policy)}`,
     volume: params.name,
   }),
+  'POST /v1/volumes/:name/rename': ({ params, body }: Call<unknown, Named>) => ({
+    kind: 'volume.changed',
+    did: `renamed volume '${params.name}' to '${body.name}'`,
+    volume: body.name,
+  }),
   'DELETE /v1/volumes/:name': ({ params, answer }: Call<RemovedVolume>) =>
     removedVolume(params.name, answer),
   'DELETE /v1/volumes/:name/attachments/:host': ({ params: { name, host } }) => ({

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { Registry } from '../../membership/registry.ts';
 import type { VolumeLifecycle } from '../../volumes/volumes.ts';
 import type { Api } from './api.ts';
-import { answers, NO_QUERY, NOTHING, NUMBER, ONE_VOLUME, SINCE_REVISION } from './schemas.ts';
+import { answers, NAME, NO_QUERY, NOTHING, NUMBER, ONE_VOLUME, SINCE_REVISION } from './schemas.ts';
 
 const COUNT = z.int().min(0);
 const TRASHED = z
@@ -30,7 +30,7 @@ function shown({ number, name, createdAt, trash }: VolumeRecord): z.infer<typeof
   return { number, name, createdAt, ...times };
 }
 
-/** Adds the routes under /v1/trash. */
+/** Adds the routes under /v1/trash, and the one that renames. */
 export function addTrash(
   api: Api,
   { registry, volumes }: { readonly registry: Registry; readonly volumes: VolumeLifecycle },
@@ -67,6 +67,19 @@ export function addTrash(
   const config = { roles: ['node', 'admin'] as const };
   api.delete('/v1/trash/:number', { schema: remove, config }, async ({ params, query }) => {
     await volumes.deleteTrashed(params.number as VolumeNumber, query);
+    return {};
+  });
+  const rename = {
+    ...about,
+    summary:
+      'Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash',
+    params: NAME,
+    querystring: SINCE_REVISION,
+    body: z.strictObject({ name: z.string() }),
+    response: answers(NOTHING),
+  };
+  api.post('/v1/volumes/:name/rename', { schema: rename, config }, async (request) => {
+    await volumes.rename(request.params.name, request.body.name, request.query);
     return {};
   });
 }
