@@ -14,6 +14,7 @@ export const PEERS_MIN = 3;
 /** Reasons of the status that mean fewer copies, and have no field of their own. An overdue backup, say, holds no drain back. */
 const COPY_REASONS = new Set([
   'cluster.split',
+  'cluster.split',
   'copies.changing',
   'copies.single',
   'data.absent',
@@ -21,8 +22,10 @@ const COPY_REASONS = new Set([
   'disk.hanging',
   'disk.missing',
   'history.forked',
+  'history.forked',
   'host.refused',
   'metadata.fetching',
+  'peer.went-back',
   'recovery.unfinished',
   'shard.growing',
   'shard.lost',
