@@ -13,6 +13,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Block volumes have a greatest size, their clones the size of the snapshot, and mounts report their troubles.
  *    The regions of Berkeley DB are shared memory files, and two boots of one host name count as two hosts.
  *    Volume drivers report the local volumes that hide those of the cluster.
+ *    A volume is renamed without a moment in the trash.
  */
 export const FEATURE_LEVEL: number = 3;
 
