@@ -3,11 +3,18 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { VolumeFences } from '@holdfast/fuse-mount/fences';
-import { codeOf, HoldfastError, IMAGE_FILES, isRefusal, type MountEntry } from '@holdfast/protocol';
+import {
+  codeOf,
+  HoldfastError,
+  hasImageFailed,
+  IMAGE_FILES,
+  isRefusal,
+  type MountEntry,
+} from '@holdfast/protocol';
 import { interruptible, type Log } from '@holdfast/waiting';
 import type { AttachedVolume, UsesInCluster } from './cluster-uses.ts';
 import { thaw } from './image/freeze.ts';
-import { hasFailed, imagePath, mountImage, unmountImage } from './image/image.ts';
+import { imagePath, mountImage, unmountImage } from './image/image.ts';
 import { hasEnded } from './image/loop-device.ts';
 import { ImageUpkeep, type MountedImage } from './image/upkeep.ts';
 import { MountRoot, refuseIncomplete } from './mount-root.ts';
@@ -265,7 +272,7 @@ export class Attachments {
     if (record?.imageOn === undefined && !existsSync(directory)) return;
     const isLazy = record === undefined || this.#isLost(name, record);
     const image = mountAt(directory);
-    const hadFailed = image !== undefined && hasFailed(image);
+    const hadFailed = image !== undefined && hasImageFailed(image);
     await unmountImage(directory, { isLazy }).catch(async (error: unknown) => {
       await this.#showImage(name).catch(() => {});
       throw error;
@@ -295,7 +302,7 @@ export class Attachments {
     if (imageOn === undefined) return false;
     const mounts = table ?? mountTable();
     const image = mountAt(this.#records.imageDirectory(name), mounts);
-    if (image === undefined || hasFailed(image)) return true;
+    if (image === undefined || hasImageFailed(image)) return true;
     return mountAt(this.mountRoot.path, mounts)?.device !== imageOn;
   }
 

@@ -43,8 +43,6 @@ import {
 import { hasEnded, LoopDevice, type LoopUse, useOfLoopDevice } from './loop-device.ts';
 import { makeFileSystem } from './make.ts';
 
-export { hasImageFailed as hasFailed } from '@holdfast/protocol';
-
 /** As mount(8) takes them. The journal is ext4's usual one: docs/decisions/0040-files-out-of-images.md. */
 export const MOUNT_OPTIONS = 'errors=remount-ro,noinit_itable';
 /** The options of e2fsck(8). The last repairs without asking whether that is safe. */
