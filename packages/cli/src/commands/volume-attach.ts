@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Attachments } from '@holdfast/attachment';
+import type { VolumeHere } from '@holdfast/host/mounts/stalled-volume';
 import { endSoon } from '@holdfast/host/stop-signal';
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import type { VolumeHere } from '../stalled-volume.ts';
 
 /** A host has one use by command of each volume, however often it is attached. */
 const USE = 'host';
@@ -23,7 +23,9 @@ export function addVolumeAttach(volume: Command): void {
     .action((name: string, _options: unknown, command: Command) =>
       withAttachments(command, { name }, async (here) => {
         const { output } = contextOf(command);
-        const { grantReserve, unlessStalled } = await import('../stalled-volume.ts');
+        const { grantReserve, unlessStalled } = await import(
+          '@holdfast/host/mounts/stalled-volume'
+        );
         await grantReserve(here);
         await unlessStalled(
           here,
@@ -46,7 +48,9 @@ export function addVolumeAttach(volume: Command): void {
       withAttachments(command, { name, mustExist: true }, async (here, elsewhere) => {
         const { attachments } = here;
         const { output } = contextOf(command);
-        const { unlessStalled, writeBackOrGiveUp } = await import('../stalled-volume.ts');
+        const { unlessStalled, writeBackOrGiveUp } = await import(
+          '@holdfast/host/mounts/stalled-volume'
+        );
         const isGivenUp = await writeBackOrGiveUp(here, force);
         if (isGivenUp)
           output.progress(`volume ${name} was stalled: what was not synced is given up`);

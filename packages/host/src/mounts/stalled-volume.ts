@@ -6,8 +6,8 @@ import type { Attachments } from '@holdfast/attachment';
 import { unmountImage } from '@holdfast/attachment/image';
 import { commandOf } from '@holdfast/attachment/system-calls';
 import { askOfImage } from '@holdfast/fuse-mount/metrics-socket';
-import { mountPoint } from '@holdfast/host/mounts/mount-point';
 import { HoldfastError, stallAdvice, stallText } from '@holdfast/protocol';
+import { mountPoint } from './mount-point.ts';
 
 /** Milliseconds between two questions to the mount daemon. */
 const ASK_MS = 500;
