@@ -37,6 +37,7 @@ const PROGRAMS = {
   'python3-lmdb': '/usr/lib/*/dist-packages/lmdb',
   'redis-tools': 'redis-check-rdb',
   restic: 'restic',
+  shellcheck: 'shellcheck',
   sqlite3: 'sqlite3',
   strace: 'strace',
   tar: 'tar',
