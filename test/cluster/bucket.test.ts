@@ -212,6 +212,7 @@ describe('a copy of a cluster that runs while the original is down', () => {
     await site.done('volume', 'rm', 'b', '--force');
     await site.done('trash', 'empty', 'b');
     await until('three sweeps', async () => peer.log('node').split('bucket.unclaimed').length > 3);
+    expect((await site.run('status')).stdout).toMatch(/bucket\.unclaimed: .* copy/);
 
     await restart(() => {
       rmSync(data, { recursive: true });

@@ -329,13 +329,19 @@ async function takePart(core: Core, guard: PastGuard): Promise<void> {
 }
 
 /** What the status needs of this peer's disks and bucket. */
-function conditionOf({ store, encryption, bucket }: Awaited<ReturnType<typeof openChunks>>) {
+function conditionOf({
+  store,
+  encryption,
+  bucket,
+  bucketWork,
+}: Awaited<ReturnType<typeof openChunks>>) {
   return {
     space: () => store.space(),
     disks: () => store.report(),
     diskFailure: () => store.failure,
     encryption: () => encryption.of(store.report()),
     bucketFailure: () => bucket.failure,
+    unclaimedObjects: () => bucketWork.keptObjects(),
   };
 }
 

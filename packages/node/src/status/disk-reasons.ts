@@ -2,6 +2,7 @@
 
 import {
   bytesText,
+  countText,
   type DiskReport,
   isDiskOut,
   type PeerRecord,
@@ -83,15 +84,27 @@ function troubleOf(disk: DiskReport, host: string): StatusReason | undefined {
   }
 }
 
-/** One reason for all peers that cannot use the bucket. */
+/** One reason for all peers that cannot use the bucket, or else one for objects that are not deleted. */
 export function failingBucket(peers: readonly Peer[]): StatusReason[] {
   const failing = peers.filter(({ bucketFailure }) => bucketFailure !== undefined);
-  if (failing.length === 0) return [];
+  if (failing.length === 0) return unclaimedBucket(peers);
   return [
     {
       code: 'bucket.failing',
       message: `on ${failing.map(({ name }) => name).join(', ')}, ${failing[0]?.bucketFailure}`,
       fix: "bring the store back, or give new credentials with 'holdfast bucket set'; until then, reads of archived data may fail, and all else goes on",
+    },
+  ];
+}
+
+function unclaimedBucket(peers: readonly Peer[]): StatusReason[] {
+  const objects = Math.max(0, ...peers.map(({ unclaimedObjects = 0 }) => unclaimedObjects));
+  if (objects === 0) return [];
+  return [
+    {
+      code: 'bucket.unclaimed',
+      message: `the bucket keeps ${countText(objects, 'unused object')}, which a copy of this cluster or the other side of a recovery may need; a cluster whose hosts were all off cannot tell whether it is the copy`,
+      fix: "if this is the one cluster that you keep, run 'holdfast bucket claim'; in a drill, do nothing",
     },
   ];
 }

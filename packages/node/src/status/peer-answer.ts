@@ -94,6 +94,8 @@ export interface PeerCondition {
   readonly diskFailure?: string;
   /** Why it cannot use the cluster's bucket. */
   readonly bucketFailure?: string;
+  /** Since level 3: unused objects of the bucket that its sweep has kept, because a copy of the cluster may need them. */
+  readonly unclaimedObjects?: number;
   /** What encrypts all its data. Absent if some of it is not encrypted. */
   readonly encryption?: Exclude<Encryption, 'none'>;
 }
@@ -234,6 +236,7 @@ export interface ConditionSource {
   readonly diskFailure: () => HoldfastError | undefined;
   readonly encryption: () => Encryption;
   readonly bucketFailure: () => string | undefined;
+  readonly unclaimedObjects: () => number;
   /** See HeartbeatSender.refusal. */
   readonly refusal: () => HoldfastError | undefined;
   readonly silences: () => readonly PeerSilence[];
@@ -321,6 +324,7 @@ export async function answerHere(
             copies: isBrief ? [] : source.copies(),
             ...(failure && { diskFailure: failure }),
             ...(bucketFailure && { bucketFailure }),
+            ...(source.unclaimedObjects() > 0 && { unclaimedObjects: source.unclaimedObjects() }),
             ...(encryption !== 'none' && { encryption }),
           },
         }),
