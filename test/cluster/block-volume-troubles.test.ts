@@ -2,12 +2,15 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readlinkSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { mountAt } from '../../packages/attachment/src/mount-table.ts';
+import type { RatedReason } from '../../packages/node/src/status/volume-reasons.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { AttachingHost } from './attaching-host.ts';
+import { LAUNCHER, runProgram } from './command-line.ts';
 
 const MIB = 2 ** 20;
 const KEPT = randomBytes(MIB);
@@ -26,7 +29,7 @@ beforeAll(async () => {
   await cluster.grow(3);
   await cluster.untilThreeMembers();
   host = new AttachingHost(cluster.peer(0));
-  await host.start();
+  await host.startMount();
 });
 afterAll(async () => {
   await host?.close();
@@ -51,7 +54,45 @@ async function usedBytes(name: string): Promise<number> {
   return (JSON.parse(text) as { usedBytes: number }).usedBytes;
 }
 
+/** Resolves to the reason of a code for a volume, once the status of another host has it. */
+async function reasonFor(code: string, name: string): Promise<RatedReason | undefined> {
+  let found: RatedReason | undefined;
+  await until(`the reason ${code}`, async () => {
+    found = (await reasonsOf(name)).find((reason) => reason.code === code);
+    return found !== undefined;
+  });
+  return found;
+}
+
+async function reasonsOf(name: string): Promise<RatedReason[]> {
+  const { stdout } = await runProgram(LAUNCHER, [
+    '--data',
+    cluster.peer(1).dataDirectory,
+    '--json',
+    'status',
+  ]);
+  const { reasons } = JSON.parse(stdout) as { reasons: RatedReason[] };
+  return reasons.filter(({ subject }) => subject.name === name);
+}
+
+it('is named when it has not grown or is read-only, also without a volume driver', async () => {
+  await holdfast('volume', 'create', 'alone', '--type', 'block', '--size', '16M');
+  await holdfast('volume', 'attach', 'alone');
+  await holdfast('volume', 'set', 'alone', 'size=64M');
+  expect(await reasonFor('volume.not-grown', 'alone')).toMatchObject({ severity: 'warning' });
+  const device = basename(readlinkSync(`/sys/dev/block/${mountAt(host.path('alone'))?.device}`));
+  await writeFile(`/sys/fs/ext4/${device}/trigger_fs_error`, 'a test');
+  expect(await reasonFor('volume.read-only', 'alone')).toMatchObject({ severity: 'error' });
+
+  await holdfast('volume', 'detach', 'alone');
+  await holdfast('volume', 'attach', 'alone');
+  await writeFile(host.path('alone', 'file'), '', { flush: true });
+  await until('no reason', async () => (await reasonsOf('alone')).length === 0);
+  await holdfast('volume', 'detach', 'alone');
+});
+
 it('gets out of full peers by a forced detach, and then lets its files be deleted', async () => {
+  await host.startDriver();
   for (const Name of ['bulk', 'log'])
     await host.docker('Create', { Name, Opts: { type: 'block', size: '2G' } });
   for (const name of ['bulk', 'log']) await holdfast('volume', 'attach', name);
@@ -66,13 +107,13 @@ it('gets out of full peers by a forced detach, and then lets its files be delete
   );
   // Small writes go on for a while, and take what the log of the shard has left.
   const logging = script('dd if=/dev/urandom of=log bs=28k oflag=dsync', log);
-  for (const name of ['bulk', 'log'])
-    await until(`the stall of ${name}`, () =>
-      holdfast('volume', 'detach', name).then(
-        () => false,
-        (error: unknown) => /stalled on h1 .* peers are full.*detach --force/.test(String(error)),
-      ),
-    );
+  for (const name of ['bulk', 'log']) {
+    const { severity, fix } = (await reasonFor('volume.stalled', name)) ?? {};
+    expect([severity, fix]).toEqual(['error', expect.stringContaining(`detach --force ${name}`)]);
+  }
+  await expect(holdfast('volume', 'detach', 'bulk')).rejects.toThrow(
+    /stalled on h1 .* peers are full/,
+  );
   await holdfast('volume', 'detach', '--force', 'log');
   expect(await logging).toBe(1);
   await host.docker('Unmount', { Name: 'log', ID: 'c' });

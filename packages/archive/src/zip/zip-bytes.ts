@@ -80,7 +80,6 @@ export class ZipBytes extends RandomAccessReader {
     return Readable.from(this.range(start, end), { objectMode: false });
   }
 
-  // oxlint-disable-next-line max-params -- yauzl calls it like fs.read
   override read(
     into: Buffer,
     offset: number,
