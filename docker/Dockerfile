@@ -28,6 +28,6 @@ ENV TINI_SUBREAPER=1
 # gRPC, chunks and sessions, admin, discovery, the dashboard; 7404 is for local probes only.
 EXPOSE 7400 7401 7402 7403 7405
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 \
-  CMD ["/opt/holdfast/bin/node", "/opt/holdfast/docker/healthcheck.ts"]
+  CMD ["/opt/holdfast/bin/node", "/opt/holdfast/lib/healthcheck.js"]
 ENTRYPOINT ["/opt/holdfast/docker/entrypoint"]
 CMD ["run", "--wait"]

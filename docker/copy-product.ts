@@ -1,7 +1,6 @@
 /**
- * Copies what a running Holdfast needs out of the workspace, and nothing else: the command, the
- * packages it reaches (without their tests) and, of node_modules, what these depend on. Layout and
- * symbolic links stay as they are, so that modules resolve as in the workspace.
+ * Makes the tree that is shipped: the built programs in lib/, the files that they read, and the few packages with native code.
+ * Of those, layout and symbolic links stay as they are, so that their modules resolve as in the workspace.
  * usage: node docker/copy-product.ts TARGET [--own-node]
  * With --own-node the copy has the workspace's Node.js, also where there is another one that would do.
  */
@@ -9,6 +8,7 @@ import { execFileSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
+  globSync,
   lstatSync,
   mkdirSync,
   readdirSync,
@@ -18,10 +18,14 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { THIS_BUILD } from '../packages/durable/src/this-build.ts';
+import { bundle } from './bundle.ts';
 
 interface Manifest {
+  readonly name: string;
+  readonly version: string;
+  readonly license?: string;
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
   readonly peerDependencies?: Readonly<Record<string, string>>;
@@ -46,14 +50,8 @@ function placeOf(path: string): string {
 function copyPackage(folder: string): void {
   if (copied.has(folder)) return;
   copied.add(folder);
-  const isOurs = !folder.includes('/node_modules/');
-  cpSync(folder, placeOf(folder), {
-    recursive: true,
-    verbatimSymlinks: true,
-    filter: (path) => (isOurs ? isProduct(path) : isRun(path)),
-  });
-  const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
-  const { dependencies, optionalDependencies, peerDependencies } = manifest;
+  cpSync(folder, placeOf(folder), { recursive: true, verbatimSymlinks: true, filter: isRun });
+  const { dependencies, optionalDependencies, peerDependencies } = manifestOf(folder);
   for (const name of Object.keys({
     ...peerDependencies,
     ...dependencies,
@@ -68,14 +66,32 @@ function copyPackage(folder: string): void {
   }
 }
 
-function isProduct(path: string): boolean {
-  const name = basename(path);
-  // Of the page, a host needs only what was built.
-  if (dirname(path) === DASHBOARD) return name === 'dist' || name === 'package.json';
-  return !(
-    /^test-|\.test\.ts$/.test(name) ||
-    ['node_modules', '.build', 'testing', 'testdata'].includes(name)
+/** Copies a package that the programs import, and links it where they find it. `user` is a folder that depends on it. */
+function addUnbundled(name: string, user: string): void {
+  const found = findDependency(user, name);
+  if (found === undefined) throw new Error(`${name} is not installed: npm run setup`);
+  const link = placeOf(join(root, 'node_modules', name));
+  mkdirSync(dirname(link), { recursive: true });
+  symlinkSync(relative(dirname(link), placeOf(realpathSync(found))), link);
+  copyPackage(realpathSync(found));
+}
+
+/** The licenses of the packages of which these modules are a part. Most of them ask to go wherever their code goes. */
+function licensesOf(modules: readonly string[]): string {
+  const folders = modules.flatMap(
+    (path) => /^\/.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [],
   );
+  const texts = [...new Set(folders)].sort().map((folder) => {
+    const { name, version, license } = manifestOf(folder);
+    const files = readdirSync(folder).filter((file) => /^(licen[sc]e|notice|copying)/i.test(file));
+    const terms = files.map((file) => readFileSync(join(folder, file), 'utf8'));
+    return [`${name} ${version} (${license})`, ...terms].join('\n\n');
+  });
+  return texts.join(`\n${'='.repeat(80)}\n`);
+}
+
+function manifestOf(folder: string): Manifest {
+  return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
 }
 
 /** False for what only people, their tools or other systems read, and for the headers and manuals of Node itself. */
@@ -145,13 +161,18 @@ function fillCompileCache(): void {
   execFileSync(join(tree, 'bin/node'), [join(root, 'docker/load-modules.ts'), tree], { env });
 }
 
-const OF_IMAGE = ['entrypoint', 'healthcheck.ts', 'host-command', 'plugin', 'stack.yaml'].map(
+const OF_IMAGE = ['entrypoint', 'host-command', 'plugin', 'stack.yaml'].map(
   (name) => `docker/${name}`,
 );
-for (const path of ['bin', 'LICENSE', 'package.json', ...OF_IMAGE]) {
+const READ_BY_PROGRAMS = globSync(['packages/dashboard/dist', 'packages/*/src/**/*.{proto,sh}'], {
+  cwd: root,
+});
+for (const path of ['bin', 'LICENSE', 'package.json', ...OF_IMAGE, ...READ_BY_PROGRAMS]) {
   cpSync(join(root, path), placeOf(join(root, path)), { recursive: true });
 }
 writeFileSync(placeOf(join(root, 'COMMIT')), `${THIS_BUILD.commit}\n`);
-copyPackage(join(root, 'packages/cli'));
+const { modules, unbundled } = await bundle(root, resolve(target, 'lib'));
+for (const [name, user] of unbundled) addUnbundled(name, user);
+writeFileSync(join(target, 'lib/LICENSES'), licensesOf(modules));
 addNode();
 fillCompileCache();

@@ -12,7 +12,7 @@ export const OTHER_COMMIT = 'abcdef1';
 export const STAMPED = `echo ${OTHER_COMMIT} >COMMIT`;
 
 /** Its mount daemon says that it can never work, at which a keeper would usually unmount. */
-export const BROKEN_MOUNT = "echo 'process.exit(78)' >packages/fuse-mount/src/main.ts";
+export const BROKEN_MOUNT = "echo 'process.exit(78)' >lib/mount-daemon.js";
 
 /** Builds the image `to` on a host that has the image `from`. */
 export async function changedImage(

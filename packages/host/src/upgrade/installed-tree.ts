@@ -9,6 +9,7 @@ const SHIPPED: ReadonlySet<string> = new Set([
   'bin',
   'docker',
   'docs',
+  'lib',
   'node_modules',
   'package.json',
   'packages',
