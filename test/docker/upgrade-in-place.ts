@@ -43,6 +43,8 @@ export async function expectUpgradeInPlace(
   console.log(`at the way back, it waited for ${await writer.goesOn()} ms`);
 
   await writer.expectNothingLost(other);
+  const idOf = async (image: string) => (await host.docker(['images', '-q', image])).stdout;
+  expect(await idOf('holdfast-installed')).toBe(await idOf('holdfast:next'));
   const left = await host.docker(['ps', '-a', '--format', '{{.Names}} {{.Image}}']);
   expect(left.stdout.match(/^.* holdfast:.*$/gm)?.sort()).toEqual([
     'holdfast holdfast:next',

@@ -11,6 +11,7 @@ import { endOrphanedMount, killMountDaemon } from '@holdfast/host/mounts/keeper'
 import { mountPoint, volumesPath } from '@holdfast/host/mounts/mount-point';
 import { canonicalPath, prepareMountTarget } from '@holdfast/host/mounts/mount-target';
 import { markMounted } from '@holdfast/host/mounts/mounted-mark';
+import { avoidOomKiller } from '@holdfast/host/oom-killer';
 import { driverProbe, mountProbe, type PartProbe } from '@holdfast/host/part-probes';
 import { watchRejoin } from '@holdfast/host/rejoin-watch';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
@@ -34,7 +35,7 @@ const QUICK_STOP = { mount: { hurryMs: 2_000 }, others: { stopMs: 1_000 } };
 
 const log = createLog('info', 'supervisor');
 /** The events that are in order. All others are warnings. */
-const ROUTINE_EVENTS = new Set(['part.started', 'host.rejoined']);
+const ROUTINE_EVENTS = new Set(['part.started', 'host.rejoined', 'oom.unprotected']);
 
 interface RunOptions extends UiOptions {
   readonly quickStop?: boolean;
@@ -150,6 +151,7 @@ async function runHost(
     const member = await loadIdentity(dataDirectory);
     front ??= await openFront();
     await runsForLong();
+    if (!avoidOomKiller()) report('oom.unprotected', { reason: 'CAP_SYS_RESOURCE is missing' });
     // A host that has joined as a client has no peer, and so neither backups nor a dashboard.
     const hasPeer = member.role === 'node' && !options.isMountAlone;
     const ofPeer = { hasPeer, backups: hasPeer && options.backups, ui: hasPeer && options.ui };

@@ -31,7 +31,7 @@ it('uses of the host what docker/compose.yaml does', () => {
   expect(compose).toContain(`pid: ${CONTAINER_HOST_CONFIG.PidMode}\n`);
   expect(compose).toContain(`userns_mode: ${CONTAINER_HOST_CONFIG.UsernsMode}\n`);
   expect(compose).toContain(`cpu_shares: ${CONTAINER_HOST_CONFIG.CpuShares}\n`);
-  expect(compose).toContain(`cap_add: [${CapAdd.join(', ')}]\n`);
+  expect(compose).toContain(`cap_add: [${CapAdd.join(', ')}, SYS_RESOURCE]\n`);
   const rules = CONTAINER_HOST_CONFIG.DeviceCgroupRules.join('", "');
   expect(compose).toContain(`device_cgroup_rules: ["${rules}"]\n`);
   expect(compose).toContain(`security_opt: ["${SecurityOpt.join('", "')}"]\n`);
@@ -62,17 +62,23 @@ it("the compose file hands NO_PROXY on, and leaves that of Docker's own proxy in
 });
 
 /** The containers that an installation asks for, of an engine that tells `info` about itself. */
-async function madeBy(environment: NodeJS.ProcessEnv, info: object = {}): Promise<unknown[]> {
+async function madeBy(
+  environment: NodeJS.ProcessEnv,
+  info: object = {},
+  grants = true,
+): Promise<unknown[]> {
   const id = 'a'.repeat(64);
   vi.mocked(readFileSync).mockReturnValueOnce(`/containers/${id}/hostname`);
   const api = new EngineApi('');
   const { mock } = vi.spyOn(api, 'call').mockImplementation(async (method, path) => {
+    if (path === '/containers/create') return { Id: 'probe' };
+    if (path === '/containers/probe/start' && !grants) throw new HoldfastError('BAD_REQUEST');
     if (method !== 'GET' || path === '/info') return info;
     if (!path.includes(id)) throw new HoldfastError('NOT_FOUND');
     return { Image: 'image', State: { Status: 'running' }, Config: { Image: 'holdfast' } };
   });
   await startContainer(api, environment);
-  return mock.calls.filter(([, path]) => path.includes('create')).map(([, , body]) => body);
+  return mock.calls.filter(([, path]) => path.includes('create?name')).map(([, , body]) => body);
 }
 
 it.each([
@@ -84,6 +90,15 @@ it.each([
   const { Binds } = (made as { HostConfig: { Binds: string[] } }).HostConfig;
   expect(Binds.filter((bind) => bind.includes('docker/volumes'))).toEqual(binds);
 });
+
+it.each([true, false])(
+  'asks for SYS_RESOURCE only of an engine that grants it: %s',
+  async (grants) => {
+    const [, made] = await madeBy({}, {}, grants);
+    const { CapAdd } = (made as { HostConfig: { CapAdd: string[] } }).HostConfig;
+    expect(CapAdd).toEqual([...CONTAINER_HOST_CONFIG.CapAdd, ...(grants ? ['SYS_RESOURCE'] : [])]);
+  },
+);
 
 it('binds the data directory that is asked for, as docker/compose.yaml does', async () => {
   const made = await madeBy({ HOLDFAST_DATA: '/srv/data', HOLDFAST_ZONE: 'rack1' });

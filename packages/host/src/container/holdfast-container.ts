@@ -114,11 +114,44 @@ export async function startContainer(
       Image: own.Config.Image,
       Env: await hostSettings(api, settings),
       StopTimeout: STOP_SECONDS,
-      HostConfig: withData(await hostConfig(api), data),
+      HostConfig: {
+        ...withData(await hostConfig(api), data),
+        CapAdd: [...CONTAINER_HOST_CONFIG.CapAdd, ...(await optionalCapabilities(api, own.Image))],
+      },
     });
+    await keepImage(api, own.Image);
   }
   await api.call('POST', `/containers/${CONTAINER_NAME}/start`);
   return { state: 'started', hasOtherImage: false };
+}
+
+/**
+ * SYS_RESOURCE, if this engine can grant it: with it Holdfast keeps the OOM killer off, and grows block volumes in use. An engine
+ * that lacks it itself, as in some virtual machines and containers, starts no container that asks for it, and tells that no other way.
+ */
+export async function optionalCapabilities(api: EngineApi, image: string): Promise<string[]> {
+  const CapAdd = ['SYS_RESOURCE'];
+  const made = await api.call('POST', '/containers/create', {
+    Image: image,
+    Entrypoint: ['/bin/sh', '-c', ':'],
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: { CapAdd, NetworkMode: 'none', UsernsMode: 'host' },
+  });
+  const path = `/containers/${z.object({ Id: z.string() }).parse(made).Id}`;
+  const granted = await api.call('POST', `${path}/start`).then(
+    () => CapAdd,
+    () => [],
+  );
+  await api.call('DELETE', `${path}?force=true`);
+  return granted;
+}
+
+/**
+ * Names the image that the container runs, so that a failed upgrade can go back to it. With containerd's image store, the default
+ * of Engine 29, a build that takes an image's last name deletes that image, even while it runs.
+ */
+export async function keepImage(api: EngineApi, image: string): Promise<void> {
+  await api.call('POST', `/images/${image}/tag?repo=holdfast-installed&tag=latest`);
 }
 
 /** Throws BAD_CONFIG for a relative HOLDFAST_DATA. Docker would take it for a local volume, which a prune deletes. */
@@ -193,11 +226,6 @@ function ownContainer(): string {
     /\/containers\/([0-9a-f]{64})\//.exec(readFileSync('/proc/self/mountinfo', 'utf8')) ?? [];
   if (id === undefined) throw notInContainer();
   return id;
-}
-
-/** Throws BAD_REQUEST outside of the image. */
-export function requireContainer(): void {
-  ownContainer();
 }
 
 function notInContainer(): HoldfastError {

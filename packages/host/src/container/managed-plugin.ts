@@ -1,18 +1,24 @@
 /** Makes a managed plugin of this host's Docker Engine, from the image of which the caller is a container. */
 import { execFileSync } from 'node:child_process';
 import {
-  copyFileSync,
   createReadStream,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { EngineApi } from '@holdfast/volume-driver/engine-api';
-import { checkData, hostSettings, requireContainer } from './holdfast-container.ts';
+import {
+  checkData,
+  hostSettings,
+  optionalCapabilities,
+  ownInspection,
+} from './holdfast-container.ts';
 
 const CONFIGURATION = fileURLToPath(
   new URL('../../../../docker/plugin/config.json', import.meta.url),
@@ -30,12 +36,16 @@ const ANSWER_SECONDS = 120;
 /** Makes the plugin, hands the settings on to it, and starts it. CONFLICT when the engine has it already. */
 export async function startPlugin(api: EngineApi, environment: NodeJS.ProcessEnv): Promise<void> {
   checkData(environment);
-  requireContainer();
+  const optional = await optionalCapabilities(api, (await ownInspection(api)).Image);
+  const config = JSON.parse(readFileSync(CONFIGURATION, 'utf8')) as {
+    linux: { capabilities: string[] };
+  };
+  config.linux.capabilities.push(...optional.map((name) => `CAP_${name}`));
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-plugin-'));
   try {
     // Docker wants the files below rootfs/; tar follows a link on the way to what it is told to pack.
     symlinkSync('/', join(folder, 'rootfs'));
-    copyFileSync(CONFIGURATION, join(folder, 'config.json'));
+    writeFileSync(join(folder, 'config.json'), JSON.stringify(config));
     const files = readdirSync('/').filter((entry) => !NOT_OF_IMAGE.has(entry));
     const parts = ['config.json', ...files.map((file) => `rootfs/${file}`)];
     const archive = join(folder, 'plugin.tar');

@@ -1,6 +1,6 @@
 /** Upgrades the container of a host to the image of which the caller is a container. */
 import { text } from 'node:stream/consumers';
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { EngineApi } from '@holdfast/volume-driver/engine-api';
 import { z } from 'zod';
 import {
@@ -10,7 +10,9 @@ import {
   givenSettings,
   inspectContainer,
   type KnownContainer,
+  keepImage,
   MOUNTS_PATH,
+  optionalCapabilities,
   ownInspection,
   renewSocketContainer,
 } from '../container/holdfast-container.ts';
@@ -39,6 +41,8 @@ const IMAGE = ID.extend({
     Cmd: z.array(z.string()).nullish(),
   }),
 });
+
+type ImageConfig = z.infer<typeof IMAGE>['Config'];
 
 /** Whether an upgrade is under way, or was killed before its end. */
 export async function isUpgradeUnfinished(api: EngineApi): Promise<boolean> {
@@ -73,23 +77,36 @@ export async function upgradeContainer(
   const earlier = await inspectContainer(api, CONTAINER_NAME);
   if (earlier === undefined) throw new HoldfastError('NOT_FOUND', 'the container was removed');
   const data = checkedData(earlier, environment);
-  const [image, settings] = [await imageOf(api, own), await settingsOf(api, earlier)];
+  const image = await imageOf(api, own);
+  const ofEarlier = await configOfImage(api, earlier.Image).catch((error: unknown) => {
+    if (codeOf(error) !== 'NOT_FOUND') throw error;
+    progress('the image of the running container was deleted, so there is no way back to it');
+    return configOfImage(api, own.Image);
+  });
+  const settings = settingsOf(earlier, ofEarlier);
+  const HostConfig = withRights(earlier.HostConfig, await optionalCapabilities(api, image));
   const { HOLDFAST_DATA: _, ...given } = givenSettings(environment);
   const kept = settings.Env.filter((one) => !Object.hasOwn(given, one.split('=')[0] ?? ''));
   const Env = [...kept, ...Object.entries(given).map(([name, value]) => `${name}=${value}`)];
   const containers = {
-    new: { ...settings, Image: image, Env, HostConfig: withLoopDevices(earlier.HostConfig) },
+    new: { ...settings, Image: image, Env, HostConfig },
     earlier: { ...settings, Image: await imageOf(api, earlier) },
   };
   await upgrade(new HostContainer(api, containers, data), progress);
   await renewSocketContainer(api, image, data);
+  await keepImage(api, own.Image);
 }
 
-/** A container that was made before there were block volumes lacks the rules for their devices. */
-function withLoopDevices(config: KnownContainer['HostConfig']): object {
-  const own = z.array(z.string()).catch([]).parse(config['DeviceCgroupRules']);
-  const rules = new Set([...own, ...CONTAINER_HOST_CONFIG.DeviceCgroupRules]);
-  return { ...config, DeviceCgroupRules: [...rules] };
+/** A container's settings, with the devices and capabilities that this build uses added. */
+function withRights(config: KnownContainer['HostConfig'], capabilities: readonly string[]): object {
+  const joined = (field: string, more: readonly string[]): string[] => [
+    ...new Set([...z.array(z.string()).catch([]).parse(config[field]), ...more]),
+  ];
+  return {
+    ...config,
+    DeviceCgroupRules: joined('DeviceCgroupRules', CONTAINER_HOST_CONFIG.DeviceCgroupRules),
+    CapAdd: joined('CapAdd', capabilities),
+  };
 }
 
 /** The host's data directory. Throws BAD_CONFIG when another one is asked for, or the mounts' state would go with the container. */
@@ -117,12 +134,15 @@ async function imageOf(api: EngineApi, { Image, Config }: KnownContainer): Promi
   return ID.safeParse(named).data?.Id === Image ? Config.Image : Image;
 }
 
+async function configOfImage(api: EngineApi, image: string): Promise<ImageConfig> {
+  return IMAGE.parse(await api.call('GET', `/images/${image}/json`)).Config;
+}
+
 /** What a container was created with, without what it has from its image. */
-async function settingsOf(
-  api: EngineApi,
-  { Image, Config, HostConfig }: KnownContainer,
-): Promise<{ readonly Env: readonly string[] } & Record<string, unknown>> {
-  const { Config: ofImage } = IMAGE.parse(await api.call('GET', `/images/${Image}/json`));
+function settingsOf(
+  { Config, HostConfig }: KnownContainer,
+  ofImage: ImageConfig,
+): { readonly Env: readonly string[] } & Record<string, unknown> {
   const labels = Object.entries(Config.Labels ?? {});
   return {
     Env: (Config.Env ?? []).filter((one) => ofImage.Env?.includes(one) !== true),
