@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { CoverageReporter } from './scripts/coverage-reporter.ts';
 import { SlowFilesFirst } from './scripts/slow-files-first.ts';
+import { SlowestReporter } from './scripts/slowest-reporter.ts';
 import { TallyReporter } from './scripts/tally-reporter.ts';
 
 const patience = {
@@ -13,7 +14,7 @@ const patience = {
 
 export default defineConfig({
   test: {
-    reporters: ['default', new TallyReporter(), new CoverageReporter()],
+    reporters: ['default', new SlowestReporter(), new TallyReporter(), new CoverageReporter()],
     tags: [{ name: 'long', description: 'Left out by `npm test`, run by `npm run test:all`.' }],
     sequence: { sequencer: SlowFilesFirst },
     projects: [
