@@ -5,6 +5,18 @@ metadata:
   name: holdfast
   labels: { pod-security.kubernetes.io/enforce: privileged }
 ---
+# Source: holdfast/templates/quota.yaml
+# Outside kube-system, GKE admits pods of these classes only where a quota names them. The number is not meant to limit.
+apiVersion: v1
+kind: ResourceQuota
+metadata: { name: holdfast-critical-pods, namespace: holdfast }
+spec:
+  hard: { pods: 1G }
+  scopeSelector:
+    matchExpressions:
+      - { scopeName: PriorityClass, operator: In, values: [system-node-critical, system-cluster-critical] }
+
+---
 # Source: holdfast/templates/guards.yaml
 # A drain passes over the pods of DaemonSets. So each storage node has a guard, whose eviction this budget refuses until
 # the container `drains` of the storage pods allows one. It sets maxUnavailable; without that, no guard may go.
@@ -228,8 +240,10 @@ spec:
       priorityClassName: system-node-critical
       # Peers reach each other by the nodes' addresses, also while the network of pods is down.
       hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
       # The mount looks at the programs that use it, and the driver ends those of a volume that this node has lost.
       hostPID: true
+      securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
@@ -266,7 +280,7 @@ spec:
             - { name: mnt, mountPath: "/mnt", mountPropagation: Bidirectional }
       volumes:
         - { name: data, hostPath: { path: "/var/lib/holdfast", type: DirectoryOrCreate } }
-        - { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
+        - { name: etc, hostPath: { path: "/etc/holdfast", type: DirectoryOrCreate } }
         - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
         - { name: mnt, hostPath: { path: "/mnt", type: DirectoryOrCreate } }
 
@@ -291,8 +305,10 @@ spec:
       priorityClassName: system-node-critical
       # Peers reach each other by the nodes' addresses, also while the network of pods is down.
       hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
       # The mount looks at the programs that use it, and the driver ends those of a volume that this node has lost.
       hostPID: true
+      securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
@@ -379,7 +395,7 @@ spec:
       volumes:
         - { name: guard, hostPath: { path: /run/holdfast-guard, type: DirectoryOrCreate } }
         - { name: data, hostPath: { path: "/var/lib/holdfast", type: DirectoryOrCreate } }
-        - { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
+        - { name: etc, hostPath: { path: "/etc/holdfast", type: DirectoryOrCreate } }
         - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
         - { name: mnt, hostPath: { path: "/mnt", type: DirectoryOrCreate } }
         - { name: kubelet, hostPath: { path: "/var/lib/kubelet", type: Directory } }
@@ -404,8 +420,10 @@ spec:
       priorityClassName: system-node-critical
       # Peers reach each other by the nodes' addresses, also while the network of pods is down.
       hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
       # The mount looks at the programs that use it, and the driver ends those of a volume that this node has lost.
       hostPID: true
+      securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
@@ -467,7 +485,7 @@ spec:
             - { name: dev, mountPath: /dev }
       volumes:
         - { name: data, hostPath: { path: "/var/lib/holdfast", type: DirectoryOrCreate } }
-        - { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
+        - { name: etc, hostPath: { path: "/etc/holdfast", type: DirectoryOrCreate } }
         - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
         - { name: mnt, hostPath: { path: "/mnt", type: DirectoryOrCreate } }
         - { name: kubelet, hostPath: { path: "/var/lib/kubelet", type: Directory } }
@@ -495,6 +513,7 @@ spec:
       priorityClassName: system-node-critical
       # So that it starts without the network of pods.
       hostNetwork: true
+      securityContext: { seLinuxOptions: { type: spc_t } }
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 0
       tolerations: [{ operator: Exists, effect: NoExecute }]
@@ -551,6 +570,7 @@ spec:
     spec:
       serviceAccountName: holdfast-provisioner
       priorityClassName: system-cluster-critical
+      securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector: { holdfast/storage: "true" }
       tolerations:
         # With NoExecute, they would stay on a dead node.
@@ -603,6 +623,7 @@ spec:
     spec:
       serviceAccountName: holdfast-resizer
       priorityClassName: system-cluster-critical
+      securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector: { holdfast/storage: "true" }
       tolerations:
         # With NoExecute, they would stay on a dead node.

@@ -47,6 +47,7 @@ spec:
     spec:
       serviceAccountName: holdfast-snapshotter
       priorityClassName: system-cluster-critical
+      securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector: { holdfast/storage: "true" }
       tolerations:
         # With NoExecute, they would stay on a dead node.

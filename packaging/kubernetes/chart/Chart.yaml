@@ -5,4 +5,4 @@ type: application
 version: 0.1.0
 appVersion: 0.1.0
 # Older kubelets send a header that the driver's HTTP/2 refuses.
-kubeVersion: ">=1.26.0-0"
+kubeVersion: ">=1.29.0-0"

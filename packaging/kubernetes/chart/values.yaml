@@ -6,8 +6,9 @@ imagePullSecrets: []
 # and nothing holds a drain back.
 runOnNodes: true
 
-# Paths on the nodes.
+# Paths on the nodes. Talos can write only below /var: give it /var/lib/holdfast-etc and /var/mnt/cluster.
 dataDirectory: /var/lib/holdfast
+configDirectory: /etc/holdfast
 # Of letters, digits, points and hyphens, and not directly below the root.
 mountPath: /mnt/cluster
 # MicroK8s has /var/snap/microk8s/common/var/lib/kubelet, and k0s /var/lib/k0s/kubelet.
@@ -15,6 +16,8 @@ kubeletDirectory: /var/lib/kubelet
 
 # The first of the six ports of a peer, on the node's own network.
 port: 7400
+# So that a bucket or a repository can be a Service. With Default, names are looked up as on the node.
+dnsPolicy: ClusterFirstWithHostNet
 # More options of `holdfast run`, such as --no-ui, and variables for all of Holdfast's containers.
 extraArgs: []
 env: []

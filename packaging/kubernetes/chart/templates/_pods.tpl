@@ -4,13 +4,20 @@ app.kubernetes.io/name: holdfast
 app.kubernetes.io/component: {{ . }}
 {{- end }}
 
+{{/* Under SELinux, only this type may use the node's directories and the socket of a privileged container. */}}
+{{- define "holdfast.seLinux" -}}
+securityContext: { seLinuxOptions: { type: spc_t } }
+{{- end }}
+
 {{/* What Holdfast's own pods share. */}}
 {{- define "holdfast.nodePod" -}}
 priorityClassName: system-node-critical
 # Peers reach each other by the nodes' addresses, also while the network of pods is down.
 hostNetwork: true
+dnsPolicy: {{ .Values.dnsPolicy }}
 # The mount looks at the programs that use it, and the driver ends those of a volume that this node has lost.
 hostPID: true
+{{ include "holdfast.seLinux" . }}
 nodeSelector: {{- toYaml .Values.nodeSelector | nindent 2 }}
 tolerations: {{- toYaml .Values.tolerations | nindent 2 }}
 imagePullSecrets: {{- toYaml .Values.imagePullSecrets | nindent 2 }}
@@ -46,7 +53,7 @@ env:
 
 {{- define "holdfast.hostVolumes" -}}
 - { name: data, hostPath: { path: {{ .Values.dataDirectory | quote }}, type: DirectoryOrCreate } }
-- { name: etc, hostPath: { path: /etc/holdfast, type: DirectoryOrCreate } }
+- { name: etc, hostPath: { path: {{ .Values.configDirectory | quote }}, type: DirectoryOrCreate } }
 - { name: run, hostPath: { path: /run/holdfast, type: DirectoryOrCreate } }
 - { name: mnt, hostPath: { path: {{ dir .Values.mountPath | quote }}, type: DirectoryOrCreate } }
 {{- end }}
@@ -95,6 +102,7 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       priorityClassName: system-cluster-critical
+      {{ include "holdfast.seLinux" . }}
       nodeSelector: { holdfast/storage: "true" }
       tolerations:
         # With NoExecute, they would stay on a dead node.

@@ -25,6 +25,7 @@ spec:
       priorityClassName: system-node-critical
       # So that it starts without the network of pods.
       hostNetwork: true
+      {{ include "holdfast.seLinux" . }}
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 0
       tolerations: [{ operator: Exists, effect: NoExecute }]
