@@ -40,6 +40,7 @@ import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import { VolumeFences } from './fencing/fences.ts';
 import { noteStaleFiles, staleFilesText } from './fencing/stale-files.ts';
+import { brokenFlags } from './quirks/broken-flags.ts';
 import { holderOf } from './restart/holder.ts';
 import { clearState, loadInit, memoryDirectory, STATE_FILE } from './restart/restart.ts';
 import type { MountObserver } from './server/dispatcher.ts';
@@ -180,6 +181,7 @@ async function run(options: DaemonOptions): Promise<number> {
       backoffMs: 1000 * (Number(process.env['HOLDFAST_BACKOFF_SECONDS']) || 0),
       fences,
       features: { clusterLocks: true },
+      withoutFlags: brokenFlags(),
       observer: new LoggingObserver(metrics, reports, client, () => staleVolumes.changed()),
     }),
   );

@@ -217,8 +217,9 @@ provide_memory() {
 }
 
 # -i: no helper program; the kernel is told the descriptor itself.
+# max_read: the kernel counts requests in pages, and with those of 16 or 64 KiB would ask for more than the daemon answers.
 mount_as() {
-  mount -i -t "$1.holdfast" -o "${3-}nosuid,nodev,fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other" \
+  mount -i -t "$1.holdfast" -o "${3-}nosuid,nodev,fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other,max_read=1048576" \
     "$2" "$mountpoint" 2>&1
 }
 
@@ -291,7 +292,7 @@ adopt_device() {
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/sent" "$state/pages" "$state/requests" "$state/images" "$state/memory" "$state/holder"
+    "$state/sent" "$state/pages" "$state/requests" "$state/images" "$state/servers" "$state/memory" "$state/holder"
   # Not with the others: it may have a mount.
   rmdir "$state/volumes" 2>/dev/null || :
 }

@@ -1,6 +1,7 @@
 /** Mounts and unmounts the FUSE device. */
 import { closeSync, openSync } from 'node:fs';
 import { FILE_SYSTEM_TYPE, HoldfastError } from '@holdfast/protocol';
+import { WRITE_BYTES_MAX } from '../kernel/abi.ts';
 import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
 
 const EBUSY = 16;
@@ -11,7 +12,7 @@ const EBUSY = 16;
  */
 export function mountDevice(mountpoint: string): number {
   const descriptor = openDevice();
-  const data = `fd=${descriptor},rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other`;
+  const data = `fd=${descriptor},rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other,max_read=${WRITE_BYTES_MAX}`;
   const flags = MOUNT_FLAG.nosuid | MOUNT_FLAG.nodev;
   const result = mount('holdfast', mountpoint, { type: FILE_SYSTEM_TYPE, flags, data });
   if (result === 0) return descriptor;

@@ -92,7 +92,7 @@ export interface MountServerOptions {
   readonly hasImage?: (volume: VolumeNumber) => boolean;
   /** How the device is watched; for tests. */
   readonly readiness?: typeof watch;
-  /** INIT flags (INIT_FLAG) treated as if the kernel did not offer them; for tests of older kernels. */
+  /** INIT flags (INIT_FLAG) treated as if the kernel did not offer them. */
   readonly withoutFlags?: bigint;
 }
 
