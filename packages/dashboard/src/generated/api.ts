@@ -2630,6 +2630,71 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/volumes/{name}/rename": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash */
+        post: {
+            parameters: {
+                query?: {
+                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    since?: number;
+                };
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        name: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Nothing"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/bucket": {
         parameters: {
             query?: never;
@@ -2707,6 +2772,11 @@ export interface paths {
                         credentials: {
                             [key: string]: string;
                         };
+                        /**
+                         * @description also if it lacks archived data
+                         * @default false
+                         */
+                        force?: boolean;
                     };
                 };
             };
@@ -2723,6 +2793,8 @@ export interface paths {
                                 /** @description empty: each peer uses its own */
                                 readonly credentialNames: string[];
                             };
+                            /** @description deleted objects take space until a rule of the bucket expires them */
+                            keepsVersions: boolean;
                         };
                     };
                 };
@@ -2799,7 +2871,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** After a recovery, give up the objects that only the lost hosts know */
+        /** Give up the objects that only a copy of the cluster, or lost hosts, may need */
         post: {
             parameters: {
                 query?: never;
