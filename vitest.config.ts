@@ -15,7 +15,10 @@ const patience = {
 export default defineConfig({
   test: {
     reporters: ['default', new SlowestReporter(), new TallyReporter(), new CoverageReporter()],
-    tags: [{ name: 'long', description: 'Left out by `npm test`, run by `npm run test:all`.' }],
+    tags: [
+      { name: 'long', description: 'Left out by `npm test`, run by `npm run test:all`.' },
+      { name: 'kernel', description: 'Also run on other kernels, by `pnpm kernels`.' },
+    ],
     sequence: { sequencer: SlowFilesFirst },
     projects: [
       {

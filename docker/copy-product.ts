@@ -1,8 +1,9 @@
 /**
  * Makes the tree that is shipped: the built programs in lib/, the files that they read, and the few packages with native code.
  * Of those, layout and symbolic links stay as they are, so that their modules resolve as in the workspace.
- * usage: node docker/copy-product.ts TARGET [--own-node]
+ * usage: node docker/copy-product.ts TARGET [--own-node] [--packages FOLDER]
  * With --own-node the copy has the workspace's Node.js, also where there is another one that would do.
+ * With --packages it is for another processor: FOLDER is a copy of the workspace that was installed for that one.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -19,6 +20,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { THIS_BUILD } from '../packages/durable/src/this-build.ts';
 import { bundle } from './bundle.ts';
 
@@ -34,16 +36,22 @@ interface Manifest {
 const NODE_MAJOR_MIN = 24;
 
 const root = realpathSync(dirname(import.meta.dirname));
-const target = process.argv[2];
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { 'own-node': { type: 'boolean' }, packages: { type: 'string' } },
+});
+const [target] = positionals;
+/** The workspace from which packages are taken. */
+const installed = realpathSync(options.packages ?? root);
 if (target === undefined) throw new Error('usage: copy-product.ts TARGET');
 const DASHBOARD = join(root, 'packages/dashboard');
 if (!existsSync(join(DASHBOARD, 'dist/index.html')))
   throw new Error('the dashboard is not built: npm run setup');
 const copied = new Set<string>();
 
-/** The same place in the copy. */
+/** The place in the copy of what is installed at a path. */
 function placeOf(path: string): string {
-  return join(target ?? '', relative(root, path));
+  return join(target ?? '', relative(installed, path));
 }
 
 /** Copies a package once, then everything that it depends on. */
@@ -68,9 +76,9 @@ function copyPackage(folder: string): void {
 
 /** Copies a package that the programs import, and links it where they find it. `user` is a folder that depends on it. */
 function addUnbundled(name: string, user: string): void {
-  const found = findDependency(user, name);
+  const found = findDependency(join(installed, relative(root, user)), name);
   if (found === undefined) throw new Error(`${name} is not installed: npm run setup`);
-  const link = placeOf(join(root, 'node_modules', name));
+  const link = placeOf(join(installed, 'node_modules', name));
   mkdirSync(dirname(link), { recursive: true });
   symlinkSync(relative(dirname(link), placeOf(realpathSync(found))), link);
   copyPackage(realpathSync(found));
@@ -104,7 +112,7 @@ function isRun(path: string): boolean {
 
 /** Where Node's resolution finds a dependency: in node_modules beside the package or above it. */
 function findDependency(folder: string, name: string): string | undefined {
-  for (let place = folder; place.startsWith(root); place = dirname(place)) {
+  for (let place = folder; place.startsWith(installed); place = dirname(place)) {
     const candidate = join(place, 'node_modules', name);
     if (basename(place) !== 'node_modules' && existsSync(candidate)) return candidate;
   }
@@ -137,17 +145,17 @@ function nodeOfImage(): string | undefined {
 
 /** Gives the copy a Node under a fixed name: that of the image, or else the workspace's own. */
 function addNode(): void {
-  const found = process.argv.includes('--own-node') ? undefined : nodeOfImage();
+  const found = options['own-node'] ? undefined : nodeOfImage();
   const link = join(target ?? '', 'bin/node');
   if (found !== undefined) {
     symlinkSync(found, link);
     return;
   }
-  const name = readdirSync(join(root, 'node_modules')).find((entry) =>
+  const name = readdirSync(join(installed, 'node_modules')).find((entry) =>
     entry.startsWith('node-linux-'),
   );
   if (name === undefined) throw new Error('no Node.js in node_modules: npm run setup');
-  copyLink(join(root, 'node_modules', name));
+  copyLink(join(installed, 'node_modules', name));
   symlinkSync(`../node_modules/${name}/bin/node`, link);
 }
 
@@ -168,11 +176,11 @@ const READ_BY_PROGRAMS = globSync(['packages/dashboard/dist', 'packages/*/src/**
   cwd: root,
 });
 for (const path of ['bin', 'LICENSE', 'package.json', ...OF_IMAGE, ...READ_BY_PROGRAMS]) {
-  cpSync(join(root, path), placeOf(join(root, path)), { recursive: true });
+  cpSync(join(root, path), join(target, path), { recursive: true });
 }
-writeFileSync(placeOf(join(root, 'COMMIT')), `${THIS_BUILD.commit}\n`);
+writeFileSync(join(target, 'COMMIT'), `${THIS_BUILD.commit}\n`);
 const { modules, unbundled } = await bundle(root, resolve(target, 'lib'));
 for (const [name, user] of unbundled) addUnbundled(name, user);
 writeFileSync(join(target, 'lib/LICENSES'), licensesOf(modules));
 addNode();
-fillCompileCache();
+if (installed === root) fillCompileCache();

@@ -1,11 +1,9 @@
 // Runs the Docker tests against a current Docker Engine: `npm run test:docker:current [-- VITEST-ARGUMENTS]`.
 // Debian 12 has only Engine 20.10, so the programs of a later Debian are unpacked into .tools/. Nothing is installed.
-import { execFileSync } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -13,6 +11,7 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import process from 'node:process';
+import { OwnApt, output } from './own-apt.ts';
 
 /** Debian 14. Its versions still move, so they are checked and not pinned. */
 const SUITE = 'forky';
@@ -30,18 +29,17 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 const root = join(import.meta.dirname, '..');
 const engineFolder = join(root, '.tools', 'docker');
 const aptFolder = join(root, '.tools', 'apt');
-const aptConfiguration = join(aptFolder, 'apt.conf');
 const aptSources = join(aptFolder, 'sources.list');
+const apt = new OwnApt(aptFolder, [
+  `Dir::Etc::SourceList "${aptSources}";`,
+  'Dir::Etc::SourceParts "/dev/null";',
+  `APT::Default-Release "${SUITE}";`,
+]);
 /** Lists the package files that the programs came from. */
 const stamp = join(engineFolder, 'packages.txt');
 
 function say(line: string): void {
   console.log(`[holdfast] ${line}`);
-}
-
-/** The standard output of a program. Throws when it fails; its standard error is shown. */
-function output(program: string, args: readonly string[], cwd = root): string {
-  return execFileSync(program, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 2] });
 }
 
 /** The archives from which this machine gets the main packages of its own release. */
@@ -59,33 +57,12 @@ function machineMirrors(): string[] {
   return [...new Set(mirrors)];
 }
 
-/** Gives apt sources, lists and a cache of its own. It keeps the machine's proxies, but runs none of its hooks. */
-function configureApt(): void {
-  mkdirSync(join(aptFolder, 'lists', 'partial'), { recursive: true });
-  const settings = [
-    `Dir::Etc::SourceList "${aptSources}";`,
-    'Dir::Etc::SourceParts "/dev/null";',
-    'Dir::Etc::Preferences "/dev/null";',
-    'Dir::Etc::PreferencesParts "/dev/null";',
-    `Dir::State::Lists "${join(aptFolder, 'lists')}";`,
-    'Dir::State::Status "/dev/null";',
-    `Dir::Cache "${aptFolder}";`,
-    `APT::Default-Release "${SUITE}";`,
-    '#clear APT::Update;',
-  ];
-  writeFileSync(aptConfiguration, `${settings.join('\n')}\n`);
-}
-
-function apt(args: readonly string[], cwd = aptFolder): string {
-  return output('apt-get', ['-c', aptConfiguration, '-qq', ...args], cwd);
-}
-
 /** Reads the suite's list of packages from the first mirror that has it with Debian's signature. */
 function updateLists(): void {
   for (const mirror of machineMirrors()) {
     writeFileSync(aptSources, `deb [signed-by=${KEYRING}] ${mirror} ${SUITE} main\n`);
     try {
-      apt(['update', '--error-on=any']);
+      apt.get('update', '--error-on=any');
       return;
     } catch {
       say(`${mirror} did not give the packages of ${SUITE}`);
@@ -100,13 +77,12 @@ function updateLists(): void {
 function unpackPrograms(): void {
   const packages = Object.keys(PROGRAMS);
   // Each line is: 'URI' FILE BYTES HASH
-  const files = apt(['download', '--print-uris', ...packages]).replaceAll(/^\S+ /gm, '');
+  const files = apt.get('download', '--print-uris', ...packages).replaceAll(/^\S+ /gm, '');
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === files) return;
   say(`unpacking ${packages.join(', ')} of Debian ${SUITE} into .tools/docker`);
   const work = mkdtempSync(join(aptFolder, 'unpack-'));
   try {
-    apt(['download', ...packages], work);
-    for (const file of readdirSync(work)) output('dpkg-deb', ['-x', file, '.'], work);
+    apt.unpack(packages, work);
     rmSync(engineFolder, { recursive: true, force: true });
     mkdirSync(engineFolder);
     for (const path of Object.values(PROGRAMS).flat())
@@ -129,7 +105,6 @@ function checkVersions(): void {
 }
 
 try {
-  configureApt();
   updateLists();
   unpackPrograms();
   checkVersions();

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LAUNCHER } from '../cluster/command-line.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { Postgres } from './postgres.ts';
 import { Acknowledger, command } from './processes.ts';

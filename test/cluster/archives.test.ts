@@ -19,10 +19,11 @@ import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MountRoot } from '../../packages/attachment/src/mount-root.ts';
 import { exportVolume } from '../../packages/volume-jobs/src/archive-volume.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { seeTree } from '../trees/whole-tree.ts';
-import { type Ended, holdfast, LAUNCHER, runProgram } from './command-line.ts';
+import { type Ended, holdfast, runProgram } from './command-line.ts';
 
 describe('volumes as archives', () => {
   let cluster: LocalCluster;

@@ -113,7 +113,9 @@ describe('attaching', () => {
     await expect(stat(two.path('moved'))).rejects.toThrow('ENOENT');
   });
 
-  it('shows the image only to who may mount, and goes on when daemon and driver are killed', async () => {
+  it('shows the image only to who may mount, and goes on when daemon and driver are killed', {
+    tags: 'kernel',
+  }, async () => {
     await create('kept');
     const folder = await two.docker('Mount', { Name: 'kept', ID: 'c' });
     const { number } = JSON.parse(

@@ -7,8 +7,8 @@ import { mountTable } from '../../packages/attachment/src/mount-table.ts';
 import { loadIdentity } from '../../packages/client/src/index.ts';
 import { attachmentsDirectory } from '../../packages/host/src/mounts/attachments.ts';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalPeer, until } from '../demo/local-cluster.ts';
-import { LAUNCHER } from './command-line.ts';
 
 /** A peer with the two mounts and the volume driver of `holdfast run`. */
 export class AttachingHost {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RepositoryRecord, VolumeRecord } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LAUNCHER } from '../demo/launcher.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -15,7 +16,7 @@ import {
 } from '../demo/local-cluster.ts';
 import { startTestS3, type TestS3 } from '../s3/server.ts';
 import { MovedClock } from './clock.ts';
-import { LAUNCHER, runProgram } from './command-line.ts';
+import { runProgram } from './command-line.ts';
 
 const HOUR_MS = 3_600_000;
 const MIB = 2 ** 20;

@@ -15,11 +15,12 @@ import { join } from 'node:path';
 import type { VolumeRecord } from '@holdfast/protocol';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { type Fault, startTestS3, type TestS3 } from '../s3/server.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { seeTree } from '../trees/whole-tree.ts';
-import { type Ended, holdfast, LAUNCHER, runProgram } from './command-line.ts';
+import { type Ended, holdfast, runProgram } from './command-line.ts';
 
 const PASSWORD = 'pass word';
 const KEYS = { accessKeyId: 'AKIA', secretAccessKey: 'secret' };

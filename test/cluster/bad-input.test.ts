@@ -17,8 +17,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { type Ended, holdfast, LAUNCHER, runProgram } from './command-line.ts';
+import { type Ended, holdfast, runProgram } from './command-line.ts';
 
 /** A refusal is one clear sentence: no stack trace, a status other than 0, the way out named. */
 function expectRefusal(ended: Ended, status: number, text: RegExp): void {

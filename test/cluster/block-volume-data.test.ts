@@ -68,7 +68,9 @@ async function copiedOut(source: string): Promise<string> {
 }
 
 describe('a snapshot of a block volume', () => {
-  it('has what was not synced, whichever host asks, and can be cloned, browsed and rolled back to', async () => {
+  it('has what was not synced, whichever host asks, and can be cloned, browsed and rolled back to', {
+    tags: 'kernel',
+  }, async () => {
     await create('live');
     {
       await using volume = await mounted('live', other);
@@ -302,7 +304,9 @@ describe('a block volume', () => {
     },
   );
 
-  it('grows while it is mounted where the host may do that, and else at the next attach', async () => {
+  it('grows while it is mounted where the host may do that, and else at the next attach', {
+    tags: 'kernel',
+  }, async () => {
     await createWith('grown', 'kept');
     await holdfast('snapshot', 'create', 'grown@small');
     const isLarge = async (folder: string): Promise<boolean> => {

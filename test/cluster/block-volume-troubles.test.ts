@@ -8,9 +8,10 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { mountAt } from '../../packages/attachment/src/mount-table.ts';
 import type { RatedReason } from '../../packages/node/src/status/volume-reasons.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { AttachingHost } from './attaching-host.ts';
-import { LAUNCHER, runProgram } from './command-line.ts';
+import { runProgram } from './command-line.ts';
 
 const MIB = 2 ** 20;
 const KEPT = randomBytes(MIB);

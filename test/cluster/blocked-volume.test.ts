@@ -16,8 +16,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { holdfast, LAUNCHER, runProgram } from './command-line.ts';
+import { holdfast, runProgram } from './command-line.ts';
 
 const SESSION = 'd'.repeat(16);
 const NAMES = ['after', 'before', 'stuck'];

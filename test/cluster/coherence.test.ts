@@ -1,3 +1,4 @@
+// @module-tag kernel
 import { execFile } from 'node:child_process';
 import {
   appendFileSync,
@@ -372,7 +373,7 @@ describe('one truth on every host', () => {
 
   it('shows a new volume everywhere at once, and its removal', () => {
     mkdirSync(join(cluster.peer(0).mountPath, 'fresh'));
-    expect(readdirSync(cluster.peer(1).mountPath).sort()).toEqual(['fresh', 'v']);
+    expect(readdirSync(cluster.peer(1).mountPath).sort()).toEqual(['bytes', 'fresh', 'v']);
     writeFileSync(join(cluster.peer(2).mountPath, 'fresh', 'a'), '');
     expect(() => rmdirSync(join(cluster.peer(1).mountPath, 'fresh'))).toThrow(/ENOTEMPTY/);
     unlinkSync(join(cluster.peer(1).mountPath, 'fresh', 'a'));

@@ -1,7 +1,5 @@
 import { spawn } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-
-export const LAUNCHER = fileURLToPath(new URL('../../bin/holdfast', import.meta.url));
+import { LAUNCHER } from '../demo/launcher.ts';
 
 /** How a command ended. */
 export interface Ended {

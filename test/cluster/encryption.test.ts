@@ -17,8 +17,9 @@ import {
   refuseLostMember,
 } from '../../packages/node/src/membership/empty-disk-guard.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { LocalPeer, until } from '../demo/local-cluster.ts';
-import { holdfast, LAUNCHER } from './command-line.ts';
+import { holdfast } from './command-line.ts';
 import { EncryptingDisk } from './encrypting-disk.ts';
 
 const PLANTED = {

@@ -13,6 +13,7 @@ import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { StageFiles } from '../../packages/tree/src/stage-files.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -23,7 +24,7 @@ import type { ObjectServer } from '../object-stores/server.ts';
 import { startTestS3 } from '../s3/server.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { type Seen, seeTree } from '../trees/whole-tree.ts';
-import { type Ended, holdfast, LAUNCHER } from './command-line.ts';
+import { type Ended, holdfast } from './command-line.ts';
 
 const KEYS = { accessKeyId: 'AKIA', secretAccessKey: 'secret' };
 const FILES = 16;

@@ -1,7 +1,8 @@
 /** Commands that a test stops in the middle of their work, until it lets them go on. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { LAUNCHER } from '../demo/launcher.ts';
 import type { Fault, ObjectServer, SeenRequest } from '../object-stores/server.ts';
-import { type Ended, LAUNCHER } from './command-line.ts';
+import type { Ended } from './command-line.ts';
 
 /** Milliseconds for a command to get to its middle. */
 const MIDDLE_MS_MAX = 240_000;

@@ -9,8 +9,9 @@ import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { mountPoint } from '../../packages/host/src/mounts/mount-point.ts';
 import type { HostPart } from '../../packages/node/src/index.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { LAUNCHER, runProgram } from './command-line.ts';
+import { runProgram } from './command-line.ts';
 import { killPart, spawnWholeHost, startWholeHost } from './whole-host.ts';
 
 const HEALTH_CHECK = fileURLToPath(new URL('../../docker/healthcheck.ts', import.meta.url));

@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { LAUNCHER } from '../demo/launcher.ts';
 import type { LocalPeer } from '../demo/local-cluster.ts';
-import { LAUNCHER } from './command-line.ts';
 
 const IN_MEMORY =
   '/etc/holdfast /etc/docker /run/docker /run/holdfast/driver /run/holdfast/volumes "$0"';

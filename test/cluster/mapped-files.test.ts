@@ -1,3 +1,4 @@
+// @module-tag kernel
 // @module-tag long
 import * as fs from 'node:fs';
 import { join } from 'node:path';

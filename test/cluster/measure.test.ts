@@ -8,8 +8,9 @@ import { constants } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { holdfast, LAUNCHER } from './command-line.ts';
+import { holdfast } from './command-line.ts';
 
 let cluster: LocalCluster;
 let volume: string;

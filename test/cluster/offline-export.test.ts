@@ -4,9 +4,10 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
-import { type Ended, holdfast, LAUNCHER, runProgram } from './command-line.ts';
+import { type Ended, holdfast, runProgram } from './command-line.ts';
 import { damage, segmentsOf } from './segment-damage.ts';
 
 const WRITER = join(import.meta.dirname, 'acknowledged-writer.ts');

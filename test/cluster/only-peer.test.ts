@@ -9,8 +9,8 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DamagedCluster } from '../damage/damaged-cluster.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
-import { LAUNCHER } from './command-line.ts';
 
 const SEEDS = [1, 2, 3, 4];
 /** All but the segments: of the bytes of files there is one copy only. */

@@ -8,11 +8,12 @@ import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { startTestS3 } from '../s3/server.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { type Seen, seeTree } from '../trees/whole-tree.ts';
-import { type Ended, holdfast, LAUNCHER, runProgram } from './command-line.ts';
+import { type Ended, holdfast, runProgram } from './command-line.ts';
 
 const KEYS = { accessKeyId: 'AKIA', secretAccessKey: 'secret' };
 

@@ -6,8 +6,8 @@ import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, LocalPeer, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { LAUNCHER } from './command-line.ts';
 
 const GRANTS = 'shop-*:write,assets:read';
 /** Several chunks. */

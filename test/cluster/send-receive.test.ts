@@ -7,10 +7,11 @@ import { join } from 'node:path';
 import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MountRoot } from '../../packages/attachment/src/mount-root.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { seeTree } from '../trees/whole-tree.ts';
-import { type Ended, holdfast, LAUNCHER, runProgram } from './command-line.ts';
+import { type Ended, holdfast, runProgram } from './command-line.ts';
 
 const MIB = 2 ** 20;
 

@@ -3,14 +3,13 @@ import { once } from 'node:events';
 import { constants, existsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { Probe } from '../posix/support/probe.ts';
 import { codeOf } from './error-code.ts';
 
-const LAUNCHER = fileURLToPath(new URL('../../bin/holdfast', import.meta.url));
 const { O_CREAT, O_RDONLY, O_RDWR } = constants;
 const VOID = /^(EIO|ESTALE|UNKNOWN|Unknown system error -116)$/;
 

@@ -5,6 +5,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { LAUNCHER } from '../demo/launcher.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -12,7 +13,6 @@ import {
   until,
 } from '../demo/local-cluster.ts';
 import { MovedClock } from './clock.ts';
-import { LAUNCHER } from './command-line.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -18,6 +18,7 @@ import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
 import { HeldRun } from '../../packages/volume-jobs/src/worker/held-run.ts';
 import { doRun } from '../../packages/volume-jobs/src/worker/runs.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import {
   type LocalCluster,
   type LocalPeer,
@@ -26,7 +27,6 @@ import {
 } from '../demo/local-cluster.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { type Seen, seeTree } from '../trees/whole-tree.ts';
-import { LAUNCHER } from './command-line.ts';
 import { codeOf } from './error-code.ts';
 
 interface Named {

@@ -15,8 +15,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
-import { LAUNCHER } from './command-line.ts';
 
 /** A value of each option that is not the default. The compiler asks for one when an option is added. */
 const VALUES: Readonly<Record<PolicyKey, string>> = {

@@ -11,7 +11,7 @@ import type {
   CsiVolume,
   VolumeCapability,
 } from '../../packages/csi-driver/src/protocol/messages.ts';
-import { LAUNCHER } from '../cluster/command-line.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalPeer, until } from '../demo/local-cluster.ts';
 
 /** The status codes of gRPC that the specification prescribes, for `toMatchObject`. */

@@ -11,7 +11,6 @@ import {
   rmSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { EXIT } from '../../packages/cli/src/failures.ts';
@@ -19,9 +18,9 @@ import { mountsDirectory } from '../../packages/host/src/mounts/mount-target.ts'
 import type { ClusterStatus } from '../../packages/node/src/index.ts';
 import { joinAddress } from '../../packages/rpc/src/addresses.ts';
 import { freePorts, PORTS_PER_PEER } from '../../packages/rpc/src/testing/free-ports.ts';
+import { LAUNCHER } from './launcher.ts';
 import { metricAt } from './metric.ts';
 
-const LAUNCHER = fileURLToPath(new URL('../../bin/holdfast', import.meta.url));
 const run = promisify(execFile);
 /**
  * Milliseconds for what must come to come: only a test that fails waits for so long, and a busy machine is

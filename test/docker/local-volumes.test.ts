@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ClusterStatus } from '../../packages/node/src/index.ts';
-import { LAUNCHER } from '../cluster/command-line.ts';
+import { LAUNCHER } from '../demo/launcher.ts';
 import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
 

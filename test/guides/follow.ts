@@ -1,7 +1,7 @@
 /** Does on the hosts of a lab what a guide says, to the letter. */
 import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
-import { type RunResult, run } from '../lab/processes.ts';
+import { type RunResult, run, shellWord } from '../lab/processes.ts';
 import { commandsOf, type GuideCommand, isShownAs } from './page.ts';
 
 /** Milliseconds for one command: some wait until data has been copied. */
@@ -53,8 +53,7 @@ function runLine(lab: Lab, name: string, text: string): Promise<RunResult> {
 }
 
 function pipe(from: readonly string[], to: readonly string[]): string[] {
-  const quoted = (argv: readonly string[]): string =>
-    argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+  const quoted = (argv: readonly string[]): string => argv.map(shellWord).join(' ');
   return ['bash', '-o', 'pipefail', '-c', `${quoted(from)} | ${quoted(to)}`];
 }
 

@@ -175,3 +175,8 @@ function describe(argv: readonly string[], result: RunResult): string {
   const command = argv.join(' ').slice(-300);
   return `${command}\n${result.stderr.slice(-2000) || result.stdout.slice(-2000)}`;
 }
+
+/** One word for a shell, whatever is in it. */
+export function shellWord(text: string): string {
+  return `'${text.replaceAll("'", "'\\''")}'`;
+}

@@ -1,3 +1,4 @@
+// @module-tag kernel
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { command } from '../applications/processes.ts';
