@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+
 /** One step of the whole check. */
 export interface Step {
   readonly name: string;
@@ -9,6 +11,7 @@ export interface Step {
   readonly minutesMax: number;
   /** Whether it is a vitest run that leaves a tally. */
   readonly isTestRun: boolean;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 function testRun(name: string, title: string, minutesMax: number, ...flags: string[]): Step {
@@ -35,13 +38,26 @@ const CHECKS: readonly Step[] = [
   check('knip', 'unused code and dependencies', 'knip', '--no-progress', '--no-config-hints'),
 ];
 
+const PRODUCT = join(import.meta.dirname, '../.build/product');
+const BUILD = check(
+  'build',
+  'the built programs',
+  'sh', '-c', 'rm -rf "$0" && node docker/copy-product.ts "$0" --own-node', PRODUCT,
+);
+
+/** Has a step's hosts run what is shipped. That also starts in half the time of the sources. */
+function onBuilt(step: Step): Step {
+  return { ...step, env: { TEST_LAUNCHER: join(PRODUCT, 'bin/holdfast') } };
+}
+
 const SHORT = '--tags-filter=!long';
 
 /** What `npm test` does, cheapest first. The limits catch what hangs; a run takes half of them or less. */
 export const STEPS: readonly Step[] = [
   ...CHECKS,
   testRun('unit', 'unit tests', 28, SHORT),
-  testRun('cluster', 'cluster tests', 32, SHORT),
+  BUILD,
+  onBuilt(testRun('cluster', 'cluster tests', 32, SHORT)),
   testRun('docker', 'Docker tests', 16, SHORT),
 ];
 
@@ -49,6 +65,7 @@ export const STEPS: readonly Step[] = [
 export const ALL_STEPS: readonly Step[] = [
   ...CHECKS,
   testRun('unit', 'unit tests', 40),
-  testRun('cluster', 'cluster tests', 150),
+  BUILD,
+  onBuilt(testRun('cluster', 'cluster tests', 150)),
   testRun('docker', 'Docker tests', 60),
 ];

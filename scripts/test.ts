@@ -36,6 +36,7 @@ async function runStep(step: Step): Promise<Outcome> {
     detached: true,
     env: {
       ...process.env,
+      ...step.env,
       PATH: `${join(root, 'node_modules', '.bin')}:${process.env['PATH'] ?? ''}`,
       [TALLY_FILE_VARIABLE]: tallyPath,
     },

@@ -18,7 +18,7 @@ const FILE_MIB = 1_024;
 /** The parts of a host, each by a word of its command line. The first that fits counts. */
 const PARTS = {
   keeper: 'keeper.sh',
-  mount: 'fuse-mount/src/main.ts',
+  mount: '\0--mountpoint\0',
   driver: '\0volume-driver\0',
   backups: '\0worker\0',
   dashboard: '\0serve\0',

@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { forgetKeySource } from '../../packages/encryption/src/key-source.ts';
 import { keyStateOf } from '../../packages/encryption/src/locked.ts';
+import { replaceByCopy } from './loop-disk.ts';
 
 /** It is mounted from the start. */
 export class EncryptingDisk {
@@ -26,7 +27,10 @@ export class EncryptingDisk {
 
   /** What a boot does: all is written, and the kernel forgets the keys. */
   remount(mode: 'rw' | 'ro' = 'rw'): void {
+    // A file system that lives on elsewhere is left clean only by this.
+    execFileSync('mount', ['-o', 'remount,ro', this.path]);
     execFileSync('umount', [this.path]);
+    replaceByCopy(this.#image);
     this.#mount(mode);
   }
 

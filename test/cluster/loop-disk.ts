@@ -10,6 +10,12 @@ export function cutPower(mountPoint: string): void {
   execFileSync('perl', [CUT, mountPoint]);
 }
 
+/** A mount namespace that was made meanwhile keeps an unmounted file system alive, and the same image would give that one again. */
+export function replaceByCopy(image: string): void {
+  execFileSync('cp', ['--sparse=always', image, `${image}.new`]);
+  renameSync(`${image}.new`, image);
+}
+
 /** It is mounted at `path` from the start, and its image lies beside that. */
 export class LoopDisk {
   readonly path: string;
@@ -46,15 +52,10 @@ export class LoopDisk {
     cutPower(this.path);
   }
 
-  /**
-   * Mounts what has reached the image, as after a boot. It takes a copy: a mount namespace that was made meanwhile
-   * keeps the old file system alive, and the same image would give that one again.
-   */
+  /** Mounts what has reached the image, as after a boot. */
   remount(): void {
-    const image = `${this.path}.image`;
     execFileSync('umount', ['-l', this.path]);
-    execFileSync('cp', ['--sparse=always', image, `${image}.new`]);
-    renameSync(`${image}.new`, image);
+    replaceByCopy(`${this.path}.image`);
     this.mount();
   }
 
