@@ -71,14 +71,15 @@ export class Incarnation {
   readonly isRevoked = (serial: string, peer?: PeerNumber): boolean =>
     this.#map.isRevoked(serial) || (peer !== undefined && this.excludes(peer));
 
-  /** Throws FORBIDDEN for an excluded peer. The error's detail has the incarnation as `cluster`. */
+  /** Throws FORBIDDEN for an excluded peer. The error's detail has the incarnation as `cluster`, and its time as `at` once that is planned. */
   admit({ name, number }: PeerIdentity): void {
     const { current } = this;
     if (current === undefined || number === undefined || !this.excludes(number)) return;
     this.#refusedAtMs.set(name, performance.now());
     const { incarnation, survivors, firstPeer } = current;
+    const at = (this.isInMap ? this.#map.current?.recovery : this.#note?.plan)?.at;
     throw new HoldfastError('FORBIDDEN', `the cluster was recovered without '${name}'`, {
-      detail: { cluster: { incarnation, survivors, firstPeer } },
+      detail: { cluster: { incarnation, survivors, firstPeer }, ...(at && { at }) },
     });
   }
 

@@ -2,7 +2,7 @@
  * Stops a peer without which the cluster was recovered. Lost hosts that return together may be a
  * majority of the old cluster, and would acknowledge writes that nobody else ever sees.
  *
- * A majority that works already is not stopped: the recovery may have been run on a host that was merely cut off.
+ * A majority that works, or has worked since the recovery, is not stopped: the recovery may have been run on a host that was merely cut off.
  */
 import {
   type ClusterIncarnation,
@@ -14,6 +14,8 @@ import {
 } from '@holdfast/protocol';
 import { Peers, RPC } from '@holdfast/rpc';
 import { interruptible, mapInParallel, Rounds } from '@holdfast/waiting';
+import { generationOf, lastMet } from '../membership/generation.ts';
+import { readGenerationNote } from '../membership/generation-note.ts';
 import type { PeerIdentityFiles } from '../membership/identity.ts';
 import {
   type Incarnation,
@@ -34,6 +36,12 @@ const ROUND_MS = 2_000;
 /** Peers that are asked at a time. */
 const ASKED_MAX = 32;
 
+/** A recovery without this peer. `atMs` is NaN if the survivor does not tell. */
+interface FoundRecovery {
+  readonly cluster: ClusterIncarnation;
+  readonly atMs: number;
+}
+
 /**
  * Throws FORBIDDEN if a voter of the system shard says that this peer was left behind, or any peer has
  * said so before, unless its majority has gone on in spite of that. Silence refuses nothing.
@@ -53,9 +61,14 @@ export async function refuseLeftBehind(
   const peers = new Peers({ clusterId, tls, addressOf });
   try {
     const split = await readSplit(dataDirectory);
-    const cluster = (await findNewer(peers, voters, { own })).find((one) => !isSame(one, split));
-    if (cluster === undefined) return;
-    if (await isSplitElsewhere(peers, voters, cluster))
+    const found = await findNewer(peers, voters, { own });
+    const recovery = found.find((one) => !isSame(one.cluster, split));
+    if (recovery === undefined) return;
+    const { cluster } = recovery;
+    if (
+      (await hasOutlived(dataDirectory, self, recovery)) ||
+      (await isSplitElsewhere(peers, voters, cluster))
+    )
       return await writeSplit(dataDirectory, cluster);
     await writeRecoveryNote(dataDirectory, { cluster });
     throw leftBehindRefusal(dataDirectory);
@@ -67,6 +80,16 @@ export async function refuseLeftBehind(
 /** Recoveries that were made apart can have the same number. */
 function isSame(a: ClusterIncarnation, b: ClusterIncarnation | undefined): boolean {
   return a.incarnation === b?.incarnation && a.survivors.join() === b.survivors.join();
+}
+
+/** Whether this peer has had a majority after the recovery, by their clocks. It was not lost then, though it may have none now. */
+async function hasOutlived(
+  dataDirectory: string,
+  self: PeerNumber,
+  { atMs }: FoundRecovery,
+): Promise<boolean> {
+  const { generations } = await readGenerationNote(dataDirectory);
+  return lastMet(generationOf(generations, self)) > atMs;
 }
 
 /** Whether other peers go on in spite of a recovery. They may need this one for their majority. */
@@ -92,7 +115,7 @@ async function findNewer(
   peers: Peers,
   asked: readonly PeerNumber[],
   { own, signal }: { readonly own: number; readonly signal?: AbortSignal },
-): Promise<ClusterIncarnation[]> {
+): Promise<FoundRecovery[]> {
   const request = { sinceEpoch: Number.MAX_SAFE_INTEGER };
   const found = await mapInParallel(asked, ASKED_MAX, async (peer) => {
     try {
@@ -102,10 +125,13 @@ async function findNewer(
       return undefined;
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'FORBIDDEN') return undefined;
-      return CLUSTER_INCARNATION.safeParse(error.detail['cluster']).data;
+      const cluster = CLUSTER_INCARNATION.safeParse(error.detail['cluster']).data;
+      return cluster && { cluster, atMs: Date.parse(String(error.detail['at'])) };
     }
   });
-  return found.filter((one) => one !== undefined).filter(({ incarnation }) => incarnation > own);
+  return found
+    .filter((one) => one !== undefined)
+    .filter(({ cluster }) => cluster.incarnation > own);
 }
 
 /** What {@link LeftBehindWatch} works with. */
@@ -152,10 +178,14 @@ export class LeftBehindWatch {
     const own = incarnation.current?.incarnation ?? 0;
     const found = await findNewer(peers, asked, { own, signal });
     const split = found.length === 0 ? undefined : await readSplit(config.dataDirectory);
-    this.#rival = found.find((one) => isSame(one, split));
-    const cluster = found.find((one) => !isSame(one, split));
-    if (cluster === undefined) return;
-    if (await this.#hasMajority(signal)) {
+    this.#rival = found.find((one) => isSame(one.cluster, split))?.cluster;
+    const recovery = found.find((one) => !isSame(one.cluster, split));
+    if (recovery === undefined) return;
+    const { cluster } = recovery;
+    if (
+      (await hasOutlived(config.dataDirectory, self, recovery)) ||
+      (await this.#hasMajority(signal))
+    ) {
       this.#rival = cluster;
       log.error({ event: 'cluster.split', ...cluster });
       // Without the note, the next round asks again.
