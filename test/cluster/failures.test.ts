@@ -129,9 +129,7 @@ describe('failures under a writer that notes what was acknowledged', () => {
     for (const peer of [0, 1, 2]) expect(readFileSync(on(peer, 'pieces')).equals(bytes)).toBe(true);
   });
 
-  it('keeps what was acknowledged when all peers are killed at once', {
-    tags: 'long',
-  }, async () => {
+  it('keeps what was acknowledged when all peers are killed at once', async () => {
     await writesOn();
     await Promise.all(cluster.peers.map((peer) => peer.killNode()));
     await writer.kill();
@@ -146,9 +144,7 @@ describe('failures under a writer that notes what was acknowledged', () => {
     for (const peer of [0, 1, 2]) expectComplete(peer);
   });
 
-  it('shows nothing wrong on any host when bits of a disk flip and ends of files are gone', {
-    tags: 'long',
-  }, async () => {
+  it('shows nothing wrong on any host when bits of a disk flip and ends of files are gone', async () => {
     await writer.kill();
     const damaged = await DamagedCluster.of(cluster, 'v', SEED);
     const parts = ['index', 'segments', 'map', 'state', 'system'] as const;

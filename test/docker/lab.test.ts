@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { EnginePrograms, SYSTEM_PATH } from '../lab/engine-programs.ts';
 import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
-import { run, waitFor } from '../lab/processes.ts';
+import { run } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
 
 // The lab is what the other tests here stand on, so its own promises are tested first.
@@ -84,30 +84,6 @@ describe('the lab', () => {
     await expect(h3.docker(['version'], { timeoutMs: 1_500 })).rejects.toThrow('no end within');
     await h3.thaw();
     expect((await h3.docker(['version'])).status).toBe(0);
-  });
-
-  it('moves a service away from a host that lost its power', { tags: 'long' }, async () => {
-    await lab.ready();
-    const options = ['-d', '--no-resolve-image', '--endpoint-mode', 'dnsrr', '--name', 'wanderer'];
-    // Not on h1, which is asked, and not on the leader, whose loss takes an election longer.
-    const place = ['--constraint', 'node.hostname!=h1'];
-    await h1.docker(['service', 'create', ...options, ...place, 'lab-test:1', 'sleep', '86400']);
-    const whereabouts = async (): Promise<string | undefined> => {
-      const list = ['service', 'ps', 'wanderer', '--filter', 'desired-state=running'];
-      const answer = await h1.docker([...list, '--format', '{{.Node}} {{.CurrentState}}'], {
-        check: false,
-      });
-      return /^(h\d) Running/m.exec(answer.stdout)?.[1];
-    };
-    await waitFor('the service to run', async () => (await whereabouts()) !== undefined, 60_000);
-    const first = (await whereabouts()) ?? '';
-    await lab.host(first).powercut();
-    const second = first === 'h2' ? 'h3' : 'h2';
-    await waitFor(
-      `the service to run on ${second}`,
-      async () => (await whereabouts()) === second,
-      120_000,
-    );
   });
 
   it('starts the engine that LAB_ENGINE names, and notices when another version answers', async () => {

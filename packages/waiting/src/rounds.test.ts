@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Rounds } from './rounds.ts';
 
 /** Rounds that end when told to; each then asks for a pause of an hour, or of so many milliseconds. */
@@ -25,11 +25,15 @@ describe('rounds', () => {
   });
 
   it('follow each other, after the pause that the last one asked for', async () => {
-    world = roundsOf(0);
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    world = roundsOf(1_000);
     world.rounds.start();
     (await world.begins(1)).end();
-    (await world.begins(2)).end();
-    await world.begins(3);
+    await vi.advanceTimersByTimeAsync(999);
+    expect(world.begun).toHaveLength(1);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(world.begun).toHaveLength(2);
   });
 
   it('do not wait when woken, before the pause or in it', async () => {
