@@ -41,7 +41,7 @@ export function stallText(volume: string, host: string, { cause, seconds }: Imag
 export function stallAdvice(volume: string, host: string, cause: StallCause): string {
   const force = `stop its containers on ${host}, and run 'holdfast volume detach --force ${volume}' there, which loses only what was not synced`;
   const advice: Readonly<Record<StallCause, string>> = {
-    space: `free space in other volumes, snapshots or the trash, or add some ('holdfast disk add'), and it goes on by itself. To delete files in it instead, ${force}; then run 'holdfast volume attach ${volume}', and delete the largest first`,
+    space: `free space in other volumes, snapshots or the trash, or add some ('holdfast disk add'), and it goes on by itself. To delete files in it instead, ${force}; then run 'holdfast volume attach ${volume}', and delete the largest first (on a host without a volume driver, then run 'fstrim' on it)`,
     bucket: `bring the bucket back, and it goes on by itself; or ${force}`,
     replicas: `start the peers that are away, and it goes on by itself; or ${force}`,
     shard: 'start the peers that are away, and it goes on by itself',
