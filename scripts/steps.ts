@@ -42,7 +42,10 @@ const PRODUCT = join(import.meta.dirname, '../.build/product');
 const BUILD = check(
   'build',
   'the built programs',
-  'sh', '-c', 'rm -rf "$0" && node docker/copy-product.ts "$0" --own-node', PRODUCT,
+  'sh',
+  '-c',
+  'rm -rf "$0" && node docker/copy-product.ts "$0" --own-node',
+  PRODUCT,
 );
 
 /** Has a step's hosts run what is shipped. That also starts in half the time of the sources. */

@@ -107,7 +107,12 @@ it('leaves the newer host its files, and says so, where nobody could know', asyn
   await until('the last words of h1', () => h1.log('node').includes('holdfast: '));
   expect(h1.log('node')).toMatch(/h3 went back in time while this host was away.*--offline/);
   await reasonOn(h2, 'history.forked', 'that only h1 has');
-  expect((await h2.status()).health).toBe('error');
+  await until('h1 counts as down', async () => (await h2.status()).nodes[0]?.state === 'down');
+  const { health, reasons } = await h2.status();
+  expect([health, JSON.stringify(reasons)]).toEqual([
+    'error',
+    expect.not.stringContaining('node replace'),
+  ]);
 
   const archive = join(cluster.root, 'v.tar');
   await h1.holdfast('volume', 'export', 'v', '-o', archive, '--offline', h1.dataDirectory);

@@ -337,6 +337,7 @@ async function openVolumeShards(
   const shards = await VolumeShards.open(path, {
     host,
     incarnation,
+    beforeCommand: generations.beforeCommand,
     onFatal,
     onDamage: (problem) => stateGuard.damaged(problem),
     isOnlyCopy: () => !stateGuard.isElsewhere(),

@@ -5,6 +5,7 @@ import {
   decode,
   encode,
   HoldfastError,
+  levelOf,
   type PeerNumber,
   type ShardId,
 } from '@holdfast/protocol';
@@ -26,6 +27,9 @@ import {
   readGenerationNote,
   writeGenerationNote,
 } from './generation-note.ts';
+
+/** Milliseconds between two notes of an only peer that it has changed a volume. */
+const ALONE_MS = 2_000;
 
 /** See {@link GenerationGreeting}. */
 export const GREETING = z.strictObject({ address: z.string().max(300), generations: GENERATIONS });
@@ -60,12 +64,14 @@ export class GenerationKeeper implements RaftAdmission {
   #stored: Generation;
   #refusal: HoldfastError | undefined;
   #lastWrite: Promise<void> = Promise.resolve();
+  #aloneAtMs = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
   private constructor(parts: GenerationKeeperParts, note: GenerationNote) {
     this.#parts = parts;
     this.#note = note;
     this.#stored = generationOf(note.generations, parts.self);
+    if (note.isAstray) this.#refusal = this.#refusalFor(parts.self);
   }
 
   /** Throws NEWER_FORMAT. */
@@ -167,19 +173,38 @@ export class GenerationKeeper implements RaftAdmission {
 
   /** As a member it would take the others' metadata, and delete the chunks that only its own names. */
   #stop(wentBack: PeerNumber): void {
-    const { dataDirectory, map, onFatal } = this.#parts;
+    const { self, onFatal } = this.#parts;
     if (this.#refusal !== undefined) return;
+    const refusal = this.#refusalFor(wentBack);
+    this.#refusal = refusal;
+    if (wentBack === self) void this.#tryChange({ isAstray: true }).then(() => onFatal(refusal));
+    else onFatal(refusal);
+  }
+
+  #refusalFor(wentBack: PeerNumber): HoldfastError {
+    const { dataDirectory, self, map } = this.#parts;
     const name = map.current?.peers.find(({ number }) => number === wentBack)?.name;
-    this.#refusal = new HoldfastError(
+    return new HoldfastError(
       'CONFLICT',
       [
-        `${name ?? `peer ${wentBack}`} went back in time while this host was away, and the cluster has gone on with it`,
+        wentBack === self
+          ? 'this host went back to when it was the only one, and has taken writes without the others'
+          : `${name ?? `peer ${wentBack}`} went back in time while this host was away, and the cluster has gone on with it`,
         'this host may have synced files that the others lack, and they may have newer ones; nobody can tell which matter, so this peer does not run beside them',
         `keep ${dataDirectory}: stop Holdfast here, get the files out with 'holdfast volume export NAME --offline ${dataDirectory}', and read docs/how-to/copied-host.md`,
       ].join('; '),
     );
-    onFatal(this.#refusal);
   }
+
+  /** Call it before a client's command. An only peer meets nobody, so nothing else would show that it has gone on. */
+  readonly beforeCommand = (): void => {
+    const { self, map } = this.#parts;
+    const atMs = performance.now();
+    if (atMs - this.#aloneAtMs < ALONE_MS) return;
+    this.#aloneAtMs = atMs;
+    if (levelOf(map.current) >= 3 && fellowMembers(map.current, self).length === 0)
+      void this.advance(self, this.stamp(Date.now()));
+  };
 
   /** A time for {@link advance}. Take it before the other peer is asked: a machine may be saved and put back at any moment. */
   stamp(nowMs: number): number {

@@ -34,7 +34,9 @@ const NOTE = z.strictObject({
     })
     .optional(),
   forgotten: z.array(FORGOTTEN).readonly(),
-  /** Peers that have what `wentBack` lost, and without which the cluster has gone on. */
+  /** This peer went back to when it was the only one, and has taken writes. Its map names nobody who could tell it again. */
+  isAstray: z.literal(true).optional(),
+  /** Peers without which the cluster has gone on: they have what `wentBack` lost, or are that one, gone astray. */
   forks: z.array(z.strictObject({ left: PEER, wentBack: PEER })).readonly(),
 });
 

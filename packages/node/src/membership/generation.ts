@@ -7,7 +7,10 @@ const PEER_KEY = z.string().regex(/^[1-9]\d{0,8}$/);
 const GENERATION = z.strictObject({
   /** How often the peer has caught up after going back. */
   era: z.int().min(0),
-  /** By peer: when it last met that one, in milliseconds since the epoch by its own clock, but always growing. */
+  /**
+   * By peer: when it last met that one, in milliseconds since the epoch by its own clock, but always growing.
+   * Under its own number: when it last changed a volume as the only peer.
+   */
   met: z.record(PEER_KEY, z.int().min(0)),
 });
 
@@ -37,6 +40,12 @@ function compareGenerations(a: Generation, b: Generation): 'same' | 'earlier' | 
   return exceeds(b, a) ? 'earlier' : 'same';
 }
 
+/** Whether all that `one` has beyond `other` is what its peer did as the only one. */
+function hasGoneOnAlone(peer: PeerNumber, one: Generation, other: Generation): boolean {
+  const { [peer]: _alone, ...met } = one.met;
+  return compareGenerations({ ...one, met }, other) === 'earlier';
+}
+
 /** The latest meeting of a generation; 0 without any. */
 export function lastMet({ met }: Generation): number {
   return Math.max(0, ...Object.values(met));
@@ -49,7 +58,10 @@ export type GenerationVerdict =
   | { readonly kind: 'went-back' }
   /** The sender went back, or its message is late. Only the sender can tell which. */
   | { readonly kind: 'sender-behind' }
-  /** `peer` went back, and then formed a majority with peers that could not know. `isLeft`: we have what it has lost. */
+  /**
+   * `peer` went back, and then formed a majority with peers that could not know, or by itself. `isLeft`: we have to stop.
+   * That is who has what `peer` has lost, but one peer by itself stops no cluster.
+   */
   | { readonly kind: 'fork'; readonly peer: PeerNumber; readonly isLeft: boolean };
 
 /** Both sides of a fork come to opposite values of `isLeft`. */
@@ -64,6 +76,8 @@ export function judgeGenerations(
   const peer = peersOf(ours).find((one) => order(one) === 'apart');
   if (peer !== undefined) {
     const [here, there] = both(peer);
+    if (hasGoneOnAlone(peer, here, there)) return { kind: 'fork', peer, isLeft: true };
+    if (hasGoneOnAlone(peer, there, here)) return { kind: 'fork', peer, isLeft: false };
     const isLeft = peer === sender || (peer !== self && lastMet(here) < lastMet(there));
     return { kind: 'fork', peer, isLeft };
   }

@@ -52,6 +52,8 @@ export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'host'>,
   readonly host: ShardHost;
   /** Absent: the cluster was never recovered. */
   readonly incarnation?: IncarnationSource;
+  /** Told before each command of a client that names a volume. */
+  readonly beforeCommand?: () => void;
   /** Intent logs on this peer. */
   readonly intents?: IntentLogs;
   /** Whether a shard's quorum depends on another peer whose disk is getting full. */
@@ -402,6 +404,7 @@ export class VolumeShards {
     }
     if (!this.#isOwn(peer, shard, session) && !(await this.#isOwnByNow(peer, shard, session)))
       return { header: NOT_OWN };
+    if (volume !== 0) this.#options.beforeCommand?.();
     return { header: await this.service(shard).execute(command, signal) };
   }
 

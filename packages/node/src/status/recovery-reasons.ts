@@ -83,9 +83,13 @@ function forks({ map, note }: ConflictFacts): StatusReason[] {
   const open = note.forks.filter(({ left }) => map?.peers.some(({ number }) => number === left));
   return open.map((fork) => {
     const [left, back] = [namesOf(map, [fork.left]), namesOf(map, [fork.wentBack])];
+    const cause =
+      fork.left === fork.wentBack
+        ? `${back} went back to when it was the only host, and has taken writes by itself`
+        : `${back} went back in time while ${left} was away, and the cluster has gone on with it`;
     return {
       code: 'history.forked',
-      message: `${back} went back in time while ${left} was away, and the cluster has gone on with it: synced files may be missing here that only ${left} has`,
+      message: `${cause}: synced files may be missing here that only ${left} has`,
       subject: hostNamed(left),
       fix: `keep the data directory of ${left}, get the files out there with 'holdfast volume export NAME --offline DIRECTORY', and read docs/how-to/copied-host.md`,
     };

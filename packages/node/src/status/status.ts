@@ -325,8 +325,12 @@ function absent(input: StatusInput, isDataAbsent: boolean): StatusReason[] {
         }
       : wayOut(peer, isDataAbsent, first)),
   });
+  // Such a peer does not start, and the advice to replace it would lose its files.
+  const forked = (input.conflicts ?? [])
+    .filter(({ code }) => code === 'history.forked')
+    .map(({ subject }) => subject.name);
   return peers
-    .filter((peer) => peer.state !== 'up')
+    .filter((peer) => peer.state !== 'up' && !forked.includes(peer.name))
     .map((peer) =>
       peer.isSlow && peer.state === 'down' && first === undefined ? slowPeer(peer) : reasonOf(peer),
     );
