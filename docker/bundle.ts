@@ -44,6 +44,9 @@ export async function bundle(root: string, folder: string): Promise<Bundled> {
     cwd: root,
     input: PROGRAMS,
     platform: 'node',
+    // The context of the image has none. Imports stay as Node.js leaves them when it strips types.
+    tsconfig: false,
+    transform: { typescript: { onlyRemoveTypeImports: true } },
     plugins: [leaveOut, keepPaths(root)],
     // A warning is an import that cannot be followed, or code that would behave differently.
     onLog: (level, log, report) => report(level === 'warn' ? 'error' : level, log),
