@@ -106,6 +106,7 @@ it('leaves the newer host its files, and says so, where nobody could know', asyn
   await expect(h1.ready()).rejects.toThrow('peer h1 ended');
   await until('the last words of h1', () => h1.log('node').includes('holdfast: '));
   expect(h1.log('node')).toMatch(/h3 went back in time while this host was away.*--offline/);
+  await expect(h1.holdfast('status')).rejects.toThrow(/h3 went back in time.*--offline/);
   await reasonOn(h2, 'history.forked', 'that only h1 has');
   await until('h1 counts as down', async () => (await h2.status()).nodes[0]?.state === 'down');
   const { health, reasons } = await h2.status();

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -53,3 +53,13 @@ it.each(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGKILL'] as const)(
     expect(await status).toBe('143\n');
   },
 );
+
+it('tells how to export from a host that is stopped', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-host-command-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'docker'), '#!/bin/sh\necho false', { mode: 0o755 });
+  const args = [join(ROOT, 'docker/host-command'), 'volume', 'export', '--offline', '/data'];
+  const env = { PATH: `${directory}:${process.env['PATH']}` };
+  const { status, stderr } = spawnSync('sh', args, { env, encoding: 'utf8' });
+  expect([status, stderr]).toEqual([3, expect.stringContaining("export with 'docker run")]);
+});

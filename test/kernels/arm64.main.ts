@@ -30,6 +30,7 @@ try {
     holdfast join ${cluster.token} --peer ${HERE}:${cluster.peer(0).port} --name arm --address ${THERE}
     holdfast node >node.log 2>&1 &
     trap 'tail node.log' ERR
+    set +x; until [ -S data/admin.sock ]; do kill -0 $!; sleep 1; done; set -x
     holdfast mount /mnt/cluster
     holdfast status --wait
 

@@ -120,6 +120,7 @@ async function explain(error: unknown, { dataDirectory, host }: AdminTarget): Pr
       (await refusalOnClient(dataDirectory)) ??
       (await refusalBesideTwin(dataDirectory)) ??
       (await refusalAfterRecovery(dataDirectory)) ??
+      (await refusalAfterFork(dataDirectory)) ??
       error
     );
   return refuseNonMember(dataDirectory).catch(({ message }: Error) => {
@@ -156,6 +157,16 @@ async function refusalAfterRecovery(dataDirectory: string): Promise<HoldfastErro
   if (!existsSync(join(dataDirectory, 'recovery.json'))) return undefined;
   const { whyLeftBehind } = await import('@holdfast/node');
   return whyLeftBehind(dataDirectory).catch(() => undefined); // the peer logs what is damaged
+}
+
+/** Why the peer does not run, if it has stopped at a fork of the cluster's history. It may run yet, once the others are gone. */
+async function refusalAfterFork(dataDirectory: string): Promise<HoldfastError | undefined> {
+  const text = await readFile(join(dataDirectory, 'generations.json'), 'utf8').catch(() => '');
+  // As above.
+  if (!text.includes('"refusal"')) return undefined;
+  const { readGenerationNote } = await import('@holdfast/node');
+  const { refusal } = await readGenerationNote(dataDirectory);
+  return refusal === undefined ? undefined : new NoPeer('UNREACHABLE', refusal);
 }
 
 async function send(

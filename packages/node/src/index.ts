@@ -3,6 +3,7 @@ export { type ConfigSources, loadConfig, nearest, type PeerConfig } from './conf
 export type { RunningPeer } from './daemon.ts';
 export type { JobStatus } from './jobs/job-status.ts';
 export { noteMembership, refuseLostMember } from './membership/empty-disk-guard.ts';
+export { readGenerationNote } from './membership/generation-note.ts';
 export { mendIdentity } from './membership/identity.ts';
 export { whyLeftBehind } from './membership/incarnation.ts';
 export {

@@ -36,7 +36,7 @@ const OF_CLIENTS: Readonly<Record<string, Wording>> = {
   'server.refused': [
     'warning',
     ({ here, database, volume }) =>
-      `a second ${database} server on ${here} was refused the files of volume '${volume}': run one replica, and stop the old one before the new one starts`,
+      `a second ${database} server on ${here} was refused the files of volume '${volume}', which another container's server has: run one replica, and stop the old one before the new one starts`,
   ],
   'container.killed': [
     'warning',

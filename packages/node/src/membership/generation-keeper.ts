@@ -69,7 +69,9 @@ export class GenerationKeeper implements RaftAdmission {
 
   private constructor(parts: GenerationKeeperParts, note: GenerationNote) {
     this.#parts = parts;
-    this.#note = note;
+    // Each start finds out anew: the others may be gone by now.
+    const { refusal: _earlier, ...kept } = note;
+    this.#note = note.isAstray ? note : kept;
     this.#stored = generationOf(note.generations, parts.self);
     if (note.isAstray) this.#refusal = this.#refusalFor(parts.self);
   }
@@ -177,8 +179,11 @@ export class GenerationKeeper implements RaftAdmission {
     if (this.#refusal !== undefined) return;
     const refusal = this.#refusalFor(wentBack);
     this.#refusal = refusal;
-    if (wentBack === self) void this.#tryChange({ isAstray: true }).then(() => onFatal(refusal));
-    else onFatal(refusal);
+    const change = {
+      refusal: refusal.message,
+      ...(wentBack === self && { isAstray: true as const }),
+    };
+    void this.#tryChange(change).then(() => onFatal(refusal));
   }
 
   #refusalFor(wentBack: PeerNumber): HoldfastError {

@@ -34,6 +34,8 @@ const NOTE = z.strictObject({
     })
     .optional(),
   forgotten: z.array(FORGOTTEN).readonly(),
+  /** Why this peer has stopped at a fork, for commands that find no peer. */
+  refusal: z.string().optional(),
   /** This peer went back to when it was the only one, and has taken writes. Its map names nobody who could tell it again. */
   isAstray: z.literal(true).optional(),
   /** Peers without which the cluster has gone on: they have what `wentBack` lost, or are that one, gone astray. */

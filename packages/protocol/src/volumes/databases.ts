@@ -86,6 +86,6 @@ export function databaseAdvice(volume: string, database: Database, isSingle: boo
   const set = `holdfast volume set ${volume}`;
   const allow = `if no two servers will ever open the same files, allow several hosts with '${set} access=many'`;
   return isSingle
-    ? `access was set to single because ${database} keeps its data here, and a server on a second host would destroy it; ${allow}`
+    ? `access was set to single because ${database} keeps its data here, and a server on a second host would destroy it; give a service one replica and --update-order stop-first, or, ${allow}`
     : `${database} keeps its data here, and servers on two hosts would destroy it: stop the containers on all hosts but one and run '${set} access=single'; or, ${allow}`;
 }
