@@ -1,5 +1,5 @@
 /**
- * `pnpm kernels [6.1|6.12|arm64 …] [-t NAME]`: the shipped archive on Debian's kernels, with control groups version 2.
+ * `pnpm kernels [6.1|6.12|arm64 …] [--file FILE] [-t NAME]`: the shipped archive on Debian's kernels, with control groups version 2.
  * On x64 it runs the tests that have the tag `kernel`, or those of them with a name. On arm64 it runs arm64.main.ts.
  */
 import { spawnSync } from 'node:child_process';
@@ -53,8 +53,7 @@ function onX64(series: string): Promise<boolean> {
     root: '/',
     files: unpackedArchive(series, 'x64'),
     script: `cd ${shellWord(ROOT)}; uname -r
-      TEST_LAUNCHER=/var/tmp/holdfast/bin/holdfast ${vitest.map(shellWord).join(' ')} | cat
-      exit "\${PIPESTATUS[0]}"`,
+      NO_COLOR=1 TEST_LAUNCHER=/var/tmp/holdfast/bin/holdfast ${vitest.map(shellWord).join(' ')}`,
   });
 }
 
