@@ -7,13 +7,29 @@ import { OwnApt, output } from '../../scripts/own-apt.ts';
 const FOLDER = join(import.meta.dirname, '../../.tools/kernels');
 /** What init.sh and Holdfast need. They are loaded at the start, because the root has no modules of that kernel. */
 const MODULES = [
-  ...['virtio_pci', 'virtio_blk', 'virtio_net', '9pnet_virtio', '9p', 'overlay'],
-  ...['crc32c_generic', 'ext4', 'fuse', 'loop'],
+  'virtio_pci',
+  'virtio_blk',
+  'virtio_net',
+  '9pnet_virtio',
+  '9p',
+  'overlay',
+  'crc32c_generic',
+  'ext4',
+  'fuse',
+  'loop',
 ];
 /** What a host without Docker needs for Holdfast. */
 const PROGRAMS = [
-  ...['bash', 'dash', 'coreutils', 'sed', 'grep', 'mount', 'util-linux', 'e2fsprogs'],
-  ...['libstdc++6', 'libatomic1'],
+  'bash',
+  'dash',
+  'coreutils',
+  'sed',
+  'grep',
+  'mount',
+  'util-linux',
+  'e2fsprogs',
+  'libstdc++6',
+  'libatomic1',
 ];
 
 /** As Debian calls them. */

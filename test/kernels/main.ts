@@ -43,8 +43,13 @@ function unpackedArchive(name: string, arch: 'x64' | 'arm64'): string {
 
 function onX64(series: string): Promise<boolean> {
   const vitest = [
-    ...[process.execPath, 'node_modules/vitest/vitest.mjs', 'run', '--project=cluster'],
-    ...['--tags-filter=kernel', '--reporter=verbose', '--no-file-parallelism'],
+    process.execPath,
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--project=cluster',
+    '--tags-filter=kernel',
+    '--reporter=verbose',
+    '--no-file-parallelism',
     ...(values.test === undefined ? [] : ['-t', values.test]),
     ...(values.file ?? FILES),
   ];

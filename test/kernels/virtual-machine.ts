@@ -35,16 +35,18 @@ export async function runGuest({ kernel, root, files, script, tap }: Guest): Pro
   const [program, ...model] = qemu;
   const network = `tap,ifname=${tap},script=no,downscript=no,model=virtio-net-pci`;
   const args = [
-    ...model,
-    ...['-accel', 'tcg,thread=multi', '-smp', '2', '-m', '4G', '-no-reboot'],
-    ...['-nodefaults', '-display', 'none', '-serial', 'stdio'],
-    ...['-kernel', kernel.image, '-initrd', kernel.initrd],
-    ...['-append', `console=${terminal} quiet panic=-1 mitigations=off`],
-    ...['-drive', `file=${disk},if=virtio,format=raw,cache=unsafe`],
-    '-virtfs',
-    `local,path=${root},mount_tag=root,security_model=none,readonly=on,multidevs=remap`,
-    ...['-nic', tap === undefined ? 'none' : network, '-global', 'virtio-net-pci.romfile='],
-  ];
+    model,
+    ['-accel', 'tcg,thread=multi', '-smp', '2', '-m', '4G', '-no-reboot'],
+    ['-nodefaults', '-display', 'none', '-serial', 'stdio'],
+    ['-kernel', kernel.image, '-initrd', kernel.initrd],
+    ['-append', `console=${terminal} quiet panic=-1 mitigations=off`],
+    ['-drive', `file=${disk},if=virtio,format=raw,cache=unsafe`],
+    [
+      '-virtfs',
+      `local,path=${root},mount_tag=root,security_model=none,readonly=on,multidevs=remap`,
+    ],
+    ['-nic', tap === undefined ? 'none' : network, '-global', 'virtio-net-pci.romfile='],
+  ].flat();
   try {
     const machine = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     await once(machine, 'spawn');
