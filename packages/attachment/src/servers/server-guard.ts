@@ -29,7 +29,7 @@ import {
 const LOOK_MS = 2_000;
 const GLANCE_MS = 250;
 /** The latter after a volume has got a further container, and for how long: replicas may then start on an empty volume. */
-const ALERT = { glanceMs: 50, lastsMs: 30_000 } as const;
+const ALERT = { intervalMs: 50, lastsMs: 30_000 } as const;
 
 /** What {@link ServerGuard} works with. */
 export interface ServerGuardParts {
@@ -192,7 +192,7 @@ export class ServerGuard {
     } catch (error) {
       this.#failed(error);
     }
-    return performance.now() < this.#alertUntilMs ? ALERT.glanceMs : GLANCE_MS;
+    return performance.now() < this.#alertUntilMs ? ALERT.intervalMs : GLANCE_MS;
   }
 
   /** The servers of initdb are too short-lived to be found for sure, so its directory is searched for in its volumes. */
@@ -200,7 +200,7 @@ export class ServerGuard {
     for (const volume of this.#volumesSetUp(servers)) {
       if (this.#searched.has(volume)) continue;
       this.#searched.add(volume);
-      void this.#search(volume) // the next glance tries again
+      void this.#search(volume) // the next round tries again
         .catch(() => {})
         .finally(() => this.#searched.delete(volume));
     }

@@ -5,7 +5,7 @@ import { LIMITS, type NodeReference } from '@holdfast/protocol';
 import type { MappedPages } from './mapped-pages.ts';
 import { ALIVE_FILE } from './page-journal.ts';
 
-/** Milliseconds between two signs of life. */
+/** Milliseconds between two heartbeats. */
 const ALIVE_EVERY_MS = 1_000;
 /** Milliseconds of absence that cost no delegation. The other half of the lease is for this daemon's first heartbeat. */
 const ABSENT_MS_MAX = LIMITS.sessionLeaseMs / 2;
@@ -26,7 +26,7 @@ export class LapsedPages {
     this.#options = options;
   }
 
-  /** Judges the files that an earlier daemon has left open for writing, and begins to give signs of life. */
+  /** Judges the files that an earlier daemon has left open for writing, and begins to write heartbeats. */
   start(inherited: readonly NodeReference[]): void {
     const { directory, mappedPages } = this.#options;
     if (directory === undefined) return;
