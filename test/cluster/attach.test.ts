@@ -33,7 +33,6 @@ describe('attaching', () => {
     cluster = await startLocalCluster({ peers: 2, mounts: false });
     [one, two] = [new AttachingHost(cluster.peer(0)), new AttachingHost(cluster.peer(1))];
     await Promise.all([one.start(), two.start()]);
-    await cluster.untilSettled();
   });
   afterAll(async () => {
     await Promise.all([one?.close(), two?.close()]);

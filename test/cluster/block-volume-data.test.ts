@@ -27,7 +27,6 @@ beforeAll(async () => {
   repository = join(cluster.root, 'repository');
   process.env['HOLDFAST_BACKUP_PASSWORD'] = 'secret';
   await Promise.all([host.start(), other.start()]);
-  await cluster.untilSettled();
   await holdfast('backup', 'repo', 'add', 'nightly', '--repo', repository, '--init');
 });
 afterAll(async () => {
