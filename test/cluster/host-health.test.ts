@@ -184,7 +184,9 @@ it('calls peers that stand still slow, names the volumes that wait, and advises 
 
 it('shows no peer as up that does not answer while there is no quorum', async () => {
   const [survivor, ...others] = [cluster.peer(0), cluster.peer(1), cluster.peer(2)];
-  await cluster.untilSettled();
+  // A peer that has just stood still may yet be judged down. That is committed before this is.
+  await cluster.volume('judged');
+  await until('its health', async () => (await survivor.status()).health === 'ok');
   await Promise.all(others.map((peer) => peer.killNode()));
   onTestFinished(async () => {
     for (const peer of others) peer.startNode();
