@@ -55,13 +55,13 @@ function onBuilt(step: Step): Step {
 
 const SHORT = '--tags-filter=!long';
 
-/** What `npm test` does, cheapest first. The limits catch what hangs; a run takes half of them or less. */
+/** What `npm test` does, cheapest first. The limits catch what hangs; a run takes about half of them. */
 export const STEPS: readonly Step[] = [
   ...CHECKS,
-  testRun('unit', 'unit tests', 28, SHORT),
+  testRun('unit', 'unit tests', 22, SHORT),
   BUILD,
-  onBuilt(testRun('cluster', 'cluster tests', 32, SHORT)),
-  testRun('docker', 'Docker tests', 16, SHORT),
+  onBuilt(testRun('cluster', 'cluster tests', 40, SHORT)),
+  testRun('docker', 'Docker tests', 17, SHORT),
 ];
 
 /** What `npm run test:all` does: the same with the tests that have the tag `long`. */
