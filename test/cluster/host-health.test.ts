@@ -20,6 +20,8 @@ let cluster: LocalCluster;
 
 beforeAll(async () => {
   cluster = await startLocalCluster({ peers: 3, mounts: false });
+  // Early, so that every replica knows of it when its leader is stopped.
+  await cluster.volume('waiting');
   await cluster.untilSettled();
 });
 afterAll(() => cluster?.close());
@@ -168,7 +170,6 @@ it("is an error while a mount that 'holdfast mount' has made is dead", async () 
 });
 
 it('calls peers that stand still slow, names the volumes that wait, and advises no recovery', async () => {
-  await cluster.volume('waiting');
   await cluster.untilSettled();
   const pids = [1, 2].map((index) => Number(cluster.peer(index).nodePid));
   for (const pid of pids) process.kill(pid, 'SIGSTOP');
