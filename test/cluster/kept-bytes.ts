@@ -9,6 +9,7 @@ import { pythonOnTwoHosts } from './async-io.ts';
 /** `pathOn`: the path of a file in one volume, on the host with this index. */
 export function describeKeptBytes(pathOn: (host: number) => string, first: () => LocalPeer): void {
   const python = pythonOnTwoHosts((host) => `${pathOn(host)}-kept`);
+  describeGrowth(python);
   describeFlags(python);
   describeRings(python);
   describeMappings(python);
@@ -16,6 +17,41 @@ export function describeKeptBytes(pathOn: (host: number) => string, first: () =>
 }
 
 type Python = ReturnType<typeof pythonOnTwoHosts>;
+
+function describeGrowth(python: Python): void {
+  describe('a file that another host appends to', () => {
+    it('shows several readers all that was written, and no zeros', async () => {
+      const printed = await python(
+        "log = os.open(there, os.O_WRONLY | os.O_CREAT | os.O_APPEND); line, count = b'a line\\n', 250",
+        "written = memoryview(mmap.mmap(-1, 8)).cast('Q')",
+        'def follow(look):',
+        '  fd = os.open(here, os.O_RDONLY); wrong = set()',
+        '  while (least := written[0]) < count:',
+        '    look(); data = os.pread(fd, 2**16, 0)',
+        "    if len(data) < least * len(line): wrong.add('short')",
+        "    if data != line * (len(data) // len(line)): wrong.add('zeros')",
+        '  print(*wrong, end="", flush=True); os._exit(0)',
+        'readers = [os.fork() or follow(look) for look in (int, int, lambda: os.stat(here))]',
+        'for _ in range(count): os.write(log, line); written[0] += 1',
+        'print([os.waitpid(reader, 0)[1] for reader in readers])',
+      );
+      expect(printed).toBe('[0, 0, 0]\n');
+    });
+
+    it('keeps each append in one piece, also when it is open for reading too', async () => {
+      const printed = await python(
+        'def append(path, letter):',
+        '  fd = os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND)',
+        '  for _ in range(40): os.write(fd, letter * 3000)',
+        '  os._exit(0)',
+        "for writer in [os.fork() or append(*what) for what in ((here, b'a'), (there, b'b'))]: os.waitpid(writer, 0)",
+        "data = open(here, 'rb').read()",
+        'print(len(data), {len(set(data[at:at + 3000])) for at in range(0, len(data), 3000)})',
+      );
+      expect(printed).toBe('240000 {1}\n');
+    });
+  });
+}
 
 function describeFlags(python: Python): void {
   describe('RWF_APPEND', () => {

@@ -102,9 +102,10 @@ it('a leader whose link drops large packets hands over, and the status names the
   const mend = await network.dropLarge(number);
   await until('a hand-over', () => hasLogged(cluster, narrow, 'peer.unreachable'), 60_000);
   await untilLedByOthers(one, number);
-  expect((await one.status()).reasons.filter(({ code }) => code === 'packets.dropped')).toEqual([
-    expect.objectContaining({ message: expect.stringContaining(`'${narrow.name}'`) }),
-  ]);
+  // The status gives its probes little time, and names no cause that it is not sure of.
+  await expect
+    .poll(async () => (await one.status()).reasons.filter(({ code }) => code === 'packets.dropped'))
+    .toEqual([expect.objectContaining({ message: expect.stringContaining(`'${narrow.name}'`) })]);
   await expectWork(one, other, 'narrow');
 
   await mend();

@@ -114,7 +114,10 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     await bringBack(second, { HOLDFAST_REPAIR_RATE: '1K' });
     await until('h2 is up', async () => (await first.status()).nodes[1]?.state === 'up');
     expect(await reasons()).toContain('copies.single');
-    expect(fatesOf(await forecast(witness, '--without', 'h1'))).toEqual({ v: 'unreadable-data' });
+    // Until h2 has the metadata too, the volume would stand still.
+    await expect
+      .poll(async () => fatesOf(await forecast(witness, '--without', 'h1')), { interval: 1_000 })
+      .toEqual({ v: 'unreadable-data' });
     await first.killNode();
     await writesOn();
     await until('the absent data is reported', async () =>

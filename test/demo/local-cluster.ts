@@ -400,6 +400,15 @@ export class LocalCluster {
     }
   }
 
+  /** Resolves when the peers have shared out their partitions and shards, which keeps them busy. Unlike {@link untilSettled}, it takes two peers too. */
+  untilFormed(): Promise<void> {
+    return until('the cluster has formed', async () => {
+      const { shards, partitions, nodes } = await this.peer(0).status();
+      const isUp = nodes.every(({ state, epoch }) => state === 'up' && epoch !== undefined);
+      return isUp && partitions.moving === 0 && shards.every(({ leader }) => leader !== 0);
+    });
+  }
+
   /** Resolves when each shard has three members. Before that, a peer that dies may take the quorum with it. */
   untilThreeMembers(): Promise<void> {
     return until('three members of each shard', async () => {

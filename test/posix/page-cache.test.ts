@@ -85,7 +85,7 @@ describe('a file that goes through the page cache, as before Linux 6.6', () => {
     expect(await read(7095, 2)).toBe('bc');
   });
 
-  it('keeps its old end until an append has dropped the last page, which has zeros behind it', async () => {
+  it('shows an append that has not returned, and not the zeros that its last page has there', async () => {
     const log = await fs.open(path, 'a');
     const write = mounted.fileSystem.write.bind(mounted.fileSystem);
     let meanwhile: string | undefined;
@@ -96,6 +96,6 @@ describe('a file that goes through the page cache, as before Linux 6.6', () => {
     });
     await log.write('b');
     await log.close();
-    expect([meanwhile, await read(4095, 9)]).toEqual(['a', 'ab']);
+    expect([meanwhile, await read(4095, 9)]).toEqual(['ab', 'ab']);
   });
 });

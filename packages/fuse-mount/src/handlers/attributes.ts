@@ -1,11 +1,12 @@
 /** Operations on attributes. */
-import type { AttributeChange, NodeAnswer, RequestContext } from '@holdfast/protocol';
+import type { AttributeChange, RequestContext } from '@holdfast/protocol';
 import { encodeAttributes, encodeStatx } from '../kernel/encode.ts';
 import type { SetAttributesRequest } from '../kernel/requests.ts';
+import { catchUpWith } from '../page-cache/buffered-reads.ts';
 import { WHOLE_FILE } from '../page-cache/write-order.ts';
 import { isUndoingWrite } from '../quirks/async-callers.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
-import { attributesReply, type HandlerTable, kept, type MountState } from './handler.ts';
+import { attributesReply, type HandlerTable, type MountState } from './handler.ts';
 
 /** Handlers of GETATTR, STATX and SETATTR. */
 export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
@@ -13,11 +14,11 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     const { fileSystem, handles } = state;
     const encode = isStatx ? encodeStatx : encodeAttributes;
     const file = handle === undefined ? undefined : handles.get(handle);
-    if (file?.isBuffered)
-      return attributesReply(await forCheckOfPages(request, state), state, encode);
     // The kernel is about to serve a read from its cache, the first one since the file changed.
     if (file?.isPaged || file?.isCloseToOpen) fileSystem.accessed(request.node);
     const answer = await fileSystem.getAttributes(request.node, request);
+    const inode = handles.inodes.get(request.node);
+    if (inode?.isBuffered) await catchUpWith(answer, inode, state);
     const told = file?.isCloseToOpen ? state.closeToOpen.beforeRead(answer) : answer;
     return attributesReply(told, state, encode);
   },
@@ -40,28 +41,13 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
       ? state.ownerRights.change(request, set, change)
       : set(request));
     state.ownerRights.settled(answer, request);
-    if (body.size !== undefined)
+    if (body.size !== undefined) {
       state.mappedPages.replaced(request.node, { ...WHOLE_FILE, start: body.size });
+      state.handles.inodes.get(request.node)?.size.told(body.size);
+    }
     return attributesReply(answer, state);
   },
 };
-
-/**
- * Before a buffered read, the kernel asks for the modification time, and drops its pages if that has changed. It can miss a
- * change: a program may have set the time back, or the reply to a chmod may have brought the new time already. So after a
- * change it gets a made-up time. stat(2) asks by itself, and shows the real one.
- */
-async function forCheckOfPages(request: PendingRequest, state: MountState): Promise<NodeAnswer> {
-  const { node } = request;
-  const checking = (): void =>
-    state.mappedPages.checking(node, { isWriting: state.writeOrder.isWriting(node) });
-  checking();
-  const answer = kept(await state.fileSystem.getAttributes(node, request), state);
-  checking();
-  const { attributes, validMs } = answer;
-  if (validMs > 0 || !state.mappedPages.mayBeOlder(node, attributes.ctimeNs)) return answer;
-  return { ...answer, attributes: { ...attributes, mtimeNs: attributes.ctimeNs + 1n } };
-}
 
 /**
  * Writes back mapped pages before a time is set, so that earlier stores do not change that time later. This is skipped when the

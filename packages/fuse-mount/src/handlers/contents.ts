@@ -7,6 +7,7 @@ import { encodeLength } from '../kernel/encode.ts';
 import { OPEN_FLAG, WRITE_FLAG } from '../kernel/flags.ts';
 import type { BodyOf } from '../kernel/requests.ts';
 import { WITHOUT_ID, writePagesBack } from '../page-cache/write-back.ts';
+import type { ByteSpan } from '../page-cache/write-order.ts';
 import { placingOf } from '../quirks/append-flag.ts';
 import type { MappedBytes } from '../quirks/reads-into-mappings.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
@@ -46,12 +47,14 @@ export const CONTENT_HANDLERS: HandlerTable<'read' | 'write'> = {
       return fileSystem.write(node, offset, bytes, how, request);
     };
     if (isBuffered) await writeThroughPages(body, request, write, state);
-    else
-      await writeOrder.write(
-        node,
-        (openFlags & OPEN_FLAG.append) !== 0 ? () => state.appendOrder.run(handle, write) : write,
-        (start) => ({ start, end: start + bytes.length }),
-      );
+    else {
+      const rangeAt = (start: number): ByteSpan => ({ start, end: start + bytes.length });
+      const isAppend = (openFlags & OPEN_FLAG.append) !== 0;
+      const ordered = isAppend ? () => state.appendOrder.run(handle, write) : write;
+      // The kernel takes an append for one at its own size, and would show the zeros that its last page has there.
+      if ((await writeOrder.write(node, ordered, rangeAt)) !== offset)
+        await state.mappedPages.drop(node, rangeAt(offset));
+    }
     if (killPrivileges) invalidator.privilegesDropped(node);
     // For writes that bypass the page cache, the kernel sends no FSYNC for O_SYNC and O_DSYNC.
     if ((openFlags & OPEN_FLAG.dataSync) !== 0) {

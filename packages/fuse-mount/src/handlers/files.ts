@@ -281,8 +281,8 @@ const PAST_PAGES = OPEN_FLAG.direct | OPEN_FLAG.noAccessTime;
 /**
  * Decides whether an open file is buffered. With direct I/O, io_uring does not advance the file position. So programs that may
  * rely on that (see RingPositions, RingPollers) use the page cache, unless they ask for O_DIRECT or append: the kernel would split an append at a page
- * boundary, and another host's could come in between. Before Linux 6.6, every file that could be mapped is buffered, because
- * mmap(2) would fail otherwise.
+ * boundary, and another host's could come in between. Before Linux 6.6, every other file that could be mapped is buffered,
+ * because mmap(2) would fail otherwise.
  */
 function wayOf(
   pages: PageUse,
@@ -293,7 +293,8 @@ function wayOf(
   const isPaged = pages === 'alone';
   if (pages === 'close-to-open') return { isPaged, isCloseToOpen: true };
   const mayBeMapped = (openFlags & OPEN_FLAG.accessMode) !== OPEN_FLAG.writeOnly;
-  if (mayBeMapped && !hasDirectIo) return { isPaged, isBuffered: true };
+  const appends = (openFlags & OPEN_FLAG.append) !== 0;
+  if (mayBeMapped && !hasDirectIo && !appends) return { isPaged, isBuffered: true };
   if (!mayBeMapped && ringPositions.needsPageCache(openFlags, pid))
     return { isPaged, isBuffered: true };
   if (isPaged || (openFlags & (OPEN_FLAG.direct | OPEN_FLAG.append)) !== 0) return { isPaged };

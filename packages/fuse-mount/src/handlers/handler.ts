@@ -85,17 +85,18 @@ export function done(): Reply {
 /** Prepares attributes for the kernel: records their owner and size, and makes them uncacheable while the file's pages may be stale. */
 export function kept<Answer extends NodeAnswer>(
   answer: Answer,
-  { handles, invalidator, mappedPages, ownerRights, writeOrder }: MountState,
+  { handles, invalidator, mappedPages, ownerRights }: MountState,
 ): Answer {
   ownerRights.told(answer);
   const { node } = answer;
   const inode = handles.inodes.get(node);
   if (inode === undefined) return answer;
-  inode.size.told(answer.attributes.size);
   const { isBuffered } = inode;
-  // The cached last page has zeros past the old end. Until a direct write has dropped it, the kernel must not learn the new size.
-  if (isBuffered && inode.isUnbuffered && writeOrder.isWriting(node))
+  const { size } = answer.attributes;
+  // The cached last page has zeros past the old end. The kernel must not take a larger size before that is dropped: see catchUpWith.
+  if (isBuffered && inode.mayHavePages && size > (inode.size.likely ?? 0))
     invalidator.dropAttributes(node);
+  else inode.size.told(size);
   const mayBeStale = isBuffered && mappedPages.isSuspect(node);
   return mayBeStale || inode.hasStalePages ? { ...answer, validMs: 0 } : answer;
 }

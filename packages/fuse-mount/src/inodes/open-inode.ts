@@ -31,8 +31,8 @@ export class OpenInode {
   mayHavePages = false;
   /** No other host changes the file, so the kernel's pages are current. */
   isAlone = false;
-  /** The change time that the kernel's last check of its pages found, and until when that time counts as new. */
-  lastCheck: { readonly ctimeNs: bigint; readonly newUntilMs: number } | undefined;
+  /** The kernel has no buffered pages from before this change time. */
+  checkedCtimeNs: bigint | undefined;
   /** The epoch of the write delegation under which a lock last refreshed the pages. */
   refreshedInEpoch: number | undefined;
   /** How many unlocks have deferred their write-back: see UnlockedStores. */
@@ -65,11 +65,6 @@ export class OpenInode {
   /** Whether any handle reads pages that are checked only at an open: see OpenFile. */
   get isCloseToOpen(): boolean {
     return this.#closeToOpen > 0;
-  }
-
-  /** Whether any handle is not buffered. */
-  get isUnbuffered(): boolean {
-    return this.#opens > this.#buffered;
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import type { FileSystem, NodeReference } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
-import type { OpenInodes } from '../inodes/open-inode.ts';
+import type { OpenInode, OpenInodes } from '../inodes/open-inode.ts';
 import { WITHOUT_ID } from './write-back.ts';
 
 /** Milliseconds for the kernel to take a size. It does so first, but then waits for the page whose read is being answered. */
@@ -28,7 +28,7 @@ export class GrownFiles {
 
   /** Must be awaited after a lock or a sync. Throws outages. */
   async catchUp(node: NodeReference): Promise<void> {
-    const { inodes, fileSystem, grow } = this.#options;
+    const { inodes, fileSystem } = this.#options;
     const inode = inodes.get(node);
     if (inode?.mayHavePages !== true || !inode.isWritten) return;
     const { size: known } = inode;
@@ -36,11 +36,15 @@ export class GrownFiles {
     if (known.isRightIn(epoch)) return;
     const before = known.likely ?? 0;
     const { size } = (await fileSystem.getAttributes(node, WITHOUT_ID)).attributes;
-    // This host has truncated the file meanwhile.
-    if ((known.likely ?? 0) < before) return;
-    if (size > known.atLeast) await grow(node, size);
+    if (await this.raise(inode, size, before)) known.compare(size, epoch);
+  }
+
+  /** Makes the kernel's size at least `size`, which was found when it was `before`. Resolves to false if this host has truncated the file since. */
+  async raise({ node, size: known }: OpenInode, size: number, before: number): Promise<boolean> {
+    if ((known.likely ?? 0) < before) return false;
+    if (size > known.atLeast) await this.#options.grow(node, size);
     known.reached(size);
-    known.compare(size, epoch);
+    return true;
   }
 
   /** Must be awaited before the kernel gets pages of a mapping that show the file up to `end`. */

@@ -51,8 +51,6 @@ export interface MappedPagesOptions {
 interface Unprotected {
   readonly node: NodeReference;
   readonly timer: NodeJS.Timeout;
-  /** A write may have made the kernel ignore a check, so the timer is no longer restarted. */
-  isUnchecked?: boolean;
 }
 
 /**
@@ -338,30 +336,6 @@ export class MappedPages {
   /** Whether the kernel may still have unprotected pages of this file. */
   isSuspect(node: NodeReference): boolean {
     return this.#unprotected.has(nodeKey(node)) || this.#dropping.has(nodeKey(node));
-  }
-
-  /**
-   * Called while the kernel checks its pages before a read. A drop now would make it ignore the reply, so the timer is
-   * restarted. During a write it may ignore the reply anyway, so then the timer keeps running.
-   */
-  checking(node: NodeReference, { isWriting }: { readonly isWriting: boolean }): void {
-    const known = this.#unprotected.get(nodeKey(node));
-    if (known === undefined) return;
-    known.isUnchecked ||= isWriting;
-    if (!known.isUnchecked && !this.#options.isCached(node)) known.timer.refresh();
-  }
-
-  /** Whether the kernel may have pages from before this change time. Stays true for a while, since the kernel may ignore a reply. */
-  mayBeOlder(node: NodeReference, ctimeNs: bigint): boolean {
-    const nowMs = performance.now();
-    const inode = this.#inodes.ensure(node);
-    const last = inode.lastCheck;
-    if (last?.ctimeNs === ctimeNs) return nowMs < last.newUntilMs;
-    const newUntilMs = inode.mayHavePages ? nowMs + UNPROTECTED_MS_MAX : 0;
-    inode.lastCheck = { ctimeNs, newUntilMs };
-    // The kernel checks only before a read, which fills its pages.
-    inode.mayHavePages = true;
-    return newUntilMs > 0;
   }
 
   /** Resolves when the kernel has dropped the unprotected pages of a file, so that it reads them again. */

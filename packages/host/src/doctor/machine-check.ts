@@ -41,7 +41,7 @@ export function checkMachine(): Finding[] {
 /** Never fails: older kernels work. `version`: as `uname -r` prints it. */
 export function checkKernel(version: string): Finding {
   const isOld = version.localeCompare(LINUX_ADVISED, 'en', { numeric: true }) < 0;
-  const advice = `before ${LINUX_ADVISED}, programs can read wrong bytes of a file while another host changes it; see "Kernels" in docs/reference/posix.md`;
+  const advice = `before ${LINUX_ADVISED}, programs can read zeros past the end of a file while another host truncates it; see "Kernels" in docs/reference/posix.md`;
   return { check: 'Linux', ok: true, message: isOld ? `${version}; ${advice}` : version };
 }
 
