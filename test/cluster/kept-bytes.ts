@@ -3,6 +3,7 @@ import { constants } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type LocalPeer, until } from '../demo/local-cluster.ts';
+import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { Probe } from '../posix/support/probe.ts';
 import { pythonOnTwoHosts } from './async-io.ts';
 
@@ -109,7 +110,7 @@ function describeRings(python: Python): void {
         'fd = os.open(here, os.O_RDWR | os.O_CREAT | os.O_DIRECT); ring = Ring()',
         "print([ring.write(fd, data) for data in (b'one', b'three')], open(there).read())",
       );
-      expect(printed).toBe('[3, -95] one\n');
+      expect(printed).toBe(isLinuxFrom('6.6') ? '[3, -95] one\n' : '[3, 5] onethree\n');
     });
 
     it('are told apart from writes that name one offset twice', async () => {

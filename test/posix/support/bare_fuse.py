@@ -142,7 +142,7 @@ def marks_undone_write(mount):
 
 
 def written_back(mount, name, size=None):
-    """Stores beyond a file's end of 100, after the kernel was told `size`. Returns the requests up to the end of msync."""
+    """Stores beyond a file's end of 100, after the kernel was told `size`. Returns the kinds of requests up to the end of msync."""
     libc.mmap.restype = ctypes.c_void_p
     address = libc.mmap(None, PAGE, mmap.PROT_READ | mmap.PROT_WRITE, mmap.MAP_SHARED, mount.open(name), ctypes.c_long(0))
     ctypes.string_at(address, 1)
@@ -155,7 +155,8 @@ def written_back(mount, name, size=None):
         ctypes.memmove(address + 150, b'x', 1)
         assert libc.msync(ctypes.c_void_p(address), PAGE, 4) == 0
 
-    return [seen.get('length', 'asked') for seen in mount.requests(store, WRITE, GETATTR)]
+    # Linux 6.1 may send the page several times.
+    return list({seen.get('length', 'asked') for seen in mount.requests(store, WRITE, GETATTR)})
 
 
 def keeps_pinned_pages(mount):

@@ -5,6 +5,7 @@ import {
   ERRNO,
   type FileSystem,
   HoldfastError,
+  type Invalidation,
   type NodeReference,
   type RequestContext,
 } from '@holdfast/protocol';
@@ -352,6 +353,38 @@ describe.each([
     kernel.send(request(OPCODE.write, 4n, body));
     await expect.poll(() => kernel.receive().length).toBe(1);
     expect(kernel.answers[0]?.errno).toBe(ERRNO['ESTALE']);
+  });
+
+  it('that write back pages are answered before a recall ends, though the kernel does not wait', async () => {
+    const order: string[] = [];
+    const finish = Promise.withResolvers<void>();
+    let invalidate: (what: Invalidation) => Promise<void> = () => Promise.reject(new Error());
+    const methods: Partial<Record<keyof FileSystem, (...args: never[]) => unknown>> = {
+      onInvalidate: (listener: typeof invalidate) => {
+        invalidate = listener;
+      },
+      onLockWanted: () => {},
+      keepReferenced: () => {},
+      open: async () => ({ isAlone: false }),
+      answered: () => {},
+      isCached: () => true,
+      delegationEpochOf: () => 1,
+      writeBack: () => finish.promise.then(() => order.push('written')),
+    };
+    await serve(methods as unknown as FileSystem);
+    kernel.send(request(OPCODE.open, 4n, ZEROS));
+    await expect.poll(() => kernel.receive().length).toBe(1);
+    const body = Buffer.alloc(41);
+    body.writeBigUInt64LE(4n, 0);
+    body.writeUInt32LE(1, 16);
+    body.writeUInt32LE(WRITE_FLAG.fromCache, 20);
+    kernel.send(request(OPCODE.write, 6n, body));
+    const recalled = invalidate({ what: 'volume', volume: 1 }).then(() => order.push('recalled'));
+    await expect.poll(() => kernel.receive().length > 1 && !server.isNotifying).toBe(true);
+    await invalidate({ what: 'volume', volume: 2 }); // others are not held up
+    finish.resolve();
+    await recalled;
+    expect(order).toEqual(['written', 'recalled']);
   });
 
   it('are remembered until their answers have left, with each step', async () => {

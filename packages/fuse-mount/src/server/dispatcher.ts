@@ -26,6 +26,9 @@ import { MOUNT_LIMITS } from '../limits.ts';
 import { Admission, type Admitted } from './admission.ts';
 import { PendingRequest } from './pending-request.ts';
 
+/** The kernel holds some write-backs back until others are answered. The limit is for programs that never cease to store. */
+const WRITE_BACK_ROUNDS = 4;
+
 /** Receives the events of a mount. */
 export interface MountObserver {
   /**
@@ -67,6 +70,7 @@ export class Dispatcher implements ChannelListener {
     readNext: () => this.#channel.readNext(),
   });
   readonly #lockWaits = new Set<PendingRequest>();
+  readonly #writeBacks = new Set<PendingRequest>();
   /** Requests of an earlier daemon, until all of them are read. */
   readonly #resent: Admitted[] = [];
   #onIdle: (() => void) | undefined;
@@ -144,6 +148,22 @@ export class Dispatcher implements ChannelListener {
     await this.released(node);
   }
 
+  /**
+   * Resolves when the write-backs that the kernel has begun for a file, or for all files of a volume, are answered. Before Linux 6.16
+   * it sends a copy of a page and takes the page for clean at once, so a drop does not wait for them.
+   */
+  async writtenBack({ volume, ino }: { volume: VolumeNumber; ino?: number }): Promise<void> {
+    for (let round = 0; round < WRITE_BACK_ROUNDS; round++) {
+      do this.onNotifying();
+      while (this.#channel.readNext());
+      const begun = [...this.#writeBacks].filter(
+        ({ node }) => node.volume === volume && (ino === undefined || node.ino === ino),
+      );
+      if (begun.length === 0) return;
+      await Promise.all(begun.map((request) => request.answered()));
+    }
+  }
+
   onRequest(bytes: Buffer): void {
     this.#busyWait.requested();
     const decoded = decodeRequest(bytes, this.#dialect(), this.#copyOf);
@@ -213,6 +233,7 @@ export class Dispatcher implements ChannelListener {
     }
     const request = new PendingRequest(header, body.op, performance.now());
     this.#inFlight.set(header.requestId, request);
+    if (body.op === 'write' && isFromCache(body)) this.#writeBacks.add(request);
     this.#onRead(header, this.#oldestInFlight() ?? header.requestId);
     if (!header.isResent && this.#resent.length > 0) this.#admitResent();
     if (!header.isResent) this.#letIn({ request, body });
@@ -340,6 +361,7 @@ export class Dispatcher implements ChannelListener {
   #finish(request: PendingRequest, errno: number, bytes = 0): void {
     request.markAnswered();
     this.#inFlight.delete(request.requestId);
+    this.#writeBacks.delete(request);
     const seconds = (performance.now() - request.readAtMs) / 1000;
     this.#observer.onRequest?.(request.op, seconds, errno, bytes, request.node.volume);
   }

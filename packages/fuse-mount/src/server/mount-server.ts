@@ -194,7 +194,10 @@ export class MountServer {
     return new MappedPages({
       inodes: this.#handles.inodes,
       isCached: (node) => fileSystem.isCached(node),
-      drop: (node, range) => this.#slowDrops.watch(this.#invalidator.dropPages(node, range)),
+      drop: async (node, range) => {
+        await this.#slowDrops.watch(this.#invalidator.dropPages(node, range));
+        await this.#dispatcher.writtenBack(node);
+      },
       readFrozen: (...what) => fileSystem.readFrozen(...what),
       directory,
       onFailure: (event, error) => observer.onProblem?.(event, { error }),
@@ -304,6 +307,7 @@ export class MountServer {
       this.#freshEntries.forgetVolume(what.volume);
     }
     await this.#slowDrops.watch(this.#invalidator.invalidate(what));
+    if (what.what === 'volume') await this.#dispatcher.writtenBack({ volume: what.volume });
   }
 
   /** The wait is bounded because a write-back may be waiting for the host that waits for it. */
