@@ -9,7 +9,12 @@ import {
   imageBytesOf,
 } from '@holdfast/protocol';
 import { ioctl, runProgram } from '../system-calls.ts';
-import { JOURNAL_BYTES_MIN, journalBytesFor, journalOption } from './make.ts';
+import {
+  JOURNAL_BYTES_MIN,
+  JOURNAL_BYTES_TO_GROW,
+  journalBytesFor,
+  journalOption,
+} from './make.ts';
 
 /** linux/loop.h and linux/ext4.h */
 const LOOP_SET_CAPACITY = 0x4c07;
@@ -31,11 +36,12 @@ export async function geometryOf(device: string): Promise<ImageGeometry> {
 }
 
 /**
- * Whether a file system has the room to grow to a volume's size while it is mounted. Without it the kernel would change to the
- * layout meta_bg, whose growth damages files before Linux 6.9 (CVE-2024-35807).
+ * Whether a file system has the room to grow to a volume's size while it is mounted, in its journal and for descriptors. Without
+ * the latter the kernel would change to the layout meta_bg, whose growth damages files before Linux 6.9 (CVE-2024-35807).
  */
-export function hasRoomToGrow({ describableBytes }: ImageGeometry, bytes: number): boolean {
-  return imageBytesOf(bytes) <= describableBytes;
+export function hasRoomToGrow(geometry: ImageGeometry, bytes: number): boolean {
+  const { journalBytes, describableBytes } = geometry;
+  return journalBytes >= JOURNAL_BYTES_TO_GROW && imageBytesOf(bytes) <= describableBytes;
 }
 
 /** Grows an image that is mounted at `directory`, through its journal. Needs {@link canGrowMounted} and {@link hasRoomToGrow}. Throws CONFLICT. */

@@ -20,7 +20,12 @@ const WITHOUT_SEARCH = { EXT2FS_PRETEND_RO_MOUNT: '1' };
 const LAZILY = 'nodiscard,lazy_itable_init=1,lazy_journal_init=1';
 /** By how much a file system can grow while it is mounted, up to the 8 TiB that ext4 allows. The room for it takes 4 MiB at most. */
 const GROWTH_FACTOR = 65_536;
-/** From which size on a file system has which journal, as mke2fs 1.47 chooses. */
+/**
+ * Bytes of a journal through which a mounted file system can grow. One transaction takes all 4 MiB of that room and a few more
+ * blocks (`ext4_flex_group_add`), and may fill a quarter of the journal.
+ */
+export const JOURNAL_BYTES_TO_GROW = 20 * MIB;
+/** From which size on a file system has which journal. All but the last are as mke2fs 1.47 chooses. */
 const JOURNALS = [
   [128 * GIB, GIB],
   [64 * GIB, 512 * MIB],
@@ -28,7 +33,7 @@ const JOURNALS = [
   [16 * GIB, 128 * MIB],
   [2 * GIB, 64 * MIB],
   [GIB, 32 * MIB],
-  [128 * MIB, 16 * MIB],
+  [128 * MIB, JOURNAL_BYTES_TO_GROW],
 ] as const;
 /** Bytes of the smallest journal that ext4 allows. */
 export const JOURNAL_BYTES_MIN = 4 * MIB;
