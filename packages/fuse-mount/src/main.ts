@@ -138,7 +138,7 @@ async function run(options: DaemonOptions): Promise<number> {
   const journalDirectory = memoryDirectory(stateDirectory, 'session');
   mkdirSync(journalDirectory, { recursive: true, mode: 0o700 });
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
-  setIoFlusher();
+  const isIoFlusher = setIoFlusher() >= 0;
   giveMemoryBackWhenIdle();
   const client: ClusterClient = await ClusterClient.create({
     part: 'mount',
@@ -197,7 +197,7 @@ async function run(options: DaemonOptions): Promise<number> {
   const failed = (error: Error): void => log.error({ event: 'metrics.failed', error });
   if (options.metrics !== undefined) await serveAtPort(metrics, options.metrics, failed);
   await serveMetrics(stateDirectory, metrics, answeringImageCommands(blocks)).catch(failed);
-  reports.log.info({ event: 'mount.served', mountpoint, openFiles: server.openFiles });
+  reports.log.info({ event: 'mount.served', mountpoint, openFiles: server.openFiles, isIoFlusher });
   const status = await end(server, client, blocks.images);
   if (status === 0) noteSent(stateDirectory);
   return status;
