@@ -97,3 +97,21 @@ it('tries a part again when the system refuses to make its process', async () =>
   await supervisor.stop();
   expect(await ended.promise).toMatchObject({ part: 'peer', how: 'spawn ENOTDIR' });
 });
+
+it('starts a part when it is needed, and stops without an answer about another', async () => {
+  const started: unknown[] = [];
+  const supervisor = new Supervisor((event, { part }) => {
+    if (event === 'part.started') started.push(part);
+  });
+  const need = Promise.withResolvers<boolean>();
+  const sleep = { command: 'sleep', args: ['1000'] };
+  supervisor.start({ name: 'later', ...sleep, isNeeded: () => need.promise });
+  supervisor.start({ name: 'never', ...sleep, isNeeded: () => new Promise(() => {}) });
+  supervisor.start({ name: 'at once', ...sleep });
+  await new Promise(setImmediate);
+  expect(started).toEqual(['at once']);
+  need.resolve(true);
+  await new Promise(setImmediate);
+  await supervisor.stop();
+  expect(started).toEqual(['at once', 'later']);
+});

@@ -1,5 +1,6 @@
 /** Starts the processes of `holdfast run`, starts again what ends, and tells the peer how they are. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { logOutput, Rounds } from '@holdfast/waiting';
 import { isAtWork } from './at-work.ts';
@@ -18,12 +19,16 @@ const STOP_MS_MAX = 20_000;
 /** Milliseconds between two probes of a part, and for its answer. */
 const PROBE_EVERY_MS = 1_000;
 const PROBE_MS_MAX = 5_000;
+/** Milliseconds between two questions whether a part is needed yet. */
+const NEEDED_EVERY_MS = 2_000;
 
 /** One supervised process. */
 export interface Part {
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
+  /** It is not started before this resolves to true. Must not reject. */
+  readonly isNeeded?: () => Promise<boolean>;
   /** Asks whether it works. Only parts that have one are in the report of the host's parts. */
   readonly probe?: PartProbe;
   /** Whether it is sent that report, at its start and at each change (see part-reports.ts). */
@@ -120,6 +125,7 @@ export class Supervisor {
   }
 
   async #keep(entry: Supervised): Promise<void> {
+    if (entry.part.isNeeded) await this.#untilNeeded(entry.part.isNeeded);
     let pauseMs = RESTART_MS_MIN;
     while (!this.#stop.signal.aborted) {
       const started = performance.now();
@@ -132,6 +138,15 @@ export class Supervisor {
       await this.#pause(pauseMs);
       pauseMs = Math.min(pauseMs * 2, RESTART_MS_MAX);
     }
+  }
+
+  /** Also resolves at the stop, which waits for no answer. */
+  async #untilNeeded(isNeeded: () => Promise<boolean>): Promise<void> {
+    const { signal } = this.#stop;
+    const ask = async (): Promise<void> => {
+      while (!signal.aborted && !(await isNeeded())) await this.#pause(NEEDED_EVERY_MS);
+    };
+    await Promise.race([ask(), once(signal, 'abort')]);
   }
 
   #runOnce(entry: Supervised): Promise<string> {

@@ -19,6 +19,7 @@ import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
+import { callAdmin } from '../admin.ts';
 import { contextOf } from '../context.ts';
 import { type UiOptions, uiArguments, withUiOptions } from '../dashboard-options.ts';
 import { awaitKey } from '../key-options.ts';
@@ -32,6 +33,8 @@ import { HOST_NOTE_FLAG } from './node.ts';
 const MOUNT_STOP = { hurryMs: 10_000, stopMs: 50_000 };
 /** With --quick-stop, the mount has at least 6 of 10 s to send its changes. Driver and backups lose nothing when they are killed. */
 const QUICK_STOP = { mount: { hurryMs: 2_000 }, others: { stopMs: 1_000 } };
+/** Milliseconds without an answer of the peer after which the backup worker starts anyway. It works through other peers too. */
+const UNHEARD_MS_MAX = 60_000;
 
 const log = createLog('info', 'supervisor');
 /** The events that are in order. All others are warnings. */
@@ -232,13 +235,35 @@ function startParts(
       ...others,
       probe: csiProbe(csiSocketOf(options.kubelet)),
     });
-  if (options.backups) part('backup-worker', ['backup', 'worker'], others);
+  if (options.backups)
+    part('backup-worker', ['backup', 'worker'], {
+      ...others,
+      isNeeded: mayHaveBackups(dataDirectory),
+    });
   // It has no probe, and little time to stop: storage is healthy without it, and never waits for it.
   if (options.ui)
     part('dashboard', ['ui', 'serve', ...uiArguments(options)], {
       ...others,
       ...QUICK_STOP.others,
     });
+}
+
+/** Gives the question whether the cluster has a repository. Where the peer cannot tell for long, it may have. */
+function mayHaveBackups(dataDirectory: string): () => Promise<boolean> {
+  let heardMs = performance.now();
+  return async () => {
+    try {
+      const { repositories } = await callAdmin<{ repositories: readonly unknown[] }>(
+        { dataDirectory },
+        'GET',
+        '/v1/repositories',
+      );
+      heardMs = performance.now();
+      return repositories.length > 0;
+    } catch {
+      return performance.now() - heardMs > UNHEARD_MS_MAX;
+    }
+  };
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */
