@@ -1,5 +1,8 @@
+import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import type { ProjectConfig } from 'vitest/node';
 import { CoverageReporter } from './scripts/coverage-reporter.ts';
 import { SlowFilesFirst } from './scripts/slow-files-first.ts';
 import { SlowestReporter } from './scripts/slowest-reporter.ts';
@@ -12,31 +15,48 @@ const patience = {
   setupFiles: ['scripts/patient-waits.ts'],
 };
 
+const UNIT_FILES = [
+  'packages/*/src/**/*.test.ts',
+  'scripts/**/*.test.ts',
+  'test/{bench,demo,model,simulation,contracts,formats,tidy}/**/*.test.ts',
+];
+/** Files that replace a module, or say so in a first line `// @isolated`, get a process of their own. */
+const ISOLATED = globSync(UNIT_FILES, { cwd: import.meta.dirname }).filter((file) =>
+  /^(vi\.mock\(|\/\/ @isolated)/m.test(readFileSync(join(import.meta.dirname, file), 'utf8')),
+);
+
+function unitProject(name: string, files: ProjectConfig): { test: ProjectConfig } {
+  return {
+    test: {
+      name,
+      // Only what hangs waits for so long: a busy machine is no failure.
+      testTimeout: 300_000,
+      ...patience,
+      // One more than there are cores: many wait for sockets, disks and elections.
+      maxWorkers: availableParallelism() + 1,
+      sequence: { groupOrder: 0 },
+      ...files,
+    },
+  };
+}
+
 export default defineConfig({
   test: {
     reporters: ['default', new SlowestReporter(), new TallyReporter(), new CoverageReporter()],
     tags: [
-      { name: 'long', description: 'Left out by `npm test`, run by `npm run test:all`.' },
+      { name: 'long', description: 'Left out by `npm test`. CI runs a slice of them.' },
       { name: 'kernel', description: 'Also run on other kernels, by `pnpm kernels`.' },
     ],
     sequence: { sequencer: SlowFilesFirst },
     projects: [
-      {
-        test: {
-          name: 'unit',
-          include: [
-            'packages/**/src/**/*.test.ts',
-            'scripts/**/*.test.ts',
-            'test/{bench,demo,model,simulation,contracts,formats,tidy}/**/*.test.ts',
-          ],
-          // Only what hangs waits for so long: a busy machine is no failure.
-          testTimeout: 300_000,
-          ...patience,
-          // One more than there are cores: many wait for sockets, disks and elections.
-          maxWorkers: availableParallelism() + 1,
-          sequence: { groupOrder: 0 },
-        },
-      },
+      unitProject('unit', {
+        include: UNIT_FILES,
+        exclude: ['**/node_modules/**', ...ISOLATED],
+        // A process for each file would load and compile all modules again, for a third of the time.
+        isolate: false,
+        setupFiles: [...patience.setupFiles, 'scripts/shared-process.ts'],
+      }),
+      unitProject('unit-isolated', { include: ISOLATED }),
       {
         test: {
           name: 'cluster',

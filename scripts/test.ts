@@ -1,9 +1,10 @@
 // Runs the steps of the whole check, or those named, in order, and stops at the first red one.
-// With --all, the long tests run too.
+// With --all, the long tests run too. With --slice [NUMBER], only a slice of them runs.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';
-import { ALL_STEPS, STEPS, type Step } from './steps.ts';
+import { filesOfSlice, longFiles, SLICES, sliceOfCommit } from './slices.ts';
+import { ALL_STEPS, STEPS, type Step, sliceSteps } from './steps.ts';
 import { addTallies, emptyTally, formatTally, TALLY_FILE_VARIABLE, takeTally } from './tally.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -66,7 +67,16 @@ async function runStep(step: Step): Promise<Outcome> {
   return { status, seconds: (performance.now() - started) / 1000, isOverdue };
 }
 
+function stepsOfSlice(word: string | undefined): readonly Step[] {
+  const slice = word === undefined ? sliceOfCommit() : Number(word);
+  const files = filesOfSlice(slice, longFiles());
+  if (files.length > 0) return sliceSteps(`long tests, slice ${slice} of ${SLICES}`, files);
+  console.error(`unknown slice ${word}: one of 1 to ${SLICES}.`);
+  process.exit(2);
+}
+
 function stepsNamed(words: readonly string[]): readonly Step[] {
+  if (words[0] === '--slice') return stepsOfSlice(words[1]);
   const steps = words.includes('--all') ? ALL_STEPS : STEPS;
   const names = words.filter((word) => word !== '--all');
   const unknown = names.filter((name) => !steps.some((step) => step.name === name));
@@ -102,6 +112,8 @@ for (const step of stepsNamed(process.argv.slice(2))) {
 console.log(`\n${times.join('\n')}`);
 if (failed !== undefined) console.log(`\nstopped at: ${failed}`);
 if (total.long > 0)
-  console.log(`\n${total.long} long tests were left out: 'npm run test:all' runs them too`);
+  console.log(
+    `\n${total.long} long tests were left out: 'npm run test:slice' runs some, and 'npm run test:all' all`,
+  );
 console.log(`\n${formatTally(total)}`);
 process.exitCode = failed === undefined ? 0 : 1;

@@ -1,4 +1,4 @@
-# `npm test` for each change, and the long tests too each night. release.yaml calls it as well.
+# `.ci/run` for each change, and all long tests each night. release.yaml calls it as well.
 name: test
 
 on:
@@ -24,7 +24,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@v4
         with:
@@ -35,9 +35,9 @@ jobs:
       # container is privileged, sees the machine's devices and control groups, and has /tmp outside of its overlay.
       - name: Test in Debian 12
         env:
-          SCRIPT: ${{ (inputs.long || github.event_name == 'schedule') && 'test:all' || 'test' }}
+          SCRIPT: ${{ (inputs.long || github.event_name == 'schedule') && 'npm run test:all' || '.ci/run' }}
         run: |
           sudo modprobe -a fuse loop overlay bridge veth vxlan ebtables
           docker run --rm --init --privileged --cgroupns=host -e CI=true -e SCRIPT \
             -v /dev:/dev -v /tmp -v "$PWD:/source:ro" node:24-bookworm \
-            sh -ec 'cp -r /source /tmp/holdfast && cd /tmp/holdfast && npm run "$SCRIPT"'
+            sh -ec 'cp -r /source /tmp/holdfast && cd /tmp/holdfast && $SCRIPT'

@@ -1,3 +1,4 @@
+// @isolated: the schemas that a process has loaded all go into its OpenAPI documents.
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';

@@ -31,7 +31,7 @@ describe('attaching', () => {
   let two: AttachingHost;
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 2, mounts: false });
- await cluster.untilFormed();
+    await cluster.untilFormed();
     [one, two] = [new AttachingHost(cluster.peer(0)), new AttachingHost(cluster.peer(1))];
     await Promise.all([one.start(), two.start()]);
   });

@@ -23,7 +23,7 @@ let other: AttachingHost;
 let repository: string;
 beforeAll(async () => {
   cluster = await startLocalCluster({ peers: 2, mounts: false });
- await cluster.untilFormed();
+  await cluster.untilFormed();
   [host, other] = [new AttachingHost(cluster.peer(0)), new AttachingHost(cluster.peer(1))];
   repository = join(cluster.root, 'repository');
   process.env['HOLDFAST_BACKUP_PASSWORD'] = 'secret';

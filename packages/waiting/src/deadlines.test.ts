@@ -1,3 +1,4 @@
+// @isolated: vitest restores a spy on a fake timer to that fake, also when the real timers are back.
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Deadlines } from './deadlines.ts';
