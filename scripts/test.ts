@@ -1,5 +1,4 @@
 // Runs the steps of the whole check, or those named, in order, and stops at the first red one.
-// With --all, the long tests run too. With --slice [NUMBER], only a slice of them runs.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -11,6 +10,9 @@ const root = join(import.meta.dirname, '..');
 const tallyPath = join(root, '.build', `tally-${process.pid}.json`);
 /** Between the request to end and the end. */
 const graceMs = 10_000;
+const USAGE = `usage: npm test -- [--all] [${STEPS.map(({ name }) => name).join('|')} ...]
+       npm test -- --slice [1 to ${SLICES}]
+With --all, the long tests run too. With --slice, only a slice of them runs: by default that of this commit.`;
 
 interface Outcome {
   readonly status: number;
@@ -76,6 +78,10 @@ function stepsOfSlice(word: string | undefined): readonly Step[] {
 }
 
 function stepsNamed(words: readonly string[]): readonly Step[] {
+  if (words.includes('--help')) {
+    console.log(USAGE);
+    process.exit(0);
+  }
   if (words[0] === '--slice') return stepsOfSlice(words[1]);
   const steps = words.includes('--all') ? ALL_STEPS : STEPS;
   const names = words.filter((word) => word !== '--all');

@@ -1,7 +1,4 @@
-/**
- * `pnpm kernels [6.1|6.12|arm64 …] [--file FILE] [-t NAME]`: the shipped archive on Debian's kernels, with control groups version 2.
- * On x64 it runs the tests that have the tag `kernel`, or those of them with a name. On arm64 it runs arm64.main.ts.
- */
+/** `pnpm kernels`: the shipped archive on Debian's kernels, with control groups version 2. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,10 +19,23 @@ const FILES = [
   'test/cluster/block-volume-data.test.ts',
 ];
 
+const KERNELS = ['6.1', '6.12', 'arm64'];
+const USAGE = `usage: pnpm kernels [${KERNELS.join('|')} ...] [--file FILE] [-t NAME]
+6.1 and 6.12 run the tests with the tag 'kernel', in about 25 minutes each; --file and -t choose among them.
+arm64 joins two x64 peers, mounts, attaches and backs up. Without a name, all three run.`;
+
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { test: { type: 'string', short: 't' }, file: { type: 'string', multiple: true } },
+  options: {
+    test: { type: 'string', short: 't' },
+    file: { type: 'string', multiple: true },
+    help: { type: 'boolean' },
+  },
 });
+if (values.help || positionals.some((name) => !KERNELS.includes(name))) {
+  console.log(USAGE);
+  process.exit(values.help ? 0 : 2);
+}
 const scratch = mkdtempSync('/var/tmp/holdfast-kernels-');
 
 function refuse(sentence: string): never {
@@ -80,7 +90,7 @@ try {
     { why: 'the tests boot other kernels', say: console.log, refuse },
   );
   const verdicts = new Map<string, boolean>();
-  for (const name of positionals.length > 0 ? positionals : ['6.1', '6.12', 'arm64'])
+  for (const name of positionals.length > 0 ? positionals : KERNELS)
     verdicts.set(name, name === 'arm64' ? onArm64() : await onX64(name));
   for (const [name, isGreen] of verdicts) console.log(`${name}: ${isGreen ? 'ok' : 'red'}`);
   process.exitCode = [...verdicts.values()].every(Boolean) ? 0 : 1;

@@ -42,7 +42,7 @@ export function backupText(volume: VolumeRecord): string {
   const made =
     backupSchedule === undefined
       ? []
-      : [`made at '${backupSchedule}' UTC into '${backupRepository}'`];
+      : [`scheduled at '${backupSchedule}' UTC into '${backupRepository}'`];
   return [
     ...(made.length > 0 && backupPeriodMs === undefined ? [] : [wanted]),
     ...made,
