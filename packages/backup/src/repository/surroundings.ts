@@ -32,9 +32,18 @@ function isAlive(pid: number): boolean {
   }
 }
 
+/** A container may run as a user that /etc/passwd does not have. Its name is then empty, as in restic. */
+function ownUser(): { username: string; uid: number; gid: number } {
+  try {
+    return userInfo();
+  } catch {
+    return { username: '', uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
+  }
+}
+
 /** The real ones of this process. */
 export function ownSurroundings(): Surroundings {
-  const { username, uid, gid } = userInfo();
+  const { username, uid, gid } = ownUser();
   return {
     nowMs: () => Date.now(),
     random: (bytes) => randomBytes(bytes),
