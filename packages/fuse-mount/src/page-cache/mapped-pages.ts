@@ -17,6 +17,7 @@ import { FailedWrites } from './failed-writes.ts';
 import { checksumsOf, unknownChecksums } from './page-checksums.ts';
 import { PageJournal, type PageRecord } from './page-journal.ts';
 import { RefusedPages } from './refused-pages.ts';
+import { storedRanges } from './stored-ranges.ts';
 import { PAGE_BYTES, PageTwins } from './twins.ts';
 import { type ByteSpan, WHOLE_FILE } from './write-order.ts';
 
@@ -241,7 +242,7 @@ export class MappedPages {
     readNow: ReadNow,
   ): Promise<readonly PlacedBytes[]> {
     const { twins = new PageTwins(), delegated } = this.#inodes.ensure(node);
-    if (twins.covers(written) === 'all') return besideOthers(twins, written, undefined, readNow);
+    if (twins.covers(written) === 'all') return storedRanges(twins, written, undefined, readNow);
     const { offset, bytes } = written;
     const others = await delegated.originals(
       offset,
@@ -257,9 +258,7 @@ export class MappedPages {
         throw new HoldfastError('ESTALE', 'the page was changed while this mount had no daemon');
     }
     const isFileOriginal = twins.covers(written) === 'none' && !delegated.isFrozen;
-    return isFileOriginal
-      ? twins.stored(written, others)
-      : besideOthers(twins, written, others, readNow);
+    return storedRanges(twins, written, others, isFileOriginal ? async () => [others] : readNow);
   }
 
   /** Records a write-back. The kernel may keep the pages, so the written bytes are their original content from now on. */
@@ -460,22 +459,4 @@ export class MappedPages {
     this.#unprotected.clear();
     this.#journal.close();
   }
-}
-
-/** Like PageTwins.stored, but leaves out the bytes between two stores if another host has changed them. */
-async function besideOthers(
-  twins: PageTwins,
-  written: PlacedBytes,
-  others: Uint8Array | undefined,
-  readNow: ReadNow,
-): Promise<readonly PlacedBytes[]> {
-  let gaps = 0;
-  const joined = twins.stored(written, others, () => ++gaps > 0);
-  if (gaps === 0) return joined;
-  const { offset, bytes } = written;
-  const inFile = Buffer.concat(await readNow(offset, bytes.length), bytes.length);
-  return twins.stored(written, others, (start, end) => {
-    for (let at = start; at < end; at++) if (inFile[at] !== bytes[at]) return false;
-    return true;
-  });
 }

@@ -315,6 +315,28 @@ it("leaves another host's write alone that lies between two stores close togethe
   expect(mapping.letters).toBe('aBc');
 });
 
+it.each([
+  { what: 'a few stores', stores: 2, isChanged: false },
+  { what: 'many stores in a page that it has changed before', stores: 1000, isChanged: true },
+])(
+  "keeps another host's write during a write-back, between $what",
+  async ({ stores, isChanged }) => {
+    mapping.isCached = false;
+    await mapping.pageIn();
+    mapping.pages.write('s...'.repeat(stores));
+    if (isChanged) mapping.file.write('A', 4095);
+    await mapping.writeBack(() => void mapping.file.write('B', 2));
+    expect(mapping.letters).toMatch(/^sBs/);
+  },
+);
+
+it('joins many stores that lie close together', async () => {
+  mapping.pages.fill('s...');
+  await mapping.writeBack();
+  expect(mapping.ids).toEqual([8]);
+  expect(mapping.file.equals(mapping.pages)).toBe(true);
+});
+
 describe('pages from under a delegation that may have been revoked while there was no daemon', () => {
   const comeBack = (): void => {
     mapping.killDaemon();
