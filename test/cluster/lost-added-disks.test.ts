@@ -140,6 +140,8 @@ describe('a host that loses one of its disks under load', () => {
   });
 
   it('has every synced file in the end', async () => {
+    // The only disk of that class is drained.
+    await peer.holdfast('volume', 'set', 'hdd', 'class=auto');
     await cluster.untilSettled();
     for (const [name, digest] of synced)
       expect(digestOf(readFileSync(join(cluster.peer(2).mountPath, name))), name).toBe(digest);

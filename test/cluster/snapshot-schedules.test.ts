@@ -104,6 +104,8 @@ describe('snapshots on a schedule', () => {
     const repository = mkdtempSync(join(tmpdir(), 'holdfast-held-'));
     const env = {
       ...process.env,
+      // Its clock is not moved, or its lock of the repository would expire.
+      NODE_OPTIONS: '',
       HOLDFAST_BACKUP_REPO: repository,
       HOLDFAST_BACKUP_PASSWORD: 'secret',
     };
