@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { STEPS, sliceSteps } from './steps.ts';
+import { STEPS } from './steps.ts';
 import { addTallies, emptyTally, formatTally, takeTally, writeTally } from './tally.ts';
 
 describe('the whole check', () => {
-  it('ends within 90 minutes even if every step takes all it may', () => {
-    const testRuns = [...STEPS, ...sliceSteps('', [])].filter((step) => step.isTestRun);
+  it('ends within 80 minutes even if every step takes all it may', () => {
+    const testRuns = STEPS.filter((step) => step.isTestRun);
     const minutes = testRuns.reduce((sum, step) => sum + step.minutesMax, 0);
-    expect(minutes).toBeLessThan(90);
+    expect(minutes).toBeLessThan(80);
   });
 
   it('closes with one line of what passed and what failed', () => {

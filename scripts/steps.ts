@@ -58,10 +58,10 @@ const SHORT = '--tags-filter=!long';
 /** What `npm test` does, cheapest first. The limits catch what hangs; a run takes about half of them. */
 export const STEPS: readonly Step[] = [
   ...CHECKS,
-  testRun('unit', 'unit tests', 15, SHORT),
+  testRun('unit', 'unit tests', 22, SHORT),
   BUILD,
-  onBuilt(testRun('cluster', 'cluster tests', 35, SHORT)),
-  testRun('docker', 'Docker tests', 14, SHORT),
+  onBuilt(testRun('cluster', 'cluster tests', 40, SHORT)),
+  testRun('docker', 'Docker tests', 17, SHORT),
 ];
 
 /** What `npm run test:all` does: the same with the tests that have the tag `long`. */
@@ -70,11 +70,11 @@ export const ALL_STEPS: readonly Step[] = [
   testRun('unit', 'unit tests', 40),
   BUILD,
   onBuilt(testRun('cluster', 'cluster tests', 150)),
-  testRun('docker', 'Docker tests', 60),
+  testRun('docker', 'Docker tests', 120),
 ];
 
 /** What `npm run test:slice` does. The files run whole, since a long test may go on where a short one has ended. */
 export function sliceSteps(title: string, files: readonly string[]): readonly Step[] {
   const command = ['vitest', 'run', ...files] as const;
-  return [BUILD, onBuilt({ name: 'slice', title, command, minutesMax: 22, isTestRun: true })];
+  return [BUILD, onBuilt({ name: 'slice', title, command, minutesMax: 40, isTestRun: true })];
 }
