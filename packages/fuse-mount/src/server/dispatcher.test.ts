@@ -8,6 +8,7 @@ import {
   type Invalidation,
   type NodeReference,
   type RequestContext,
+  type VolumeNumber,
 } from '@holdfast/protocol';
 import koffi from 'koffi';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -379,9 +380,11 @@ describe.each([
     body.writeUInt32LE(1, 16);
     body.writeUInt32LE(WRITE_FLAG.fromCache, 20);
     kernel.send(request(OPCODE.write, 6n, body));
-    const recalled = invalidate({ what: 'volume', volume: 1 }).then(() => order.push('recalled'));
+    const recalled = invalidate({ what: 'volume', volume: 1 as VolumeNumber }).then(() =>
+      order.push('recalled'),
+    );
     await expect.poll(() => kernel.receive().length > 1 && !server.isNotifying).toBe(true);
-    await invalidate({ what: 'volume', volume: 2 }); // others are not held up
+    await invalidate({ what: 'volume', volume: 2 as VolumeNumber }); // others are not held up
     finish.resolve();
     await recalled;
     expect(order).toEqual(['written', 'recalled']);
