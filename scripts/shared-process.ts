@@ -1,5 +1,5 @@
 /** Fails a test file that leaves clocks or timers replaced. Otherwise some later file of its process would hang. */
-import { afterAll, expect, vi } from 'vitest';
+import { afterAll, vi } from 'vitest';
 
 function clocks(): object {
   return { setTimeout, setInterval, setImmediate, Date, performance };
@@ -14,5 +14,6 @@ afterAll(() => {
     ([name, is]) => is !== Reflect.get(before, name),
   );
   Object.assign(globalThis, before);
-  expect(replaced.map(([name]) => name)).toEqual([]);
+  if (replaced.length > 0)
+    throw new Error(`this file has left ${replaced.map(([name]) => name).join(', ')} replaced`);
 });
