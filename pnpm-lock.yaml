@@ -225,6 +225,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/memory':
+        specifier: workspace:*
+        version: link:../memory
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol

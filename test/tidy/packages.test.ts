@@ -17,7 +17,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   registry: ['placement', 'protocol'],
   schedule: ['protocol'],
   history: ['protocol', 'waiting'],
-  chunks: ['durable', 'protocol', 'waiting', 'wire'],
+  chunks: ['durable', 'memory', 'protocol', 'waiting', 'wire'],
   'chunk-store': ['durable', 'protocol', 'waiting', 'wire'],
   consensus: ['durable', 'memory', 'protocol', 'raft', 'rpc', 'wire'],
   repair: ['chunk-store', 'durable', 'metadata', 'protocol', 'registry', 'rpc', 'waiting', 'wire'],

@@ -21,7 +21,7 @@ describe('the copy of a chunk on this host', () => {
   let asked: number;
   let copies: CopyOnThisHost;
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
+    directory = mkdtempSync('/var/tmp/holdfast-copy-'); // tmpfs refuses reads that must not wait
     [nowMs, asked] = [0, 0];
     content = Buffer.alloc(LENGTH);
     for (let at = 0; at + 4 <= LENGTH; at += 4) content.writeUInt32LE(at, at);
@@ -127,6 +127,36 @@ describe('the copy of a chunk on this host', () => {
     file = put('segment-2', 512);
     expect(await read(0, LENGTH)).toBeUndefined();
     expect(await read(0, LENGTH)).toHaveLength(LENGTH);
+  });
+
+  const readNow = (offset: number, length: number) =>
+    copies.readNow({ chunk: CHUNK, offset, length }, Buffer.alloc(BLOCK));
+
+  it('is read without waiting where its block was checked before', async () => {
+    expect(readNow(BLOCK + 10, 5_000)).toBeUndefined();
+    await read(BLOCK, BLOCK);
+    expect(readNow(BLOCK + 10, 5_000)).toEqual(content.subarray(BLOCK + 10, BLOCK + 5_010));
+    expect(readNow(10, 5_000)).toBeUndefined();
+  });
+
+  it('is not read without waiting where it has been damaged since', async () => {
+    await read(0, BLOCK);
+    const sound = content;
+    content = Buffer.from(content).fill(255, 5_000, 5_001);
+    put('segment-1', 512);
+    expect(readNow(4_096, 10)).toBeUndefined();
+    expect(readNow(0, 10)).toEqual(sound.subarray(0, 10));
+  });
+
+  it('keeps its file open while it is read without waiting, and no longer', async () => {
+    vi.useFakeTimers();
+    await read(0, BLOCK);
+    for (let reads = 0; reads < 5; reads++) {
+      vi.advanceTimersByTime(900);
+      expect(readNow(0, 10)).toHaveLength(10);
+    }
+    vi.advanceTimersByTime(1_000);
+    expect(readNow(0, 10)).toBeUndefined();
   });
 
   it('is not worth a question for few bytes', async () => {

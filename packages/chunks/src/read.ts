@@ -72,6 +72,11 @@ export class ChunkReader {
     }
   }
 
+  /** See {@link CopyOnThisHost.readNow}. */
+  readNow(range: Range, memory: Uint8Array): Uint8Array | undefined {
+    return this.#copies.readNow(range, memory);
+  }
+
   /** From a replica's disk, or else from the bucket, through one replica at a time: a race would download the chunk several times. */
   async #readOnce(
     range: Range,

@@ -1,6 +1,6 @@
 import type { ChunkId } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { memoryForSegment, SegmentCache } from './segment-cache.ts';
+import { type ChunkOrigin, memoryForSegment, SegmentCache } from './segment-cache.ts';
 
 const BLOCK = 64 * 1024;
 const SEGMENT = 256 * 1024;
@@ -41,6 +41,20 @@ describe('reading through the cache', () => {
       ).toBe(true);
     }
     expect(from.asked).toHaveLength(4);
+  });
+
+  it('takes small reads from an origin that has them at once, and lends their memory until the reader is done', async () => {
+    const from = origin(MIB);
+    const readNow: ChunkOrigin['readNow'] = ({ offset, length }, memory) =>
+      memory.subarray(0, from.whole.copy(memory, 0, offset, offset + length));
+    const cache = new SegmentCache({ ...from, readNow }, 16 * MIB);
+    const [slow] = await cache.read(CHUNK, MIB, 40, 8, new Promise(() => {}));
+    for (let offset = 0; offset < MIB; offset += 4_096) {
+      const pieces = await cache.read(CHUNK, MIB, offset, 8, Promise.resolve());
+      expect(pieces).toEqual([from.whole.subarray(offset, offset + 8)]);
+    }
+    expect(slow).toEqual(from.whole.subarray(40, 48));
+    expect([from.asked, cache.bytes]).toEqual([[], 0]);
   });
 
   it('shows all of a chunk that an earlier reader knew when it was shorter', async () => {

@@ -3,6 +3,7 @@
 import { type ChunkId, HoldfastError, LIMITS } from '@holdfast/protocol';
 import { cachedBytesDropped, RECEIVED_BODIES } from '@holdfast/wire';
 import { LRUCache } from 'lru-cache';
+import type { Range } from './copy-on-this-host.ts';
 
 /** Bytes that are read and kept together: several checksum blocks, and little beside a 4 KiB read. */
 const SHORT_BYTES = 256 * 1024;
@@ -27,6 +28,8 @@ export function memoryForSegment(bytes: number): Buffer {
 /** Reads bytes of a chunk from where it is stored. Their memory then belongs to the caller alone. */
 export interface ChunkOrigin {
   read(chunk: ChunkId, offset: number, length: number, signal?: AbortSignal): Promise<Uint8Array>;
+  /** The bytes as a part of `memory`, if they can be had without waiting. */
+  readNow?(range: Range, memory: Uint8Array): Uint8Array | undefined;
 }
 
 /** Bytes of a chunk that are wanted: from `at` up to `end`. */
@@ -89,6 +92,8 @@ export class SegmentCache {
     done?: Promise<void>,
   ): Promise<readonly Uint8Array[]> {
     const end = Math.min(offset + length, chunkLength);
+    const bytes = done && this.#readNow({ chunk, offset, length: end - offset }, done);
+    if (bytes !== undefined) return [bytes];
     const segments: Segment[] = [];
     for (const wanted = { chunk, chunkLength, at: offset, end }; wanted.at < end; ) {
       const segment = this.#known(wanted) ?? this.#fetch(wanted);
@@ -114,6 +119,18 @@ export class SegmentCache {
       at = segment.offset + segment.length;
     }
     return pieces;
+  }
+
+  /** A small read that the origin can answer at once. Its bytes are not kept, since that is nearly as cheap as a hit. */
+  #readNow(range: Range, done: Promise<void>): Uint8Array | undefined {
+    const { chunk, offset, length } = range;
+    const isSmall = length > 0 && length < BLOCK_BYTES;
+    if (!isSmall || this.#known({ chunk, at: offset }) !== undefined) return undefined;
+    const memory = memoryForSegment(BLOCK_BYTES);
+    const bytes = this.#origin.readNow?.(range, memory);
+    if (bytes === undefined) reuse(memory);
+    else void done.then(() => reuse(memory));
+    return bytes;
   }
 
   /** Drops all that is kept. */

@@ -30,6 +30,16 @@ export interface ChecksummedBytes {
   readonly blocks: readonly number[];
 }
 
+/** Whether whole blocks, the first of which has this index in its chunk, match their checksums. */
+export type CheckBlocks = (bytes: Uint8Array, firstBlock: number) => boolean;
+
+/** How {@link readChecked} reads. */
+export interface CheckedReadOptions {
+  readonly memoryFor?: MemoryFor | undefined;
+  /** Default: {@link matches}. */
+  readonly check?: CheckBlocks | undefined;
+}
+
 /**
  * Bytes [offset, offset + length) of a chunk; undefined when the file ends too early, or a block that they touch
  * does not match its checksum. Throws what the file system does.
@@ -38,13 +48,16 @@ export async function readChecked(
   file: FileHandle,
   chunk: ChecksummedBytes,
   { offset, length }: { readonly offset: number; readonly length: number },
-  memoryFor: MemoryFor = (bytes) => Buffer.allocUnsafe(bytes),
+  {
+    memoryFor = (bytes) => Buffer.allocUnsafe(bytes),
+    check = (bytes, firstBlock) => matches(bytes, chunk.blocks, firstBlock),
+  }: CheckedReadOptions = {},
 ): Promise<Uint8Array | undefined> {
   const first = Math.floor(offset / BLOCK_BYTES);
   const from = first * BLOCK_BYTES;
   const to = Math.min(chunk.length, Math.ceil((offset + length) / BLOCK_BYTES) * BLOCK_BYTES);
   const bytes = memoryFor(Math.max(0, to - from));
   if ((await readFully(file, bytes, chunk.offset + from)) < bytes.length) return undefined;
-  if (!matches(bytes, chunk.blocks, first)) return undefined;
+  if (!check(bytes, first)) return undefined;
   return bytes.subarray(offset - from, offset - from + length);
 }
