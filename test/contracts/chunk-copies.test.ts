@@ -10,7 +10,7 @@ import {
   type PartitionId,
   type PeerNumber,
 } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
 import { type ChunkPeer, TestChunkPeers } from '../../packages/repair/src/testing/chunk-cluster.ts';
 
@@ -127,6 +127,50 @@ describe('chunks of a client', () => {
     const reader = new ChunkReader(cluster);
     for (const { chunk } of [before, during])
       expect(bytes.equals(await reader.read(chunk, 0, bytes.length))).toBe(true);
+  });
+
+  /** Writes twelve chunks at once, and checks each peer's copy. Resolves with how many went from the writer to other hosts. */
+  async function stream(holders: readonly number[], policy = THREE): Promise<number> {
+    const cluster = connect({ peer: 1 });
+    await cluster.ready();
+    const calls = [2, 3].map((peer) =>
+      vi.spyOn(cluster.connections.to(peer as PeerNumber, 'bulk') ?? expect.unreachable(), 'call'),
+    );
+    const writer = new ChunkWriter(cluster);
+    const writes = Array.from({ length: 12 }, async () => {
+      const bytes = randomBytes(2 ** 20);
+      const { chunk } = await writer.write(bytes, policy);
+      expect(peers.holders(chunk).length).toBeGreaterThanOrEqual(policy.minReplicas);
+      for (const holder of await heldBy(chunk, holders.length)) {
+        const stored = await peers.peer(holder).store.read(chunk, 0, bytes.length);
+        expect(bytes.equals(stored.bytes)).toBe(true);
+      }
+      expect(peers.holders(chunk)).toEqual(holders);
+    });
+    await Promise.all(writes);
+    return calls.flatMap(({ mock }) => mock.calls).filter(([method]) => method === 'chunk.write')
+      .length;
+  }
+
+  const raiseLevel = (): void =>
+    peers.change({ op: 'raise-level', level: 3, peers: [1, 2, 3] as PeerNumber[] });
+
+  it('are passed on by peers while the link is busy, from feature level 3 on', async () => {
+    expect(await stream([1, 2, 3])).toBe(24);
+    raiseLevel();
+    expect(await stream([1, 2, 3], { replicas: 3, minReplicas: 3 })).toBeLessThan(24);
+  });
+
+  it('reach all replicas when these cannot reach each other', async () => {
+    raiseLevel();
+    for (const number of [2, 3]) await peers.peer(number).peers.close();
+    expect(await stream([1, 2, 3])).toBe(24);
+  });
+
+  it('are durable on enough peers when the one that was to pass them on is silent', async () => {
+    raiseLevel();
+    await peers.peer(2).cut();
+    await stream([1, 3]);
   });
 
   it('are not even offered to a peer that is down', async () => {

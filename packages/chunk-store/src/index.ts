@@ -3,6 +3,7 @@ export { type CopiesDigest, type Digest, mixed } from './digests.ts';
 export { readDiskList } from './disks/disk-list.ts';
 export { markerPath, segmentsPath } from './disks/disk-marker.ts';
 export { DiskSet } from './disks/disk-set.ts';
+export type { SendChunk } from './forwarder.ts';
 export type { StoreDisk, StoreSpace } from './free-space.ts';
 export { ChunkMetrics } from './metrics.ts';
 export type { PeerStore } from './peer-store.ts';

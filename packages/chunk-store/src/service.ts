@@ -9,12 +9,14 @@ import {
   LIMITS,
   PARTITION_COUNT,
   type PartitionId,
+  type PeerNumber,
   partitionOf,
 } from '@holdfast/protocol';
-import type { PeerRole, WireServer } from '@holdfast/wire';
+import { type PeerRole, RECEIVED_BODIES, type WireServer } from '@holdfast/wire';
 import { nothing, shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { DigestRow } from './digests.ts';
+import { Forwarder, type SendChunk } from './forwarder.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import type { PeerStore } from './peer-store.ts';
 import { ReadGate } from './read-gate.ts';
@@ -23,6 +25,8 @@ import { CHUNK_STUB, stubIn } from './stubs.ts';
 /** Chunks of one listing, and that one call names. */
 const LIST_COUNT_MAX = 10_000;
 const NAMED_COUNT_MAX = 10_000;
+/** Peers that get a chunk from the first of its seven replicas. */
+const FORWARDS_MAX = 6;
 
 const CHUNK = z.custom<ChunkId>(isChunkId, 'a chunk has an id of 32 hexadecimal digits');
 const EPOCH = z.int().min(0) as unknown as z.ZodType<Epoch>;
@@ -30,6 +34,7 @@ const PARTITION = z
   .int()
   .min(0)
   .max(PARTITION_COUNT - 1) as unknown as z.ZodType<PartitionId>;
+const PEER = z.int().min(1) as unknown as z.ZodType<PeerNumber>;
 const BYTES = z.int().min(0).max(LIMITS.chunkBytesMax);
 /** Of a restricted client. The server's gate has checked it. */
 const TICKET = z.string().max(64).optional();
@@ -47,8 +52,11 @@ const WRITE = shapeOf(
     stub: CHUNK_STUB.optional(),
     /** Of a volume that is pinned, which it can be since feature level 2. */
     class: z.enum(DISK_CLASSES).optional(),
+    /** The other replicas, if this peer is to pass the chunk on to them. Since feature level 3. */
+    forward: z.array(PEER).max(FORWARDS_MAX).optional(),
   }),
 );
+const FORWARDED = shapeOf(z.strictObject({ chunk: CHUNK, to: PEER }));
 const PLACE = shapeOf(z.strictObject({ chunk: CHUNK }));
 const LIST = shapeOf(
   z.strictObject({
@@ -105,14 +113,22 @@ type FetchChunk = (chunk: ChunkId) => Promise<Uint8Array>;
 
 const NO_BUCKET: FetchChunk = () => Promise.reject(new HoldfastError('BUCKET_FAILED'));
 
+const NO_PEERS: SendChunk = () => Promise.reject(new HoldfastError('UNREACHABLE'));
+
+/** How a store's peer reaches the bucket and the other peers. */
+export interface ChunkRoutes {
+  readonly fetch?: FetchChunk;
+  readonly send?: SendChunk;
+}
+
 /** Serves a store to peers and clients: the methods `chunk.*`. */
 export function serveChunks(
   server: WireServer,
   store: PeerStore,
   rules: ChunkRules = NO_RULES,
-  fetch: FetchChunk = NO_BUCKET,
+  { fetch = NO_BUCKET, send = NO_PEERS }: ChunkRoutes = {},
 ): void {
-  serveWrites(server, store, rules);
+  serveWrites(server, store, rules, new Forwarder(send));
   serveReads(server, store);
   serveFetches(server, store, fetch);
   servePlaces(server, store);
@@ -196,19 +212,25 @@ function servePlaces(server: WireServer, store: PeerStore): void {
   });
 }
 
-function serveWrites(server: WireServer, store: PeerStore, rules: ChunkRules): void {
+function serveWrites(
+  server: WireServer,
+  store: PeerStore,
+  rules: ChunkRules,
+  forwarder: Forwarder,
+): void {
   const instance = randomBytes(8).toString('hex');
   const underWay = new Set<Promise<unknown>>();
   server.handle(
     'chunk.write',
     ['node', 'client'],
     WRITE,
-    async ({ header, body, checksums, peer }) => {
+    async ({ header: { forward, ...header }, body, checksums, peer }) => {
       const { chunk, epoch, copies, claim } = header;
       rules.admit({ chunk, epoch, role: peer.role });
       const notes = header.class && { class: header.class };
       if (header.stub !== undefined && peer.role !== 'node')
         throw new HoldfastError('FORBIDDEN', 'only peers hand stubs over');
+      const forwarding = forward && forwarder.forward({ header, body, checksums }, forward);
       const write =
         header.stub === undefined
           ? store.write(chunk, body, copies ?? 0, checksums, claim, notes)
@@ -217,9 +239,13 @@ function serveWrites(server: WireServer, store: PeerStore, rules: ChunkRules): v
       await write.finally(() => underWay.delete(write));
       const hasAmpleSpace = await store.grantReservation(claim?.holder);
       const second = Math.floor(Date.now() / 1000);
-      return { header: { hasAmpleSpace, second }, isDoneWithBody: true };
+      void forwarding?.then((isDone) => isDone && RECEIVED_BODIES.release(body));
+      return { header: { hasAmpleSpace, second }, isDoneWithBody: forwarding === undefined };
     },
   );
+  server.handle('chunk.forwarded', ['node', 'client'], FORWARDED, async ({ header }) => ({
+    header: await forwarder.answerOf(header.chunk, header.to),
+  }));
   server.handle('chunk.digest', ['node'], DIGEST, async ({ header: since }) => {
     const epoch = rules.epoch();
     // What was admitted under an older map must be counted, or it would be missed for good.

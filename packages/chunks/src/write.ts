@@ -10,6 +10,7 @@ import {
   HoldfastError,
   hasEnoughPeers,
   LIMITS,
+  levelOf,
   lonePeer,
   makeChunkId,
   PARTITION_COUNT,
@@ -21,11 +22,10 @@ import {
 } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/waiting';
 import type { ChunkCluster } from './cluster.ts';
+import { type CopyCalls, Forwarding } from './forwarding.ts';
 import { OverduePeers } from './overdue-peers.ts';
 import { areZonesEnough, type WriteQuorum, writeQuorum } from './write-quorum.ts';
 
-/** Milliseconds for one replica to take and flush a chunk. */
-const WRITE_MS_MAX = 10_000;
 /** Partitions looked at to find one whose replicas are all up. */
 const PARTITION_TRIES = 32;
 /** Spreads consecutive chunks over the partitions (odd, so that every partition has its turn). */
@@ -53,6 +53,12 @@ export interface CopyPolicy {
 interface CheckedBytes {
   readonly body: Uint8Array;
   readonly checksums: readonly number[];
+}
+
+/** What a peer says when it has flushed a chunk. `second` is its time, in seconds since the epoch. */
+interface StoredAnswer {
+  readonly hasAmpleSpace?: boolean;
+  readonly second?: number;
 }
 
 /** Options of {@link ChunkWriter.store}. */
@@ -96,6 +102,7 @@ export class ChunkWriter {
   /** Peers whose last copy failed: they were full, or away. */
   readonly #failing = new Set<PeerNumber>();
   readonly #overdue = new OverduePeers(() => this.#nowMs());
+  readonly #forwarding = new Forwarding();
   /** The most durable copies that a chunk has needed. */
   #neededMax = 1;
   #waiting: (() => void)[] = [];
@@ -334,6 +341,7 @@ export class ChunkWriter {
     this.#unfinishedBytes += bytes.length;
     const pin = place.class !== undefined && place.class !== 'auto' && { class: place.class };
     const asked = { chunk, copies: place.copies, ...pin, ...this.#claim(usesReservation) };
+    const copyTo = this.#plan(asked, checked, peers);
     const durable: PeerNumber[] = [];
     let left = peers;
     const failures: unknown[] = [];
@@ -342,7 +350,7 @@ export class ChunkWriter {
         if (later.includes(peer) && !(await mayGoOn.promise)) return;
         const copy = this.#overdue.copyBegan(peer, bytes.length);
         try {
-          await this.#copy(asked, checked, peer);
+          await copyTo(peer);
           this.#overdue.copyEnded(copy, 'stored');
           this.#failing.delete(peer);
           durable.push(peer);
@@ -376,22 +384,45 @@ export class ChunkWriter {
     return { claim: { holder, keepBytes: usesReservation ? 0 : Math.max(1, owedBytes()) } };
   }
 
-  async #copy(
+  /** Returns the function that makes the copy on each of the peers. */
+  #plan(
     asked: { readonly chunk: ChunkId; readonly copies: number },
     checked: CheckedBytes,
+    peers: readonly PeerNumber[],
+  ): (peer: PeerNumber) => Promise<void> {
+    const { map, identity, restriction } = this.#cluster;
+    const calls: CopyCalls = {
+      send: async (peer, forward) => {
+        const header = { ...asked, epoch: this.#cluster.map.epoch, ...(forward && { forward }) };
+        this.#stored(peer, await this.#call(peer, 'chunk.write', header, checked));
+      },
+      forwarded: async (peer, through) => {
+        const header = { chunk: asked.chunk, to: peer };
+        this.#stored(peer, await this.#call(through, 'chunk.forwarded', header));
+      },
+    };
+    const areSound = peers.every((peer) => !this.#failing.has(peer));
+    const mayForward = areSound && restriction === undefined && levelOf(map) >= 3;
+    const remote = peers.filter((peer) => peer !== identity.number);
+    const how = { bytes: checked.body.length, mayForward };
+    const copyRemote = this.#forwarding.plan(remote, how, calls);
+    return (peer) => (peer === identity.number ? calls.send(peer) : copyRemote(peer));
+  }
+
+  async #call(
     peer: PeerNumber,
-  ): Promise<void> {
+    method: string,
+    header: object,
+    checked?: CheckedBytes,
+  ): Promise<StoredAnswer> {
     const connection = this.#cluster.connections.to(peer, 'bulk');
     if (connection === undefined)
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
-    const header = { ...asked, epoch: this.#cluster.map.epoch };
-    const options = { ...checked, deadlineMs: WRITE_MS_MAX };
-    const answer = await connection.call<{ hasAmpleSpace?: boolean; second?: number }>(
-      'chunk.write',
-      header,
-      options,
-    );
-    const { hasAmpleSpace, second = 0 } = answer.header;
+    const options = { ...checked, deadlineMs: LIMITS.chunkWriteMs };
+    return (await connection.call<StoredAnswer>(method, header, options)).header;
+  }
+
+  #stored(peer: PeerNumber, { hasAmpleSpace, second = 0 }: StoredAnswer): void {
     // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind gives way to the peers'.
     if (this.#reservationHolder !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
       this.fenced(Math.floor(second));

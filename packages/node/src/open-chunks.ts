@@ -115,7 +115,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     wire,
     store,
     chunkRules(self, () => map.current),
-    (chunk) => bucket.fetch(chunk),
+    { fetch: (chunk) => bucket.fetch(chunk), send: peers.sendChunk },
   );
   const review = freedChunkReview.review.bind(freedChunkReview);
   const repair = new Repair({

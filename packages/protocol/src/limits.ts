@@ -17,6 +17,8 @@ export const LIMITS = {
   certificateValidMs: 365 * 86_400_000,
   /** Bytes of one chunk. */
   chunkBytesMax: 4 * 1024 * 1024,
+  /** Milliseconds for one replica to take and flush a chunk. */
+  chunkWriteMs: 10_000,
   /** Bytes that one checksum covers, in a chunk and on the wire. */
   checksumBlockBytes: 64 * 1024,
   /**

@@ -14,6 +14,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    The regions of Berkeley DB are shared memory files, and two boots of one host name count as two hosts.
  *    Volume drivers report the local volumes that hide those of the cluster.
  *    A volume is renamed without a moment in the trash.
+ *    Peers pass a writer's chunks on to each other.
  */
 export const FEATURE_LEVEL: number = 3;
 

@@ -1,5 +1,6 @@
 /** Connections to other peers' chunk stores. */
-import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
+import type { SendChunk } from '@holdfast/chunk-store';
+import { HoldfastError, LIMITS, type PeerNumber } from '@holdfast/protocol';
 import {
   type CallOptions,
   Connections,
@@ -65,6 +66,12 @@ export class ChunkPeers {
     if (client === undefined)
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
     return client.call(method, header, options);
+  };
+
+  /** Passes a writer's chunk on. */
+  readonly sendChunk: SendChunk = async (peer, { header, body, checksums }) => {
+    const options = { body, ...(checksums && { checksums }), deadlineMs: LIMITS.chunkWriteMs };
+    return (await this.call(peer, 'chunk.write', header, options)).header;
   };
 
   /** Ends every connection; calls under way fail with UNREACHABLE. */

@@ -167,7 +167,7 @@ export class TestChunkPeers {
       limits: { intervalMs: 50, confirmMs: 0, ...limits },
     });
     const server = new WireServer({ ...LOOPBACK, tls, isRevoked: () => false });
-    serveChunks(server, store, chunkRules(number, map));
+    serveChunks(server, store, chunkRules(number, map), { send: peers.sendChunk });
     serveFsck(server, { store, transfer: repair.transfer, review: async () => new Set() });
     serveMap(server, map);
     const { port } = await server.listen();

@@ -67,6 +67,7 @@ export function checkNamedChunks(client: PeerIdentity, operation: Operation): vo
 interface Write {
   readonly chunk: ChunkId;
   readonly claim?: { readonly holder: string };
+  readonly forward?: unknown;
 }
 
 /** The rules of the methods `chunk.*`. */
@@ -86,11 +87,13 @@ export function chunkRules(signer: TicketSigner): Record<string, WireRule> {
     'chunk.write': ({ header, peer, rights, pass }: RestrictedCall<Write>) => {
       if (!rights.allowsAny('write')) throw closed('writing');
       checkOwn(peer, header.chunk);
+      if (header.forward !== undefined) throw closed('forwarding a chunk');
       if (header.claim === undefined) return pass();
       // The name of another mount would give it the space that is set aside for that one.
       const holder = `${chunkWriterOf(peer.serial)}${header.claim.holder}`.slice(0, 32);
       return pass({ ...header, claim: { ...header.claim, holder } });
     },
+    'chunk.forwarded': () => Promise.reject(closed('forwarding a chunk')),
     'chunk.space': ({ pass }) => pass(),
     'chunk.place': () => Promise.reject(closed("reading a peer's disk")),
   };

@@ -90,6 +90,13 @@ describe('chunks', () => {
     }
   });
 
+  test('of its own cannot be passed on to other peers, which would take them from a peer', async () => {
+    const { chunk } = await shop.write(number['shop-db'], 'passed', 'mine');
+    const write = shop.call('chunk.write', { chunk, epoch: 1, forward: [2] }, Buffer.from('mine'));
+    expect(await outcomeOf(write)).toBe('FORBIDDEN');
+    expect(await outcomeOf(shop.call('chunk.forwarded', { chunk, to: 2 }))).toBe('FORBIDDEN');
+  });
+
   test('of others cannot be named in its file: not at once, in a batch, or in an intent log', async () => {
     const volume = number['shop-db'];
     const operation = naming(await shop.create(volume, 'thief'), secret.chunk, 6);

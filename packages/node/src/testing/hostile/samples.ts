@@ -134,6 +134,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('intents.append', { ...log, index: 1, settled: 1, intent: encode(intent) }),
     on('intents.settle', { ...log, settled: 1 }),
     on('chunk.write', { chunk: CHUNK, epoch: 1, copies: 1 }, new Uint8Array(10)),
+    on('chunk.forwarded', { chunk: CHUNK, to: 2 }),
     on('chunk.read', { chunk: CHUNK, offset: 0, length: 10 }),
     on('chunk.fetch', { chunk: CHUNK, offset: 0, length: 10 }),
     on('chunk.place', { chunk: CHUNK }),
