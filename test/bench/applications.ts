@@ -120,10 +120,39 @@ export async function dbench(directory: string, scale: Scale): Promise<Figures> 
   return { 'dbench, 4 clients': bytesPerSecond(Number(megabytes) * 1e6, 1_000) };
 }
 
-/** Makes a database cluster, then has two clients of pgbench use it; nothing where PostgreSQL is not installed. */
-export async function postgresql(directory: string, scale: Scale): Promise<Figures> {
+/** Makes a database cluster, then has one client of pgbench use it, and eight; nothing where PostgreSQL is not installed. */
+export function postgresql(directory: string, { runSeconds }: Scale): Promise<Figures> {
+  return withPgbench(join(directory, 'postgresql'), async (server, { initMs, loadMs }) => ({
+    'PostgreSQL initdb': latency(initMs),
+    'PostgreSQL, load of pgbench at scale 8': latency(loadMs),
+    'PostgreSQL transactions, 1 client,': await transactions(server, 1, runSeconds),
+    'PostgreSQL transactions, 8 clients,': await transactions(server, 8, runSeconds),
+  }));
+}
+
+/** Runs pgbench until checkpoints, vacuum and the file system's own background work have all begun. */
+export function steady(directory: string, { steadySeconds, signal }: Scale): Promise<Figures> {
+  return withPgbench(join(directory, 'steady'), async (server) => {
+    const tenths: Figure[] = [];
+    while (tenths.length < 10) {
+      signal?.throwIfAborted();
+      tenths.push(await transactions(server, 8, steadySeconds / 10));
+    }
+    const name = `PostgreSQL transactions, 8 clients for ${steadySeconds} s`;
+    return {
+      [`${name}, first tenth,`]: tenths[0] as Figure,
+      [`${name}, last tenth,`]: tenths.at(-1) as Figure,
+      [`${name}, slowest tenth,`]: tenths.reduce((a, b) => (b.value < a.value ? b : a)),
+    };
+  });
+}
+
+/** Runs `measure` on a new server with the tables of pgbench. They have a branch for each of eight clients, which else wait for each other's rows. */
+async function withPgbench(
+  data: string,
+  measure: (server: Postgres, took: { initMs: number; loadMs: number }) => Promise<Figures>,
+): Promise<Figures> {
   if (!existsSync('/usr/lib/postgresql')) return {};
-  const data = join(directory, 'postgresql');
   const owner = Postgres.owner();
   mkdirSync(data, { mode: 0o700 });
   chownSync(data, owner.uid, owner.gid);
@@ -132,15 +161,14 @@ export async function postgresql(directory: string, scale: Scale): Promise<Figur
     const initMs = await timed(() => server.initialise());
     appendFileSync(join(data, 'postgresql.conf'), 'log_min_messages = fatal\n');
     await server.start();
-    const loadMs = await timed(async () => void (await server.pgbench(['-i', '-q', '-s', '5'])));
-    const report = await server.pgbench(['-n', '-c', '2', '-T', String(scale.runSeconds)]);
-    const perSecond = Number(/^tps = ([\d.]+)/m.exec(report)?.[1]);
-    return {
-      'PostgreSQL initdb': latency(initMs),
-      'PostgreSQL, load of pgbench at scale 5': latency(loadMs),
-      'PostgreSQL transactions, 2 clients,': operationsPerSecond(perSecond, 1_000),
-    };
+    const loadMs = await timed(async () => void (await server.pgbench(['-i', '-q', '-s', '8'])));
+    return await measure(server, { initMs, loadMs });
   } finally {
     await server.stop();
   }
+}
+
+async function transactions(server: Postgres, clients: number, seconds: number): Promise<Figure> {
+  const report = await server.pgbench(['-n', '-c', String(clients), '-T', String(seconds)]);
+  return operationsPerSecond(Number(/^tps = ([\d.]+)/m.exec(report)?.[1]), 1_000);
 }

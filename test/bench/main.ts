@@ -53,6 +53,7 @@ const { values: options } = parseArgs({
     files: { type: 'string', default: '100000' },
     beside: { type: 'string' },
     against: { type: 'string' },
+    link: { type: 'string' },
     rounds: { type: 'string', default: '5' },
     help: { type: 'boolean', default: false },
   },
@@ -85,7 +86,7 @@ if (options.help) {
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
   console.log(
-    `pnpm bench --against SYSTEM,... [--rounds N] [--quick] [--only NAME,...]: beside ${Object.keys(SYSTEMS).join(', ')}`,
+    `pnpm bench --against SYSTEM,... [--rounds N] [--link MBIT] [--quick] [--only NAME,...]: beside ${Object.keys(SYSTEMS).join(', ')}`,
   );
 } else {
   try {
@@ -107,8 +108,16 @@ async function mainAgainst(): Promise<void> {
   const rounds = Number(options.rounds);
   if (!Number.isInteger(rounds) || rounds < 1)
     throw new WrongUsage(`--rounds must be 1 or more, not '${options.rounds}'`);
+  const systems = chosen('system', options.against, SYSTEMS).map(([, system]) => system);
+  const megabits = options.link === undefined ? undefined : Number(options.link);
+  if (megabits !== undefined && (!Number.isInteger(megabits) || megabits < 1))
+    throw new WrongUsage(`--link must be a whole number of Mbit/s, not '${options.link}'`);
+  const unlimited = systems.find(({ remotePorts }) => remotePorts === undefined);
+  if (megabits !== undefined && unlimited !== undefined)
+    throw new WrongUsage(`--link cannot limit ${unlimited.title}; leave it out of --against`);
   await compareSystems({
-    systems: chosen('system', options.against, SYSTEMS).map(([, system]) => system),
+    systems,
+    megabits,
     workloads: workloadsFor(options.only),
     scale: SCALES[options.quick ? 'quick' : 'full'],
     rounds,

@@ -1,4 +1,4 @@
-/** How many blocks at random places are read in a second, cold and warm, and written without a sync; and how many are appended with one. */
+/** How many blocks at random places are read in a second, cold and warm, and written without a sync and with one; and how many are appended with one. */
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Figure, operationsPerSecond } from '@holdfast/host/bench/figures';
@@ -34,10 +34,15 @@ export async function randomRates(directory: string, scale: Scale): Promise<Figu
     fs.closeSync(reading);
     const writes = await rate(10 * scale.randomOperations, write);
     fs.fsyncSync(file); // or the next workload would pay for it
+    const synced = await rate(2 * scale.randomOperations, (offset) => {
+      write(offset);
+      fs.fdatasyncSync(file);
+    });
     return {
       [`random 4 KiB reads, ${isCold ? 'cold' : 'first'},`]: cold,
       'random 4 KiB reads, warm,': warm,
       'random 4 KiB writes, not synced,': writes,
+      'random 4 KiB writes with fdatasync,': synced,
       'appends of 4 KiB with fdatasync,': await syncedAppends(join(directory, 'log'), scale),
     };
   } finally {

@@ -6,6 +6,10 @@ export interface Scale extends Plan {
   readonly sqliteCommits: number;
   /** For pgbench and dbench, which run for a time. */
   readonly runSeconds: number;
+  /** Of the run that shows the steady state; a multiple of 10. */
+  readonly steadySeconds: number;
+  /** Beside other systems: for how long the machine must be idle before the next one has its turn. */
+  readonly idleSeconds: number;
   /** Beside other systems: milliseconds for each part of a workload on files. A slow system does less of it. */
   readonly comparedPartMsMax: number;
   /** Milliseconds that another system gets for all rounds of a workload. A slow one does fewer, and one at least. */
@@ -20,6 +24,8 @@ export const SCALES: Readonly<Record<'full' | 'quick', Scale>> = {
     smallFiles: 5_000,
     sqliteCommits: 500,
     runSeconds: 10,
+    steadySeconds: 600,
+    idleSeconds: 3,
     comparedPartMsMax: 5_000,
     roundsMsMax: 600_000,
     dropCaches,
@@ -30,6 +36,8 @@ export const SCALES: Readonly<Record<'full' | 'quick', Scale>> = {
     smallFiles: 500,
     sqliteCommits: 50,
     runSeconds: 3,
+    steadySeconds: 10,
+    idleSeconds: 1,
     comparedPartMsMax: 500,
     roundsMsMax: 12_000,
     dropCaches,

@@ -1,5 +1,5 @@
 import { FILE_WORKLOADS, type Figures } from '@holdfast/host/bench/workloads';
-import { dbench, git, npm, postgresql, sqlite, tar } from './applications.ts';
+import { dbench, git, npm, postgresql, sqlite, steady, tar } from './applications.ts';
 import { manyFiles } from './many-files.ts';
 import { chosen } from './names.ts';
 import { randomRates } from './random-rates.ts';
@@ -19,11 +19,14 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   git,
   npm,
   postgresql,
+  steady,
 };
 
-/** Those that a comma-separated list names, and what they need; all without a list. */
+/** Those that a comma-separated list names, and what they need; all but `steady`, which takes ten minutes, without a list. */
 export function workloadsFor(only: string | undefined): [string, Workload][] {
-  const wanted = chosen('workload', only, WORKLOADS).map(([name]) => name);
+  const wanted = chosen('workload', only, WORKLOADS)
+    .map(([name]) => name)
+    .filter((name) => only !== undefined || name !== 'steady');
   // Random reads and writes use the file of the sequential ones.
   if (wanted.some((name) => name.startsWith('random'))) wanted.push('sequential');
   return Object.entries(WORKLOADS).filter(([name]) => wanted.includes(name));

@@ -70,6 +70,13 @@ export class RoutedNetwork {
     return () => this.#run(0, ...rules('-D'));
   }
 
+  /** Limits a host's link in both directions. */
+  async limit(host: number, megabits: number): Promise<void> {
+    const bucket = `tbf rate ${megabits}mbit burst 256kb latency 50ms`;
+    await this.#run(0, `tc qdisc replace dev to${host} root ${bucket}`);
+    await this.#run(host, `tc qdisc replace dev eth0 root ${bucket}`);
+  }
+
   close(): void {
     for (const holder of this.#holders) holder.stdin?.end();
   }

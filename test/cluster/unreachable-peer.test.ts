@@ -1,13 +1,13 @@
 // @module-tag long
 /** A peer that reaches the others, but that they cannot reach. Each host has a network of its own. */
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { LocalCluster, LocalPeer, until } from '../demo/local-cluster.ts';
+import { LocalCluster, type LocalPeer, until } from '../demo/local-cluster.ts';
+import { hasLogged, PORT, startOnNetwork } from './routed-cluster.ts';
 import { RoutedNetwork } from './routed-network.ts';
 
-const PORT = 7400;
 const SHARDS = [0, 1, 2];
 
 /** Three peers with mounts, each of which leads a shard; and a volume in each volume shard. */
@@ -15,29 +15,10 @@ async function start(): Promise<{ cluster: LocalCluster; network: RoutedNetwork 
   const network = await RoutedNetwork.make(3);
   const cluster = new LocalCluster(mkdtempSync('/var/tmp/holdfast-'), { peers: 3 });
   onTestFinished(() => cluster.close().finally(() => network.close()));
-  for (const host of [1, 2, 3]) {
-    const peer = new LocalPeer(cluster.root, host, { port: PORT, discovery: false });
-    peer.through = network.commandOf(host);
-    cluster.peers.push(peer);
-    const place = ['--name', peer.name, '--address', network.addressOf(host)];
-    if (host === 1) {
-      const made = await peer.holdfast('--json', 'init', ...place);
-      cluster.token = (JSON.parse(made) as { tokens: { node: string } }).tokens.node;
-    } else await peer.holdfast('join', cluster.token, '--peer', network.addressOf(1), ...place);
-    peer.startNode();
-    await until(`peer ${peer.name}`, () => hasLogged(cluster, peer, 'peer.started'));
-  }
-  await cluster.untilThreeMembers();
-  await cluster.untilSettled();
-  await Promise.all(cluster.peers.map((peer) => peer.startMount()));
+  await startOnNetwork(cluster, network);
   for (const name of ['v', 'w']) await cluster.volume(name);
   await untilSpread(cluster);
   return { cluster, network };
-}
-
-function hasLogged(cluster: LocalCluster, { name }: LocalPeer, event: string): boolean {
-  const log = readFileSync(join(cluster.root, name, 'node.log'), { encoding: 'utf8', flag: 'a+' });
-  return log.includes(`"${event}"`);
 }
 
 /** The leader of each shard as a peer knows it, by number; 0 for none. */

@@ -37,4 +37,13 @@ export const glusterfs: System = {
     const mounter = ['--volfile-id=bench', `--log-file=${logs}/mount.log`];
     return place.mount((path) => ['glusterfs', `--volfile-server=${address}`, ...mounter, path]);
   },
+  // Only the mount sends copies, so its link is the only one that fills.
+  remotePorts: async (place) => {
+    const socket = `--glusterd-sock=${join(place.root, 'glusterd.sock')}`;
+    const log = `--log-file=${place.root}/logs/client.log`;
+    const status = await place.run('gluster', socket, log, '--xml', 'volume', 'status', 'bench');
+    const ports = Array.from(status.matchAll(/<port>(\d+)</g), ([, port]) => Number(port));
+    if (ports.length !== 3) throw new Error(`the ports of three bricks are not in: ${status}`);
+    return ports.slice(1);
+  },
 };

@@ -2,22 +2,28 @@
 import { mkdirSync } from 'node:fs';
 import { cpus, loadavg, release, totalmem } from 'node:os';
 import { join } from 'node:path';
-import { type Figure, timed } from '@holdfast/host/bench/figures';
+import { percentile, timed } from '@holdfast/host/bench/figures';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { installPrograms } from '../../../scripts/debian-packages.mjs';
 import { command } from '../../applications/processes.ts';
-import { startLocalCluster } from '../../demo/local-cluster.ts';
-import { attachBlockVolume } from '../block-volume.ts';
 import type { Scale } from '../scale.ts';
 import type { Workload } from '../workloads.ts';
 import { bindfs } from './bindfs.ts';
 import { cephfs } from './cephfs.ts';
+import {
+  BackgroundWork,
+  machineUsage,
+  nextSample,
+  type Usage,
+  untilIdle,
+} from './deferred-work.ts';
 import { ext4 } from './ext4.ts';
 import { glusterfs } from './glusterfs.ts';
+import { type Endings, startHoldfast } from './holdfast.ts';
 import { moosefs } from './moosefs.ts';
 import { MeasuredPlace, type System } from './place.ts';
 import { RoundsTime } from './rounds-time.ts';
-import { markdownTable } from './table.ts';
+import { type Cell, markdownTable } from './table.ts';
 
 /** In the order of the columns. */
 export const SYSTEMS: Readonly<Record<string, System>> = {
@@ -32,6 +38,7 @@ export const SYSTEMS: Readonly<Record<string, System>> = {
 const PROGRAMS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   dbench: { dbench: 'dbench' },
   postgresql: { postgresql: '/usr/lib/postgresql/*/bin/initdb' },
+  steady: { postgresql: '/usr/lib/postgresql/*/bin/initdb' },
 };
 
 /** What is compared, and how often. */
@@ -40,18 +47,30 @@ interface Comparison {
   readonly workloads: readonly (readonly [string, Workload])[];
   readonly scale: Scale;
   readonly rounds: number;
+  /** Mbit/s of each host's link; undefined for the loopback. */
+  readonly megabits: number | undefined;
 }
 
 /** One system that is measured; without a directory it did not start. */
 interface Contender {
   readonly title: string;
   readonly directory: string | undefined;
-  readonly figures: Record<string, Figure[]>;
+  readonly figures: Record<string, Cell[]>;
   readonly time: RoundsTime;
+  /** Holdfast's two columns share one. */
+  readonly background: BackgroundWork;
 }
 
-/** Ends what was started, in turn. */
-type Endings = (() => Promise<void>)[];
+/** What all turns of a comparison have in common. */
+interface Run {
+  readonly contenders: readonly Contender[];
+  readonly scale: Scale;
+  /** What the machine uses in a second while all systems are idle. */
+  readonly resting: Usage;
+}
+
+/** Samples of which the median is taken for that. */
+const RESTING_SAMPLES = 5;
 
 /** Starts all systems, measures them in turn, ends them, and prints a table in Markdown. */
 export async function compareSystems(comparison: Comparison): Promise<void> {
@@ -68,20 +87,18 @@ export async function compareSystems(comparison: Comparison): Promise<void> {
   try {
     for (const [title] of workloads) install({ title, packages: PROGRAMS[title] ?? {} });
     const contenders = await startAll(comparison, stop, endings);
+    const run = { contenders, scale, resting: await restingUsage(stop) };
     for (let round = 1; round <= rounds; round++) {
       for (const [name, workload] of workloads) {
         console.error(`bench: ${name}, round ${round} of ${rounds}`);
-        for (const contender of contenders) {
-          if (!contender.time.allows(name)) continue;
-          const ms = await timed(() => measure(contender, `round-${round}`, workload, scale));
-          contender.time.spent(name, ms);
-          console.error(`  ${contender.title} took ${(ms / 1000).toFixed(1)} s`);
-        }
+        for (const contender of contenders)
+          await takeTurn(contender, { name, workload, round }, run);
       }
     }
     console.log(
-      `${conditions(rounds)}, load ${load} before.\n\n${markdownTable(contenders, rounds)}\n`,
+      `${conditions(comparison)}, load ${load} before.\n\n${markdownTable(contenders, rounds)}\n`,
     );
+    console.log(backgroundLine(contenders));
     if (rounds > 1)
       console.log('In square brackets: the rounds of a system that had time for fewer.');
     for (const { remark } of systems) if (remark !== undefined) console.log(remark);
@@ -97,34 +114,32 @@ export async function compareSystems(comparison: Comparison): Promise<void> {
 
 /** Starts Holdfast and the others, one after the other. */
 async function startAll(
-  { systems, scale }: Comparison,
+  { systems, scale, megabits }: Comparison,
   stop: AbortSignal,
   endings: Endings,
 ): Promise<Contender[]> {
   // Before anything runs, since this process does nothing else while apt works.
   const installed = systems.filter(install);
   stop.throwIfAborted();
-  const cluster = await startLocalCluster({
-    peers: 3,
-    discovery: true,
-    detached: true, // or a workload would wait for peers that Ctrl-C has ended
-    report: console.error,
-  });
-  endings.push(() => cluster.close());
-  await cluster.untilSettled();
-  const own = {
-    'Holdfast, file': await cluster.volume('bench'),
-    'Holdfast, block': await attachBlockVolume(cluster.peer(0), 'block'),
-  };
-  endings.push(async () => void (await cluster.peer(0).holdfast('volume', 'detach', 'block')));
-  const contenders: Contender[] = Object.entries(own).map(([title, directory]) => {
-    return { title, directory, figures: {}, time: new RoundsTime(Number.POSITIVE_INFINITY) };
+  const { directories, pids } = await startHoldfast(endings, megabits);
+  const background = new BackgroundWork(() => pids);
+  const contenders: Contender[] = Object.entries(directories).map(([title, directory]) => {
+    const time = new RoundsTime(Number.POSITIVE_INFINITY);
+    return { title, directory, figures: {}, time, background };
   });
   for (const system of systems) {
     stop.throwIfAborted();
-    const directory = installed.includes(system) ? await start(system, stop, endings) : undefined;
-    const time = new RoundsTime(scale.roundsMsMax);
-    contenders.push({ title: system.title, directory, figures: {}, time });
+    const place = new MeasuredPlace(stop);
+    endings.push(() => place.close());
+    contenders.push({
+      title: system.title,
+      directory: installed.includes(system)
+        ? await start(system, place, megabits, stop)
+        : undefined,
+      figures: {},
+      time: new RoundsTime(scale.roundsMsMax),
+      background: new BackgroundWork(() => place.processes()),
+    });
   }
   return contenders;
 }
@@ -149,14 +164,15 @@ function install({ title, packages }: Pick<System, 'title' | 'packages'>): boole
 /** Resolves with a directory on the system, or without one when it does not start. */
 async function start(
   system: System,
+  place: MeasuredPlace,
+  megabits: number | undefined,
   stop: AbortSignal,
-  endings: Endings,
 ): Promise<string | undefined> {
-  const place = new MeasuredPlace(stop);
-  endings.push(() => place.close());
   try {
     await place.connect();
     const directory = await system.start(place);
+    if (megabits !== undefined)
+      await place.limit((await system.remotePorts?.(place)) ?? [], megabits);
     console.error(`${system.title} runs: ${directory}`);
     return directory;
   } catch (error) {
@@ -168,33 +184,84 @@ async function start(
   }
 }
 
+async function restingUsage(stop: AbortSignal): Promise<Usage> {
+  await command('sync', []);
+  const samples: Usage[] = [];
+  while (samples.length < RESTING_SAMPLES) samples.push(await nextSample(stop));
+  const median = (field: keyof Usage): number =>
+    percentile(
+      samples.map((sample) => sample[field]),
+      0.5,
+    );
+  return { cpuMs: median('cpuMs'), writtenBytes: median('writtenBytes') };
+}
+
+/** Measures a workload, and then what the system has put off, which must not slow the next one. */
+async function takeTurn(
+  contender: Contender,
+  {
+    name,
+    workload,
+    round,
+  }: { readonly name: string; readonly workload: Workload; readonly round: number },
+  { contenders, scale, resting }: Run,
+): Promise<void> {
+  const { title, directory, time } = contender;
+  if (directory === undefined || !time.allows(name)) return;
+  const others = new Set(contenders.map(({ background }) => background));
+  others.delete(contender.background);
+  const counts = Array.from(others, (background) => background.count());
+  const path = join(directory, `round-${round}`);
+  const ms = await timed(() => measure(contender, path, workload, scale));
+  for (const end of counts) end();
+  time.spent(name, ms);
+  console.error(`  ${title} took ${(ms / 1000).toFixed(1)} s`);
+  const sample = async (): Promise<Usage> => {
+    const before = machineUsage();
+    // What the kernel would write within half a minute counts too.
+    await command('sync', []);
+    return nextSample(scale.signal, before);
+  };
+  const { cpuMs, writtenBytes } = await untilIdle(sample, resting, scale.idleSeconds);
+  note(contender, `after \`${name}\`, processor time`, { value: cpuMs, unit: 'ms' });
+  note(contender, `after \`${name}\`, disk writes`, { value: writtenBytes / 2 ** 20, unit: 'MiB' });
+}
+
 /** Runs a workload; one that fails leaves its cell empty. */
 async function measure(
-  { title, directory, figures }: Contender,
-  round: string,
+  contender: Contender,
+  path: string,
   workload: Workload,
   scale: Scale,
 ): Promise<void> {
-  if (directory === undefined) return;
   try {
-    // What the one before has left to write must not slow this one.
-    await command('sync', []);
-    const path = join(directory, round);
     mkdirSync(path, { recursive: true });
-    for (const [name, figure] of Object.entries(await workload(path, scale))) {
-      figures[name] = [...(figures[name] ?? []), figure];
-      console.error(`  ${title}, ${name}: ${figure.value.toPrecision(3)} ${figure.unit}`);
-    }
+    for (const [name, figure] of Object.entries(await workload(path, scale)))
+      note(contender, name, figure);
   } catch (error) {
     scale.signal?.throwIfAborted();
-    console.error(`bench: ${title} failed: ${messageOf(error)}`);
+    console.error(`bench: ${contender.title} failed: ${messageOf(error)}`);
   }
 }
 
-function conditions(rounds: number): string {
+function note({ title, figures }: Contender, name: string, figure: Cell): void {
+  figures[name] = [...(figures[name] ?? []), figure];
+  console.error(`  ${title}, ${name}: ${figure.value.toPrecision(3)} ${figure.unit}`);
+}
+
+function backgroundLine(contenders: readonly Contender[]): string {
+  const parts = contenders
+    .filter(({ directory, background }) => directory !== undefined && background.percent >= 0)
+    .map(({ title, background }) => `${title}: ${background.percent.toFixed(1)}`);
+  if (parts.length === 0) return '';
+  return `Percent of a core that each took while other systems were measured. ${parts.join('; ')}.`;
+}
+
+function conditions({ rounds, megabits }: Comparison): string {
   const day = new Date().toISOString().slice(0, 10);
   const memory = Math.round(totalmem() / 2 ** 30);
-  const machine = `${cpus().length} cores, ${memory} GiB of memory, Linux ${release()}`;
+  const links = megabits === undefined ? '' : `, links of ${megabits} Mbit/s`;
+  const machine = `${cpus().length} cores, ${memory} GiB of memory, Linux ${release()}${links}`;
   return `Measured on ${day}: ${machine}; median of ${rounds} rounds`;
 }
 

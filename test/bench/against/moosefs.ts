@@ -14,7 +14,7 @@ export const moosefs: System = {
     'moosefs-client': 'mfsmount',
   },
   remark:
-    'MooseFS does not wait for the disks at `fsync`, so its synced writes look faster than they are.',
+    'MooseFS syncs its disks (HDD_FSYNC_BEFORE_CLOSE), but only after `fsync` has returned, so its synced writes look faster than they are.',
   start: async (place) => {
     const [master] = ADDRESSES;
     startMaster(place, master);

@@ -24,6 +24,8 @@ export interface System {
   readonly remark?: string;
   /** Starts it; resolves with a directory on it. What goes on running does so in the place, which ends it. */
   readonly start: (place: MeasuredPlace) => Promise<string>;
+  /** The ports of the servers that would be on other hosts than the mount. Without them, it cannot be measured on a slow link. */
+  readonly remotePorts?: (place: MeasuredPlace) => Promise<readonly number[]>;
 }
 
 /** Addresses in the network of each place, for three hosts (RFC 5737: they are nobody's). */
@@ -65,6 +67,27 @@ export class MeasuredPlace {
     });
     await this.run('ip', 'link', 'set', 'lo', 'up');
     for (const address of ADDRESSES) await this.run('ip', 'address', 'add', address, 'dev', 'lo');
+  }
+
+  /** Makes all traffic to these ports share one link of so many Mbit/s, and all traffic from them another. */
+  async limit(ports: readonly number[], megabits: number): Promise<void> {
+    const tc = (line: string): Promise<string> => this.run('tc', ...line.split(' '));
+    // What no filter matches has no limit.
+    await tc('qdisc add dev lo root handle 1: htb');
+    for (const [link, side] of [
+      ['1:2', 'dport'],
+      ['1:3', 'sport'],
+    ]) {
+      await tc(
+        `class add dev lo parent 1: classid ${link} htb rate ${megabits}mbit burst 256kb cburst 256kb`,
+      );
+      for (const port of ports)
+        await tc(
+          `filter add dev lo parent 1: protocol ip u32 match ip ${side} ${port} 0xffff flowid ${link}`,
+        );
+    }
+    // That of Ethernet, so that headers take their usual part.
+    await this.run('ip', 'link', 'set', 'lo', 'mtu', '1500');
   }
 
   /** Makes a directory in the place. */
@@ -123,7 +146,7 @@ export class MeasuredPlace {
     this.#holder.kill('SIGKILL');
     // SIGKILL, since nothing of it is kept; again, since one may have started another meanwhile.
     const allGone = (): boolean => {
-      const pids = this.#processes();
+      const pids = this.processes();
       for (const pid of pids) end(pid);
       return pids.length === 0;
     };
@@ -150,7 +173,8 @@ export class MeasuredPlace {
     return readFileSync('/proc/self/mounts', 'utf8').includes(` ${this.#mountPath} `);
   }
 
-  #processes(): number[] {
+  /** The ids of all processes in the network. */
+  processes(): number[] {
     if (this.#network === '') return [];
     const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
     return pids.filter((pid) => networkOf(pid) === this.#network);

@@ -1,10 +1,16 @@
-import { type Figure, percentile } from '@holdfast/host/bench/figures';
+import { percentile } from '@holdfast/host/bench/figures';
+
+/** A figure in any unit. */
+export interface Cell {
+  readonly value: number;
+  readonly unit: string;
+}
 
 /** What was measured on one system. */
 export interface Column {
   readonly title: string;
   /** One of each round, by name. */
-  readonly figures: Readonly<Record<string, readonly Figure[]>>;
+  readonly figures: Readonly<Record<string, readonly Cell[]>>;
 }
 
 /**
@@ -25,11 +31,11 @@ export function markdownTable(columns: readonly Column[], rounds = 1): string {
   return [lineOf(head), `|${rule.join('|')}|`, ...rows.map(lineOf)].join('\n');
 }
 
-function labelOf(name: string, { unit }: Figure): string {
+function labelOf(name: string, { unit }: Cell): string {
   return unit === 'ops/s' ? `${name} per second` : `${name}, ${unit}`;
 }
 
-function medianOf(figures: readonly Figure[], rounds: number): string {
+function medianOf(figures: readonly Cell[], rounds: number): string {
   if (figures.length === 0) return '';
   const values = figures.map(({ value }) => value);
   const median = percentile(values, 0.5).toLocaleString('en', { maximumSignificantDigits: 3 });

@@ -1,0 +1,48 @@
+/** Holdfast in a comparison: three peers, and a volume of each type. */
+import { chmodSync, mkdtempSync } from 'node:fs';
+import { startOnNetwork } from '../../cluster/routed-cluster.ts';
+import { RoutedNetwork } from '../../cluster/routed-network.ts';
+import { LocalCluster, startLocalCluster } from '../../demo/local-cluster.ts';
+import { attachBlockVolume } from '../block-volume.ts';
+
+/** Ends what was started, the last first. */
+export type Endings = (() => Promise<void>)[];
+
+/** Resolves with a directory for each column, and the cluster's processes. With `megabits`, each host has a link of so many Mbit/s. */
+export async function startHoldfast(
+  endings: Endings,
+  megabits: number | undefined,
+): Promise<{ directories: Readonly<Record<string, string>>; pids: readonly number[] }> {
+  const cluster = await (megabits === undefined ? onLoopback(endings) : onLinks(endings, megabits));
+  const directories = {
+    'Holdfast, file': await cluster.volume('bench'),
+    'Holdfast, block': await attachBlockVolume(cluster.peer(0), 'block'),
+  };
+  endings.push(async () => void (await cluster.peer(0).holdfast('volume', 'detach', 'block')));
+  const pids = await Promise.all(
+    cluster.peers.map(async (peer) => [await peer.mountDaemonPid(), peer.nodePid ?? 0]),
+  );
+  return { directories, pids: pids.flat() };
+}
+
+async function onLoopback(endings: Endings): Promise<LocalCluster> {
+  const cluster = await startLocalCluster({
+    peers: 3,
+    discovery: true,
+    detached: true, // or a workload would wait for peers that Ctrl-C has ended
+    report: console.error,
+  });
+  endings.push(() => cluster.close());
+  await cluster.untilSettled();
+  return cluster;
+}
+
+async function onLinks(endings: Endings, megabits: number): Promise<LocalCluster> {
+  const network = await RoutedNetwork.make(3);
+  const cluster = new LocalCluster(mkdtempSync('/var/tmp/holdfast-'), { peers: 3 });
+  chmodSync(cluster.root, 0o755); // PostgreSQL runs as another user
+  endings.push(() => cluster.close().finally(() => network.close()));
+  await startOnNetwork(cluster, network, { detached: true });
+  for (const host of [1, 2, 3]) await network.limit(host, megabits);
+  return cluster;
+}
