@@ -109,6 +109,15 @@ describe('forwarding', () => {
     expect(callsOf('c')).toEqual(['c to 2>3']);
   });
 
+  it('does not try again with a peer that fails for the writer too', async () => {
+    fillLink();
+    const copies = write('a');
+    await answer('a to 2>3');
+    await answer('busy to 3', new HoldfastError('UNREACHABLE'));
+    await answer('a ask 2 of 3', new HoldfastError('UNREACHABLE'));
+    expect([await Promise.all(copies), callsOf('a')]).toEqual([['stored', 'UNREACHABLE'], []]);
+  });
+
   it('does not try again with a peer that has run out of time', async () => {
     fillLink();
     const copies = write('a');

@@ -13,7 +13,8 @@ const PAUSE_MS = 30_000;
 /** The copies that this writer is sending to one peer itself. */
 interface Link {
   bytes: number;
-  isStalled: boolean;
+  /** The last copy has failed, or none has been answered for STALLED_MS. */
+  isInDoubt: boolean;
   timer?: NodeJS.Timeout;
   readonly onStall: Set<() => void>;
 }
@@ -64,8 +65,8 @@ export class Forwarding {
       try {
         await calls.forwarded(peer, first);
       } catch (error) {
-        // The peer was reached, and is slow. A second try would double the time until the writer avoids it.
-        if (codeOf(error) === 'DEADLINE') throw error;
+        // If the peer itself is the cause, a second try would only double the time for which this chunk holds up later ones.
+        if (codeOf(error) === 'DEADLINE' || this.#linkTo(peer).isInDoubt) throw error;
         this.#pausedUntilMs = this.#nowMs() + PAUSE_MS;
         await send(peer);
       }
@@ -77,14 +78,14 @@ export class Forwarding {
     if (remote.length < 2 || bytes < CHUNK_BYTES_MIN) return undefined;
     const queued = this.#links.values().reduce((sum, link) => sum + link.bytes, 0);
     if (queued < BUSY_BYTES || this.#nowMs() < this.#pausedUntilMs) return undefined;
-    if (remote.some((peer) => this.#linkTo(peer).isStalled)) return undefined;
+    if (remote.some((peer) => this.#linkTo(peer).isInDoubt)) return undefined;
     return remote.reduce((best, peer) =>
       this.#linkTo(peer).bytes < this.#linkTo(best).bytes ? peer : best,
     );
   }
 
   #linkTo(peer: PeerNumber): Link {
-    const link = this.#links.get(peer) ?? { bytes: 0, isStalled: false, onStall: new Set() };
+    const link = this.#links.get(peer) ?? { bytes: 0, isInDoubt: false, onStall: new Set() };
     this.#links.set(peer, link);
     return link;
   }
@@ -95,9 +96,12 @@ export class Forwarding {
     link.bytes += bytes;
     try {
       await copy;
+      link.isInDoubt = false;
+    } catch (error) {
+      link.isInDoubt = true;
+      throw error;
     } finally {
       link.bytes -= bytes;
-      link.isStalled = false;
       clearTimeout(link.timer);
       if (link.bytes > 0) watch(link);
     }
@@ -116,7 +120,7 @@ export class Forwarding {
 
 function watch(link: Link): void {
   link.timer = setTimeout(() => {
-    link.isStalled = true;
+    link.isInDoubt = true;
     for (const giveUp of link.onStall) giveUp();
   }, STALLED_MS).unref();
 }
