@@ -134,7 +134,10 @@ describe('chunks of a client', () => {
     const cluster = connect({ peer: 1 });
     await cluster.ready();
     const calls = [2, 3].map((peer) =>
-      vi.spyOn(cluster.connections.to(peer as PeerNumber, 'bulk') ?? expect.unreachable(), 'call'),
+      vi.spyOn(
+        cluster.connections.at(peers.peer(peer).address, 'bulk', peer as PeerNumber),
+        'call',
+      ),
     );
     const writer = new ChunkWriter(cluster);
     const writes = Array.from({ length: 12 }, async () => {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import { LIMITS } from '@holdfast/protocol';
-import { describe, expect, it } from 'vitest';
+import { assert, describe, expect, it } from 'vitest';
 import { CheckedPages } from './checked-pages.ts';
 
 const BLOCK = LIMITS.checksumBlockBytes;
@@ -34,7 +34,9 @@ describe('the checksums of pages', () => {
     expect(pages.learn(CONTENT, 0)).toBe(true);
     for (let offset = 0; offset < CONTENT.length; offset += 1_021) {
       const length = Math.min(PAGE, CONTENT.length - offset);
-      const { from, to } = pages.around(offset, length) ?? expect.unreachable();
+      const span = pages.around(offset, length);
+      assert(span);
+      const { from, to } = span;
       const bytes = CONTENT.subarray(from, to);
       expect(pages.matches(bytes, from)).toBe(true);
       expect(pages.matches(flipped(bytes, offset - from), from)).toBe(false);

@@ -1,5 +1,5 @@
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, assert, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type CopyCalls, Forwarding } from './forwarding.ts';
 
 const MIB = 2 ** 20;
@@ -36,7 +36,9 @@ describe('forwarding', () => {
   }
 
   async function answer(call: string, error?: HoldfastError): Promise<void> {
-    const { resolve, reject } = open.get(call) ?? expect.unreachable(call);
+    const waiting = open.get(call);
+    assert(waiting, call);
+    const { resolve, reject } = waiting;
     open.delete(call);
     if (error === undefined) resolve();
     else reject(error);
