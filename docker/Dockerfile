@@ -1,7 +1,7 @@
 # One image for everything a host runs: peer, mount, volume driver, and the holdfast command.
 #   npm run setup && docker build -f docker/Dockerfile -t holdfast .
 # Any base with a shell, glibc and libstdc++ will do, also one made without a registry. A base that
-# has Node.js 24 or newer keeps its own; otherwise that of the workspace is copied. Without e2fsprogs,
+# has Node.js 26 or newer keeps its own; otherwise that of the workspace is copied. Without e2fsprogs,
 # block volumes use the host's.
 ARG BASE_IMAGE=debian:12-slim
 
@@ -12,7 +12,7 @@ RUN if [ ! -e node_modules/.bin/node ]; then echo "run 'npm run setup' before do
 # The commit is read from .git. A linked worktree has none of its own: --build-arg HOLDFAST_COMMIT=$(git rev-parse HEAD)
 ARG HOLDFAST_COMMIT
 RUN if [ -n "$HOLDFAST_COMMIT" ]; then echo "$HOLDFAST_COMMIT" >COMMIT; fi
-RUN node_modules/.bin/node docker/copy-product.ts /opt/holdfast
+RUN bin/holdfast-node docker/copy-product.ts /opt/holdfast
 
 FROM ${BASE_IMAGE}
 COPY --from=workspace /opt/holdfast /opt/holdfast
@@ -28,6 +28,6 @@ ENV TINI_SUBREAPER=1
 # gRPC, chunks and sessions, admin, discovery, the dashboard; 7404 is for local probes only.
 EXPOSE 7400 7401 7402 7403 7405
 HEALTHCHECK --interval=15s --timeout=10s --start-period=60s --retries=3 \
-  CMD ["/opt/holdfast/bin/node", "/opt/holdfast/lib/healthcheck.js"]
+  CMD ["/opt/holdfast/bin/holdfast-node", "/opt/holdfast/lib/healthcheck.js"]
 ENTRYPOINT ["/opt/holdfast/docker/entrypoint"]
 CMD ["run", "--wait"]

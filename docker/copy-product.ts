@@ -5,7 +5,7 @@
  * With --own-node the copy has the workspace's Node.js, also where there is another one that would do.
  * With --packages it is for another processor: FOLDER is a copy of the workspace that was installed for that one.
  */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -33,7 +33,7 @@ interface Manifest {
   readonly peerDependencies?: Readonly<Record<string, string>>;
 }
 
-const NODE_MAJOR_MIN = 24;
+const NODE_MAJOR_MIN = 26;
 
 const root = realpathSync(dirname(import.meta.dirname));
 const { values: options, positionals } = parseArgs({
@@ -132,41 +132,34 @@ function copyLink(path: string): void {
   copyPackage(realpathSync(path));
 }
 
-/** The Node that the image has without us, if it is new enough. */
-function nodeOfImage(): string | undefined {
-  for (const folder of (process.env['PATH'] ?? '').split(':')) {
-    const path = join(folder, 'node');
-    if (!existsSync(path)) continue;
-    const version = execFileSync(path, ['--version'], { encoding: 'utf8' });
-    if (Number.parseInt(version.slice(1), 10) >= NODE_MAJOR_MIN) return path;
-  }
-  return undefined;
+/** Whether the image has a Node.js without us that is new enough. */
+function imageHasNode(): boolean {
+  const { error, stdout } = spawnSync('node', ['--version'], { encoding: 'utf8' });
+  return error === undefined && Number.parseInt(stdout.slice(1), 10) >= NODE_MAJOR_MIN;
 }
 
-/** Gives the copy a Node under a fixed name: that of the image, or else the workspace's own. */
+/** Copies the workspace's Node.js, and this machine's libatomic if the copy is for this kind of processor. */
 function addNode(): void {
-  const found = options['own-node'] ? undefined : nodeOfImage();
-  const link = join(target ?? '', 'bin/node');
-  if (found !== undefined) {
-    symlinkSync(found, link);
-    return;
-  }
   const name = readdirSync(join(installed, 'node_modules')).find((entry) =>
     entry.startsWith('node-linux-'),
   );
   if (name === undefined) throw new Error('no Node.js in node_modules: npm run setup');
   copyLink(join(installed, 'node_modules', name));
-  symlinkSync(`../node_modules/${name}/bin/node`, link);
+  const libraries = join(installed, 'node_modules/.lib');
+  if (existsSync(libraries)) cpSync(libraries, placeOf(libraries), { recursive: true });
 }
 
 /** Spares each host the compiling at its first start. Node.js uses it on the same kind of processor only. */
 function fillCompileCache(): void {
   const tree = realpathSync(target ?? '');
   const env = {
+    PATH: process.env['PATH'],
     NODE_COMPILE_CACHE: join(tree, 'node_modules/.cache/compile'),
     NODE_COMPILE_CACHE_PORTABLE: '1',
   };
-  execFileSync(join(tree, 'bin/node'), [join(root, 'docker/load-modules.ts'), tree], { env });
+  execFileSync(join(tree, 'bin/holdfast-node'), [join(root, 'docker/load-modules.ts'), tree], {
+    env,
+  });
 }
 
 const OF_IMAGE = ['entrypoint', 'host-command', 'plugin', 'stack.yaml'].map(
@@ -182,5 +175,5 @@ writeFileSync(join(target, 'COMMIT'), `${THIS_BUILD.commit}\n`);
 const { modules, unbundled } = await bundle(root, resolve(target, 'lib'));
 for (const [name, user] of unbundled) addUnbundled(name, user);
 writeFileSync(join(target, 'lib/LICENSES'), licensesOf(modules));
-addNode();
+if (options['own-node'] || !imageHasNode()) addNode();
 if (installed === root) fillCompileCache();

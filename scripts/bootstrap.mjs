@@ -1,18 +1,28 @@
 // Brings a fresh Debian to the point where a task runs, then runs it: `node bootstrap.mjs TASK`.
-// Plain JavaScript without dependencies, because it runs before anything is installed (Node 20).
+// Plain JavaScript without dependencies, because it runs before anything is installed and must refuse an old Node.js in words.
 import { spawn, spawnSync } from 'node:child_process';
-import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { installDebianPackages } from './debian-packages.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** Written into .tools/, never system-wide; the lockfile was made by this version. */
-const PNPM_VERSION = '12.21.0';
-const NODE_MAJOR_MIN = 20;
+const PNPM_VERSION = '12.31.0';
+const NODE_MAJOR_MIN = 26;
+const LIBATOMIC_NOTICE = `libatomic is part of GCC, under the GPL 3 with the GCC Runtime Library Exception.
+This copy is that of the machine on which Holdfast was built. Source: https://gcc.gnu.org/git/gcc.git
+`;
 
-/** What each task runs under Node 24, and what of the machine it needs first. */
+/** What each task runs under the Node.js of the lockfile, and what of the machine it needs first. */
 const TASKS = {
   setup: { needs: [], run: [] },
   demo: { needs: ['root', 'fuse', 'demo-packages'], run: ['test/demo/main.ts'] },
@@ -42,7 +52,9 @@ function checkMachine(task, needs) {
     refuse(`Holdfast needs an x64 or arm64 processor, this one is ${process.arch}.`);
   const major = Number(process.versions.node.split('.')[0]);
   if (major < NODE_MAJOR_MIN)
-    refuse(`Node.js ${NODE_MAJOR_MIN} or newer is needed to begin, this is ${process.version}.`);
+    refuse(
+      `Node.js ${NODE_MAJOR_MIN} or newer is needed, this is ${process.version}: see https://nodejs.org/en/download.`,
+    );
   if (needs.includes('root') && process.getuid?.() !== 0)
     refuse(`this task mounts file systems and needs root: run 'sudo npm run ${task}'.`);
   if (needs.includes('fuse')) checkFuse();
@@ -88,15 +100,28 @@ function bringPnpm() {
   return pnpm;
 }
 
-/** Installs the workspace exactly as locked; gives the path of the Node 24 that came with it. */
+/** Installs the workspace exactly as locked; gives the path of the Node.js that came with it. */
 function bringDependencies(pnpm) {
-  say('installing dependencies as locked, with Node.js 24 among them (node-linux-*)');
+  say('installing dependencies as locked, with Node.js among them (node-linux-*)');
   run(pnpm, ['install', '--frozen-lockfile', '--prefer-offline', '--reporter=append-only'], {
     why: 'installing dependencies',
   });
   const node = join(root, 'node_modules', `node-linux-${process.arch}`, 'bin', 'node');
   if (!existsSync(node)) refuse(`${node} is missing: delete node_modules and run this again.`);
   return node;
+}
+
+/** Keeps a copy of the libatomic that this Node.js has loaded, for images and hosts without one: see bin/holdfast-node. */
+function keepLibatomic(node) {
+  const print =
+    "process.report.getReport().sharedObjects.find((path) => path.endsWith('/libatomic.so.1'))";
+  const { status, stdout, stderr } = spawnSync(node, ['-p', print], { encoding: 'utf8' });
+  if (status !== 0)
+    refuse(`${node} does not start: ${stderr.trim()}. On Debian, libatomic1 must be installed.`);
+  const folder = join(root, 'node_modules', '.lib');
+  mkdirSync(folder, { recursive: true });
+  copyFileSync(stdout.trim(), join(folder, 'libatomic.so.1'));
+  writeFileSync(join(folder, 'NOTICE'), LIBATOMIC_NOTICE);
 }
 
 /** The only part that is built: browsers cannot run the sources. */
@@ -115,7 +140,9 @@ if (task === undefined)
 checkMachine(taskName, task.needs);
 const pnpm = bringPnpm();
 const node = bringDependencies(pnpm);
+keepLibatomic(node);
 buildDashboard(node);
+const { installDebianPackages } = await import('./debian-packages.ts');
 for (const list of ['demo', 'test'])
   if (task.needs.includes(`${list}-packages`)) installDebianPackages(list, { say, refuse });
 

@@ -39,5 +39,5 @@ jobs:
         run: |
           sudo modprobe -a fuse loop overlay bridge veth vxlan ebtables
           docker run --rm --init --privileged --cgroupns=host -e CI=true -e SCRIPT \
-            -v /dev:/dev -v /tmp -v "$PWD:/source:ro" node:24-bookworm \
+            -v /dev:/dev -v /tmp -v "$PWD:/source:ro" node:26-bookworm \
             sh -ec 'cp -r /source /tmp/holdfast && cd /tmp/holdfast && $SCRIPT'

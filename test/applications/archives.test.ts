@@ -14,7 +14,7 @@ import {
   VolumeSink,
   VolumeSource,
 } from '@holdfast/tree';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
@@ -478,7 +478,7 @@ const LINK_TO_DIRECTORY = ['file a', 'directory a', 'link a/.b'].map((step) => {
 
 describe('any tree', () => {
   it('is the same after it went through a tar archive, whatever the chunks', async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       entries,
       fc.integer({ min: 1, max: 5_000 }),
       async (plan, size) => {

@@ -83,7 +83,9 @@ export function npm(directory: string): Promise<Figures> {
       '--no-update-notifier',
     ];
     await command('npm', ['install', '--package-lock-only', ...how]);
-    const ms = await timed(async () => void (await command('npm', ['ci', ...how])));
+    const ms = await timed(async () => {
+      await command('npm', ['ci', ...how]);
+    });
     return { 'npm ci, files': operationsPerSecond(files, ms) };
   });
 }
@@ -161,7 +163,9 @@ async function withPgbench(
     const initMs = await timed(() => server.initialise());
     appendFileSync(join(data, 'postgresql.conf'), 'log_min_messages = fatal\n');
     await server.start();
-    const loadMs = await timed(async () => void (await server.pgbench(['-i', '-q', '-s', '8'])));
+    const loadMs = await timed(async () => {
+      await server.pgbench(['-i', '-q', '-s', '8']);
+    });
     return await measure(server, { initMs, loadMs });
   } finally {
     await server.stop();

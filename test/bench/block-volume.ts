@@ -49,7 +49,9 @@ export function measureFragmented(isQuick: boolean): Promise<string> {
     const command = async (...words: readonly string[]): Promise<void> =>
       note(
         `${words.slice(0, 2).join(' ')}, ms`,
-        await timed(async () => void (await peer.holdfast(...words))),
+        await timed(async () => {
+          await peer.holdfast(...words);
+        }),
       );
     try {
       await inOrder('write in order', 'write');

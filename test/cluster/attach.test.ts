@@ -258,7 +258,9 @@ describe('attaching', () => {
     await create('twice');
     const mountPath = join(cluster.root, 'second');
     await one.peer.holdfast('mount', mountPath);
-    onTestFinished(async () => void (await one.peer.holdfast('umount', mountPath)));
+    onTestFinished(async () => {
+      await one.peer.holdfast('umount', mountPath);
+    });
     const client = await connectToCluster(one.peer.dataDirectory);
     onTestFinished(() => client.close());
     const on = (path: string): Attachments =>

@@ -45,8 +45,9 @@ const scratch = (name: string): string => join(cluster.root, name);
 /** Mounts a volume as for a container, until the result is disposed of. */
 async function mounted(Name: string, on = host): Promise<{ folder: string } & AsyncDisposable> {
   const folder = await on.docker('Mount', { Name, ID: 'test' });
-  const unmount = async (): Promise<void> =>
-    void (await on.docker('Unmount', { Name, ID: 'test' }));
+  const unmount = async (): Promise<void> => {
+    await on.docker('Unmount', { Name, ID: 'test' });
+  };
   return { folder, [Symbol.asyncDispose]: unmount };
 }
 

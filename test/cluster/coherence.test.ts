@@ -187,7 +187,9 @@ describe('one truth on every host', () => {
     const here = join(await cluster.volume('busy'), 'task');
     const there = join(reader.mountPath, 'busy', 'task');
     for (const directory of [here, `${there}-2`]) mkdirSync(directory);
-    onTestFinished(async () => void (await holder.holdfast('volume', 'rm', 'busy', '--force')));
+    onTestFinished(async () => {
+      await holder.holdfast('volume', 'rm', 'busy', '--force');
+    });
     const isHeld = async (): Promise<boolean> => {
       for (let i = 0; i < 10; i++)
         for (const path of [here, `${there}-2`]) writeFileSync(join(path, 'state'), 'old');
@@ -292,7 +294,9 @@ describe('one truth on every host', () => {
     tags: 'long',
   }, async () => {
     const [renamer, other] = [new Probe(), new Probe()];
-    onTestFinished(async () => void (await Promise.all([renamer.close(), other.close()])));
+    onTestFinished(async () => {
+      await Promise.all([renamer.close(), other.close()]);
+    });
     const at = (peer: number, name: string): string => on(peer, 'renames', name);
     const touch = async (probe: Probe, path: string): Promise<void> =>
       probe.call('close', await probe.call('open', path, constants.O_CREAT));

@@ -137,7 +137,9 @@ describe('a host whose data is encrypted', () => {
     peer.startNode();
     await peer.ready();
     const [second, third] = [await newPeer(2), await newPeer(3)];
-    onTestFinished(async () => void (await Promise.all([second.peer.stop(), third.peer.stop()])));
+    onTestFinished(async () => {
+      await Promise.all([second.peer.stop(), third.peer.stop()]);
+    });
     const joining = ['join', token, '--peer', `127.0.0.1:${peer.port}`];
     const typing = (...args: string[]): Buffer =>
       execFileSync(LAUNCHER, ['--data', second.peer.dataDirectory, ...args, '--key-file', '-'], {

@@ -138,7 +138,7 @@ describe('a peer whose disk is full', () => {
     const file = openSync(path, 'w');
     try {
       for (const bytes of [1 << 20, 4096])
-        for (let isFull = false; !isFull; ) {
+        for (let isFull = false; !isFull;) {
           try {
             writeSync(file, Buffer.alloc(bytes));
           } catch {

@@ -152,7 +152,9 @@ it('is an error, and says so by its exit status, while a volume cannot have its 
 it("is an error while a mount that 'holdfast mount' has made is dead", async () => {
   const peer = cluster.peer(1);
   await peer.holdfast('mount', peer.mountPath);
-  onTestFinished(async () => void (await peer.holdfast('umount', peer.mountPath)));
+  onTestFinished(async () => {
+    await peer.holdfast('umount', peer.mountPath);
+  });
   await readdir(peer.mountPath);
   for (const pid of [peer.keeperPid, await peer.mountDaemonPid()]) process.kill(pid, 'SIGKILL');
   await expect(readdir(peer.mountPath)).rejects.toThrow(/ENOTCONN|ECONNABORTED/);

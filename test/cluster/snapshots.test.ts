@@ -66,7 +66,10 @@ describe('snapshots of a volume that three hosts use', { timeout: 300_000 }, () 
     const peer = cluster.peer(cluster.peer(n % 3) === dying ? (n + 1) % 3 : n % 3);
     const create = (): Promise<string> => peer.holdfast('snapshot', 'create', `v@s${n}`);
     const first = create();
-    if (dying === undefined) return void (await first);
+    if (dying === undefined) {
+      await first;
+      return;
+    }
     const done = first.then(
       () => true,
       () => false,

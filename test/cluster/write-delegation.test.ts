@@ -170,9 +170,9 @@ describe('a volume that one host holds', () => {
   it('has that space too when another host has just looked the file up', async (test) => {
     test.skip(!isLinuxFrom('6.18'), 'before Linux 6.18 a mount cannot make the kernel forget it');
     await cluster.peer(0).holdfast('volume', 'create', 'seen', '--size', '64K');
-    onTestFinished(
-      async () => void (await cluster.peer(0).holdfast('volume', 'rm', 'seen', '--force')),
-    );
+    onTestFinished(async () => {
+      await cluster.peer(0).holdfast('volume', 'rm', 'seen', '--force');
+    });
     const on = (peer: number): string => join(cluster.peer(peer).mountPath, 'seen', 'file');
     const bytes = randomBytes(48 * KIB);
     fs.writeFileSync(on(0), bytes);

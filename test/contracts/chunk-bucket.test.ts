@@ -70,7 +70,10 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
   });
 
   it('are not kept by a store that forgets them, or that has other bytes', async () => {
-    server.behaviour.fault = ({ method }) => void (method === 'GET' && server.objects.clear());
+    server.behaviour.fault = ({ method }) => {
+      if (method === 'GET') server.objects.clear();
+      return undefined;
+    };
     await expect(bucket.keep(CHUNK, BYTES)).rejects.toMatchObject({ code: 'BUCKET_FAILED' });
     server.behaviour.fault = () => undefined;
     await bucket.keep(CHUNK, BYTES);

@@ -70,7 +70,9 @@ function volumePlace(fileSystem: FileSystem): Place {
       const { entries } = await fileSystem.readDirectory(ROOT, 0, 100, CONTEXT);
       return entries.map(({ name }) => name).sort();
     },
-    makeDirectory: async (name) => void (await fileSystem.create(ROOT, name, made, CONTEXT)),
+    makeDirectory: async (name) => {
+      await fileSystem.create(ROOT, name, made, CONTEXT);
+    },
   };
 }
 

@@ -1,5 +1,5 @@
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { CONTEXT, type SnapshotWorld } from '../../packages/client/src/snapshots/test-world.ts';
 import { placeOf, Receiver, Sender, same, sendChange, sendWhole } from '../trees/sent-volumes.ts';
@@ -144,7 +144,7 @@ describe('what changed since a snapshot that was sent', () => {
     'makes the receiver equal, whatever was done in between',
     async () => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.array(fc.array(step, { minLength: 5, maxLength: 25 }), { minLength: 3, maxLength: 4 }),
           async (rounds) => {
             const [sender, receiver] = [new Sender(), new Receiver()];

@@ -92,7 +92,11 @@ export class LocalPeer {
       const { stdout } = await run(...this.#commandLine(args));
       return stdout;
     } catch (error) {
-      const { code, stdout = '', stderr } = error as ExecException;
+      const {
+        code,
+        stdout = '',
+        stderr,
+      } = error as ExecException & Partial<Record<'stdout' | 'stderr', string>>;
       // The status of a cluster in trouble is an answer like any other.
       if (code === EXIT.unhealthy) return stdout;
       throw new Error(`holdfast ${args.join(' ')} on ${this.name}: ${stderr ?? String(error)}`, {

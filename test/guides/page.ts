@@ -49,6 +49,6 @@ export function commandsOf(path: string): GuideCommand[] {
 /** Whether a line that was printed is one that the page shows. */
 export function isShownAs(shown: string, printed: string): boolean {
   const parts = shown.trim().split(/\s+/).join(' ').split('…');
-  const escaped = parts.map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
+  const escaped = parts.map((part) => RegExp.escape(part));
   return new RegExp(`^${escaped.join('.*')}$`).test(printed.trim().split(/\s+/).join(' '));
 }

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { installPrograms } from '../../scripts/debian-packages.mjs';
+import { installPrograms } from '../../scripts/debian-packages.ts';
 import { output } from '../../scripts/own-apt.ts';
 import { shellWord } from '../lab/processes.ts';
 import { debianKernel, debianRoot } from './debian.ts';

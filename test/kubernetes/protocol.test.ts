@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inflateRawSync } from 'node:zlib';
 import protobuf from 'protobufjs';
-import descriptor from 'protobufjs/ext/descriptor/index.js';
+import descriptor from 'protobufjs/ext/descriptor.js';
 import { expect, it } from 'vitest';
 import { condaPrograms, lacksConda } from '../../scripts/conda-programs.ts';
 import { KUBELET } from '../lab/kubernetes.ts';

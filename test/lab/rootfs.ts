@@ -16,7 +16,7 @@ import { run } from './processes.ts';
 
 /** What a root file system holds beside busybox. */
 export interface RootfsOptions {
-  /** With the Node that runs this as /usr/local/bin/node, or only with the libraries it needs. */
+  /** With the Node that runs this as /usr/local/bin/node, or only with those of its libraries that Debian's slim image has. */
   readonly node?: 'program' | 'libraries';
   /** Absolute paths of more programs of this machine. */
   readonly programs?: readonly string[];
@@ -33,7 +33,7 @@ export async function packRootfs(tar: string, options: RootfsOptions = {}): Prom
     makeSkeleton(root);
     await addBusybox(root);
     for (const program of options.programs ?? []) await addProgram(root, program, program);
-    if (options.node !== undefined) await addLibraries(root, process.execPath);
+    if (options.node === 'libraries') await addLibraries(root, process.execPath, 'libatomic');
     if (options.node === 'program') await addProgram(root, process.execPath, '/usr/local/bin/node');
     const pack = ['tar', '-C', root, '--owner=0', '--group=0', '-cf', tar, '.'];
     await run(pack, { timeoutMs: 120_000 });
@@ -71,10 +71,11 @@ async function addProgram(root: string, source: string, target: string): Promise
   await addLibraries(root, source);
 }
 
-async function addLibraries(root: string, program: string): Promise<void> {
+async function addLibraries(root: string, program: string, except?: string): Promise<void> {
   // Each line: "libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x...)" or "/lib64/ld-linux... (0x...)".
   const { stdout } = await run(['ldd', program], { check: false });
   for (const [library] of stdout.matchAll(/\/[^ )]+/g)) {
+    if (except !== undefined && library.includes(except)) continue;
     place(root, library, library);
     // Every real base has all parts of the C library. Addons of Node need this one, and Node itself does not.
     const realTime = library.replace(/libc\.so\.6$/, 'librt.so.1');

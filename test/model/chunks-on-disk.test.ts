@@ -82,6 +82,6 @@ describe('chunks on the disks of all replicas', { timeout: TIMEOUT_MS }, () => {
     const moment = fc.record({ volume: fc.nat(1), step, event: events });
     const moments = fc.array(moment, { minLength: 50, maxLength: 120, size: 'max' });
     // Shrinking takes a second for each try. It would run into the time limit, and the seed would never be shown.
-    await fc.assert(fc.asyncProperty(moments, run), { numRuns: RUNS, endOnFailure: true });
+    await fc.assert(fc.property(moments, run), { numRuns: RUNS, endOnFailure: true });
   });
 });

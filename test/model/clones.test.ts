@@ -33,7 +33,7 @@ async function compareFamilies(
   { step = stepsWithSnapshots(), isRemote = false, runs = RUNS } = {},
 ): Promise<void> {
   const steps = fc.array(familySteps(step, isRemote), { maxLength: 200, size: 'max' });
-  const property = fc.asyncProperty(steps, (list) => compareFamily(options, () => list));
+  const property = fc.property(steps, (list) => compareFamily(options, () => list));
   await fc.assert(property, { numRuns: runs });
 }
 

@@ -1,6 +1,6 @@
 /** Few owners and ranges, so that they meet far more often than in held.test.ts. */
 import type { InodeNumber, LockRequest, Operation } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { coalesceLocks } from '../../packages/client/src/write-back/coalesce/locks.ts';
 import { ModelLocks } from './model-locks.ts';
@@ -45,7 +45,7 @@ function conflictsIn(files: readonly ModelLocks[]): boolean[] {
   return files.flatMap((locks) => REQUESTS.map((lock) => locks.conflicts(lock.owner, lock)));
 }
 
-it('gives the shard the locks of the holder, without a conflict on the way', () => {
+it('gives the shard the locks of the holder, without a conflict on the way', async () => {
   const property = fc.property(fc.array(BATCH), (batches) => {
     const holder = FILES.map(() => new ModelLocks());
     const shard = FILES.map(() => new ModelLocks());
@@ -56,5 +56,5 @@ it('gives the shard the locks of the holder, without a conflict on the way', () 
       expect(conflictsIn(shard)).toEqual(conflictsIn(holder));
     }
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });

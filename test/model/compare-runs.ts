@@ -20,7 +20,7 @@ export async function compareRuns(
   options: Partial<RunOptions> = {},
 ): Promise<void> {
   const steps = fc.array(step, { maxLength: lengthMax, size: 'max' });
-  const property = fc.asyncProperty(steps, async (list) => {
+  const property = fc.property(steps, async (list) => {
     const comparison = new Comparison({ ...USUAL, ...options });
     await comparison.begin();
     for (const one of list) await comparison.step(one);

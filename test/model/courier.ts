@@ -37,7 +37,7 @@ export async function sendWithChunks(
   session: TestSession,
   operation: Operation,
 ): Promise<Sent | undefined> {
-  for (let now = operation; ; ) {
+  for (let now = operation; ;) {
     await courier?.put(chunksOf(now));
     const result = await real.execute(session, now);
     const fenced = result.ok ? 0 : gcWatermarkOf(result.detail);

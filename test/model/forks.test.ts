@@ -52,7 +52,7 @@ async function compareAllPairs(comparison: Comparison): Promise<void> {
 describe('differences over rollbacks equal those of the model', { timeout: TIMEOUT_MS }, () => {
   it('when the same few places are written before them and after them', async () => {
     const rounds = fc.array(round, { minLength: SNAPSHOTS, maxLength: 8 });
-    const property = fc.asyncProperty(rounds, async (list) => {
+    const property = fc.property(rounds, async (list) => {
       const comparison = new Comparison(OPTIONS);
       await comparison.begin();
       for (const [index, { changes: steps, backTo }] of list.entries()) {

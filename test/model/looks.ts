@@ -68,7 +68,7 @@ export class Looks {
   async compareDirectory(node: ModelNode, count: number): Promise<void> {
     const ino = node.ino as InodeNumber;
     const listed: [string, number][] = [];
-    for (let after = 0, isEnd = false; !isEnd; ) {
+    for (let after = 0, isEnd = false; !isEnd;) {
       const page = await this.view({ view: 'read-directory', ino, after, count });
       for (const { name, cookie, attributes } of page.entries) {
         expect(cookie).toBeGreaterThan(after);
@@ -90,7 +90,7 @@ export class Looks {
 
   async #dataRanges(ino: InodeNumber, size: number): Promise<{ from: number; to: number }[]> {
     const found: { from: number; to: number }[] = [];
-    for (let at = 0; at < size; ) {
+    for (let at = 0; at < size;) {
       const page = await this.view({ view: 'data-ranges', ino, offset: at, length: size - at });
       for (const { offset, length } of page.ranges) {
         const last = found.at(-1);
@@ -106,7 +106,7 @@ export class Looks {
   async compareContent(node: ModelNode): Promise<void> {
     const ino = node.ino as InodeNumber;
     const found: { from: number; to: number }[] = [];
-    for (let at = 0; at < node.size; ) {
+    for (let at = 0; at < node.size;) {
       const data = await this.tryView({ view: 'seek', ino, offset: at, whence: 'data' });
       if (data === undefined) break;
       const hole = { view: 'seek', ino, offset: data.offset, whence: 'hole' } as const;

@@ -124,7 +124,7 @@ export class SnapshotLooks {
   async #changes(looks: Looks, old: FrozenShard, count: number): Promise<InodeDifference[]> {
     const found: InodeDifference[] = [];
     const from = old.answer.generation;
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const page: ViewAnswers['difference'] = await looks.view({
         view: 'difference',
         from,
@@ -168,7 +168,7 @@ export class SnapshotLooks {
   async #ranges(looks: Looks, old: FrozenShard, ino: InodeNumber): Promise<Range[]> {
     const from = old.answer.generation;
     const found: Range[] = [];
-    for (let offset: number | undefined = 0; offset !== undefined; ) {
+    for (let offset: number | undefined = 0; offset !== undefined;) {
       const page: ViewAnswers['changed-ranges'] = await looks.view({
         view: 'changed-ranges',
         ino,

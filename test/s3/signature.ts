@@ -66,7 +66,7 @@ function streamed(
 ): Verdict {
   const parts: Buffer[] = [];
   let previous = seed;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const lineEnd = body.indexOf('\r\n', at);
     const line = body.toString('latin1', at, lineEnd);
     const match = /^([0-9a-f]+);chunk-signature=([0-9a-f]{64})$/.exec(line);

@@ -18,6 +18,7 @@ const texts = filesBelow(FOLDERS, [
   '.sh',
   'Dockerfile',
   'bin/holdfast',
+  'bin/holdfast-node',
 ]);
 
 /** Lines that match, as "path:line: text". */

@@ -43,7 +43,7 @@ export class ByteReader {
 
   /** Passes over `length` bytes. CORRUPT when the stream ends before. */
   async skip(length: number, what: string): Promise<void> {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       const part = await this.some(left);
       if (part.length === 0) throw cutOff(what);
       left -= part.length;

@@ -15,11 +15,7 @@ export class HostIds {
 
   /** The number of a user or a group; `name` in latin1, one character a byte. */
   idOf(kind: 'user' | 'group', name: string): number | undefined {
-    let table = this.#tables.get(kind);
-    if (table === undefined) {
-      table = tableOf(this.#files[kind]);
-      this.#tables.set(kind, table);
-    }
+    const table = this.#tables.getOrInsertComputed(kind, () => tableOf(this.#files[kind]));
     return table.get(name);
   }
 }

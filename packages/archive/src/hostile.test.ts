@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32, deflateRawSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type ImportOptions, importTree } from './import.ts';
 import { BLOCK, encodeHeader, paddingOf, type TarHeader } from './tar/header.ts';
@@ -145,7 +145,7 @@ describe('a hostile tar archive', () => {
     const whole = tar(file('a'), { name: 'b', content: Buffer.alloc(3_000, 7) });
     const cut = fc.integer({ min: 0, max: whole.length - 2 * BLOCK });
     await fc.assert(
-      fc.asyncProperty(cut, async (length) => {
+      fc.property(cut, async (length) => {
         const code = { code: 'CORRUPT' };
         await expect(importInto(whole.subarray(0, length))).rejects.toMatchObject(code);
       }),
@@ -201,7 +201,7 @@ describe('a hostile tar archive', () => {
     );
     const flips = fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(flips, fc.boolean(), async (list, mends) => {
+      fc.property(flips, fc.boolean(), async (list, mends) => {
         const bytes = Buffer.from(whole);
         for (const [at, value] of list) bytes[at] = value;
         if (mends) mendChecksums(bytes);
@@ -426,7 +426,7 @@ describe('a hostile zip archive', () => {
     const whole = zip({ name: 'd/f' }, { name: 'way', content: '../outside', mode: 0o120777 });
     const flips = fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(flips, async (list) => {
+      fc.property(flips, async (list) => {
         const bytes = Buffer.from(whole);
         for (const [at, value] of list) bytes[at] = value;
         const failure = await importInto(bytes).then(

@@ -43,7 +43,7 @@ class Gathering {
   async add({ offset, bytes }: ArchivedPiece): Promise<void> {
     if (offset !== this.#offset + this.#length) await this.flush();
     if (this.#length === 0) this.#offset = offset;
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + ARCHIVE_LIMITS.writeBytes - this.#length);
       this.#parts.push(part);
       this.#length += part.length;

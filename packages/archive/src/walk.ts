@@ -247,7 +247,7 @@ export async function* contentOf(
   onShort: () => void,
 ): AsyncGenerator<Buffer> {
   const end = range.offset + range.length;
-  for (let at = range.offset; at < end; ) {
+  for (let at = range.offset; at < end;) {
     const bytes = Buffer.alloc(Math.min(ARCHIVE_LIMITS.readBytes, end - at));
     const count = await file.read(bytes, at);
     if (count < bytes.length) onShort();

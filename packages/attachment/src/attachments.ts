@@ -381,7 +381,11 @@ export class Attachments {
     const note = join(directory, 'gates', user);
     this.#guard = new ServerGuard({ root: this.mountRoot, note, log, images: () => this.images() });
     const parts = [upkeep, watch, this.#guard];
-    return { close: async () => void (await Promise.all(parts.map((part) => part.close()))) };
+    return {
+      close: async () => {
+        await Promise.all(parts.map((part) => part.close()));
+      },
+    };
   }
 
   /** A process that was killed may have left the image frozen. The containers of one that is lost could not be ended then. */

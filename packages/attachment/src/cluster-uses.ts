@@ -77,7 +77,7 @@ export class ClusterUses implements UsesInCluster {
   }
 
   async detach(name: string, host: string, signal?: AbortSignal): Promise<void> {
-    for (let isAttached = true; isAttached; ) {
+    for (let isAttached = true; isAttached;) {
       // Without a number, as after a restart, it is attached anew: that shuts out what is still on its way.
       const use = this.#uses.get(name) ?? (await this.#useAnew(name, host, signal));
       if (use === undefined) return;

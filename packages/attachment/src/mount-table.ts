@@ -38,7 +38,7 @@ export async function bind(
 /** Unmounts all that is mounted at a path. Unless it `isLazy`, it throws EBUSY while a program uses that. */
 export async function unmountAll(path: string, { isLazy }: { isLazy: boolean }): Promise<void> {
   const count = (): number => mountTable().filter(({ mountPoint }) => mountPoint === path).length;
-  for (let before = count(); before > 0; ) {
+  for (let before = count(); before > 0;) {
     // -c: without a look at the file system, which may be dead.
     const { output } = await tryProgram(['umount', '-c', ...(isLazy ? ['-l'] : []), path]);
     const after = count();

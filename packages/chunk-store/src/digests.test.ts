@@ -1,5 +1,5 @@
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PartitionDigests } from './digests.ts';
 
@@ -15,8 +15,8 @@ function digestsOf(chunks: Iterable<ChunkId>): PartitionDigests {
 }
 
 describe('the digests of partitions', () => {
-  it('depend on what is there, not on how it came to be', () => {
-    fc.assert(
+  it('depend on what is there, not on how it came to be', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(chunkIds), fc.uniqueArray(chunkIds), (kept, passing) => {
         const gone = passing.filter((chunk) => !kept.includes(chunk));
         const digests = digestsOf([...gone, ...kept].reverse());
@@ -29,8 +29,8 @@ describe('the digests of partitions', () => {
     );
   });
 
-  it('differ when what is there differs', () => {
-    fc.assert(
+  it('differ when what is there differs', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(chunkIds), chunkIds, (chunks, extra) => {
         const without = digestsOf(chunks.filter((chunk) => chunk !== extra));
         const withIt = digestsOf(new Set([...chunks, extra]));

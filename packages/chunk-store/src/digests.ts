@@ -140,8 +140,7 @@ export class PartitionDigests {
   }
 
   #add(partition: PartitionId, copies: number, digest: Digest): void {
-    const table = this.#byCopies.get(copies) ?? new DigestTable();
-    this.#byCopies.set(copies, table);
+    const table = this.#byCopies.getOrInsertComputed(copies, () => new DigestTable());
     table.add(partition, digest);
     this.#all.add(partition, digest);
     this.#total += digest.count;

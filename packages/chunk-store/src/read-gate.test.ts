@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ReadGate } from './read-gate.ts';
 
@@ -11,7 +11,7 @@ describe('the read gate', () => {
       fc.record({ reader: fc.nat(4), bytes: fc.integer({ min: 1, max: 12 }) }),
     );
     await fc.assert(
-      fc.asyncProperty(reads, async (wanted) => {
+      fc.property(reads, async (wanted) => {
         const gate = new ReadGate(LIMITS);
         const readers = [{}, {}, {}, {}, {}];
         const inside = new Map<number, number[]>();
@@ -19,8 +19,7 @@ describe('the read gate', () => {
         await Promise.all(
           wanted.map(async ({ reader, bytes }) => {
             const leave = await gate.enter(readers[reader] ?? {}, bytes, never);
-            const own = inside.get(reader) ?? [];
-            inside.set(reader, own);
+            const own = inside.getOrInsert(reader, []);
             own.push(bytes);
             const sum = (list: number[]): number => list.reduce((a, b) => a + b, 0);
             expect(own.length === 1 || sum(own) <= LIMITS.readerBytesMax).toBe(true);

@@ -78,8 +78,10 @@ export class ReadGate {
 
   /** Resolves when so many bytes may be read; the answer must be called when they are sent. Throws EINTR. */
   async enter(reader: object, bytes: number, signal: AbortSignal): Promise<() => void> {
-    const own = this.#readers.get(reader) ?? new Bytes(this.#limits.readerBytesMax);
-    this.#readers.set(reader, own);
+    const own = this.#readers.getOrInsertComputed(
+      reader,
+      () => new Bytes(this.#limits.readerBytesMax),
+    );
     await own.take(bytes, signal);
     try {
       await this.#total.take(bytes, signal);

@@ -155,12 +155,7 @@ export class SegmentSpace {
   }
 
   #of(segment: number): { live: number; dead: number } {
-    let space = this.#segments.get(segment);
-    if (space === undefined) {
-      space = { live: 0, dead: 0 };
-      this.#segments.set(segment, space);
-    }
-    return space;
+    return this.#segments.getOrInsertComputed(segment, () => ({ live: 0, dead: 0 }));
   }
 }
 

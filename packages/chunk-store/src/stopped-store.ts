@@ -60,7 +60,7 @@ export class StoppedStore {
     await using file = await open(path, 'r');
     const { size } = await file.stat();
     const bytes = Buffer.alloc(RECORD_ALIGNMENT);
-    for (let offset = 0; offset + RECORD_ALIGNMENT <= size; ) {
+    for (let offset = 0; offset + RECORD_ALIGNMENT <= size;) {
       await readAroundBadSectors(file, bytes, offset, witness);
       const head = decodeHead(bytes);
       if (head?.kind === 'chunk')

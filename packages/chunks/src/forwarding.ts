@@ -85,9 +85,11 @@ export class Forwarding {
   }
 
   #linkTo(peer: PeerNumber): Link {
-    const link = this.#links.get(peer) ?? { bytes: 0, isInDoubt: false, onStall: new Set() };
-    this.#links.set(peer, link);
-    return link;
+    return this.#links.getOrInsertComputed(peer, () => ({
+      bytes: 0,
+      isInDoubt: false,
+      onStall: new Set(),
+    }));
   }
 
   async #counted(peer: PeerNumber, bytes: number, copy: Promise<void>): Promise<void> {

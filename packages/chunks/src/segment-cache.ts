@@ -95,7 +95,7 @@ export class SegmentCache {
     const bytes = done && this.#readNow({ chunk, offset, length: end - offset }, done);
     if (bytes !== undefined) return [bytes];
     const segments: Segment[] = [];
-    for (const wanted = { chunk, chunkLength, at: offset, end }; wanted.at < end; ) {
+    for (const wanted = { chunk, chunkLength, at: offset, end }; wanted.at < end;) {
       const segment = this.#known(wanted) ?? this.#fetch(wanted);
       segment.readers += 1;
       segments.push(segment);
@@ -142,7 +142,7 @@ export class SegmentCache {
   /** Has bytes brought here that will probably be read soon; nobody is told of a failure. */
   ahead(chunk: ChunkId, chunkLength: number, offset: number, length: number): void {
     const end = Math.min(offset + length, chunkLength);
-    for (const wanted = { chunk, chunkLength, at: offset, end }; wanted.at < end; ) {
+    for (const wanted = { chunk, chunkLength, at: offset, end }; wanted.at < end;) {
       const segment = this.#known(wanted) ?? this.#fetchAhead(wanted);
       if (segment === undefined) return;
       wanted.at = segment.offset + segment.length;

@@ -104,7 +104,9 @@ it('gives the memory back when all peers have the bytes, and not when one of the
   for (const isLastWell of [true, false]) {
     const { cluster, answers } = threePeers();
     let taken = 0;
-    const onTaken = (): void => void taken++;
+    const onTaken = (): void => {
+      taken += 1;
+    };
     const stored = new ChunkWriter(cluster).store(Buffer.from('bytes'), policy, { onTaken });
     await new Promise(setImmediate);
     for (const { resolve } of answers.slice(0, 2)) resolve(answer);

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { decode, encode, HoldfastError } from '@holdfast/protocol';
 import { type Message, membershipOf } from '@holdfast/raft';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import protobuf from 'protobufjs';
 import { describe, expect, it } from 'vitest';
 import {
@@ -98,16 +98,16 @@ const frame = fc.array(fc.record({ group: fc.nat(), message }), { maxLength: 6 }
 const plain = (value: unknown) => decode(encode(value));
 
 describe('raft on the wire', () => {
-  it('comes back as it was sent', () => {
-    fc.assert(
+  it('comes back as it was sent', async () => {
+    await fc.assert(
       fc.property(frame, (messages) => {
         expect(plain(decodeFrame(encodeFrame(messages)))).toEqual(plain(messages));
       }),
     );
   });
 
-  it('is byte for byte what raft.proto describes', () => {
-    fc.assert(
+  it('is byte for byte what raft.proto describes', async () => {
+    await fc.assert(
       fc.property(frame, (messages) => {
         const ours = encodeFrame(messages);
         const theirs = Frame.encode(Frame.decode(ours)).finish();
@@ -156,14 +156,14 @@ describe('raft on the wire', () => {
     expect(decodeFrame(bytes)).toHaveLength(1);
   });
 
-  it('refuses bytes that are cut off or no protobuf', () => {
+  it('refuses bytes that are cut off or no protobuf', async () => {
     const bytes = encodeFrame([
       { group: 1, message: { kind: 'heartbeat', from: 1, to: 2, term: 3, commit: 300, round: 9 } },
     ]);
     for (let length = 1; length < bytes.length; length += 1) {
       expect(() => decodeFrame(bytes.subarray(0, length))).toThrow('well-formed');
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), (garbage) => {
         let thrown: unknown = 'nothing';
         try {

@@ -163,7 +163,7 @@ async function copyDifferences(from: string, to: string): Promise<void> {
     const there = await target.read(present, 0, BLOCK_BYTES, at);
     const block = wanted.subarray(0, bytesRead);
     if (block.equals(present.subarray(0, there.bytesRead))) continue;
-    for (let done = 0; done < bytesRead; )
+    for (let done = 0; done < bytesRead;)
       done += (await target.write(block, done, bytesRead - done, at + done)).bytesWritten;
   }
   await target.sync();

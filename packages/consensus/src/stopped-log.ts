@@ -78,7 +78,7 @@ function readOnlyDisk(directory: string, descriptors: number[]): LogDisk {
 function readOnlyFile(descriptor: number): LogFile {
   const read = (position: number, length: number): Uint8Array => {
     const bytes = Buffer.allocUnsafe(length);
-    for (let filled = 0; filled < length; ) {
+    for (let filled = 0; filled < length;) {
       const count = readSync(descriptor, bytes, filled, length - filled, position + filled);
       if (count === 0) throw new RangeError('a file of the log ends early');
       filled += count;

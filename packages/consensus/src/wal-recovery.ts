@@ -318,12 +318,7 @@ export class Replay {
   }
 
   #logOf(group: number): GroupLog {
-    let log = this.groups.get(group);
-    if (log === undefined) {
-      log = new GroupLog(group, this.#readBack);
-      this.groups.set(group, log);
-    }
-    return log;
+    return this.groups.getOrInsertComputed(group, () => new GroupLog(group, this.#readBack));
   }
 
   finish(): void {

@@ -90,7 +90,9 @@ async function afterFullDisk(): Promise<{ disk: FaultyDisk; wal: Wal; failures: 
 
 it('a log goes on when it looks for space again just while it begins a new file', async () => {
   const { disk, wal, failures } = await afterFullDisk();
-  disk.beforeSync = async () => void (await vi.runOnlyPendingTimersAsync());
+  disk.beforeSync = async () => {
+    await vi.runOnlyPendingTimersAsync();
+  };
   await wal.create(1, membershipOf([1]));
   expect(failures).toEqual([]);
 });

@@ -359,7 +359,7 @@ export class Wal {
    */
   async #clean(): Promise<void> {
     const newest = this.#segments.current!.header.number;
-    for (let oldest = this.#segments.oldest!; oldest.header.number < newest; ) {
+    for (let oldest = this.#segments.oldest!; oldest.header.number < newest;) {
       const { number } = oldest.header;
       for (const log of this.#groups.values()) {
         if (log.oldestSegment() !== number) continue;

@@ -4,8 +4,8 @@ import { seal, sealOf, unseal } from './sealed-value.ts';
 
 const bytes = fc.uint8Array({ maxLength: 300 });
 
-test('a sealed value comes back under its own key, and under no other', () => {
-  fc.assert(
+test('a sealed value comes back under its own key, and under no other', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), bytes, (key, other, value) => {
       fc.pre(key !== other);
       expect(Buffer.from(unseal(key, seal(key, value)))).toEqual(Buffer.from(value));
@@ -14,8 +14,8 @@ test('a sealed value comes back under its own key, and under no other', () => {
   );
 });
 
-test('one flipped bit anywhere is seen, and so is a value that was cut off', () => {
-  fc.assert(
+test('one flipped bit anywhere is seen, and so is a value that was cut off', async () => {
+  await fc.assert(
     fc.property(bytes, fc.nat(), fc.nat(7), (value, at, bit) => {
       const sealed = seal('key', value);
       const damaged = Uint8Array.from(sealed);

@@ -13,7 +13,7 @@ const SEEK_HOLE = 4;
  * not have). Where the file system cannot tell, it is the file's size. Moves the position of the file.
  */
 export async function writtenEnd(file: FileHandle, from: number): Promise<number> {
-  for (let end = from; ; ) {
+  for (let end = from; ;) {
     const start = Number(lseek(file.fd, end, SEEK_DATA));
     if (start < 0 && koffi.errno() === constants.errno.ENXIO) return end;
     const hole = start < 0 ? -1 : Number(lseek(file.fd, start, SEEK_HOLE));

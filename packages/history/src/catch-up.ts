@@ -38,7 +38,7 @@ export async function catchUp(
   nowMs: number,
 ): Promise<CatchUpPoint> {
   let { cursor } = from;
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const limit = HISTORY_LIMITS.answeredEventsMax;
     const page = EVENT_PAGE.parse(await ask({ ask: 'events', after: cursor, limit }));
     for (const event of page.events) store.events.add(event);

@@ -44,7 +44,7 @@ async function makeDirectory(path: string): Promise<void> {
 async function readWhole(file: FileHandle, key: string, range?: ObjectRange): Promise<Uint8Array> {
   const { offset, length } = range ?? { offset: 0, length: (await file.stat()).size };
   const bytes = Buffer.allocUnsafe(length);
-  for (let filled = 0; filled < length; ) {
+  for (let filled = 0; filled < length;) {
     const { bytesRead } = await file.read(bytes, filled, length - filled, offset + filled);
     if (bytesRead === 0)
       throw new HoldfastError('CORRUPT', `${key} ends before its range`, { detail: { key } });

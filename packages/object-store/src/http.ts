@@ -137,7 +137,7 @@ export class HttpClient {
   }
 }
 
-/** Node.js 24 leaves the socket open when a proxy refuses a tunnel. The process could not end, and a reset would crash it. */
+/** Node.js 26 leaves the socket open when a proxy refuses a tunnel. The process could not end, and a reset would crash it. */
 class TunnelClosingAgent extends HttpsAgent {
   override createConnection(...[options, done]: Parameters<HttpsAgent['createConnection']>) {
     const connecting = super.createConnection(options, (error, socket) => {
@@ -151,7 +151,7 @@ class TunnelClosingAgent extends HttpsAgent {
 }
 
 /**
- * A request gets its socket only when the tunnel and its TLS handshake are done. Until then Node.js 24 does not heed the
+ * A request gets its socket only when the tunnel and its TLS handshake are done. Until then Node.js 26 does not heed the
  * signal, and the handshake has no time limit.
  */
 function limitTunnel(

@@ -1,5 +1,5 @@
 import { PARTITION_COUNT, type PeerNumber } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { balance } from './balance.ts';
 import { targets } from './targets.ts';
@@ -151,13 +151,13 @@ describe('balance', () => {
     expect(() => balance([], [], 3)).toThrow(RangeError);
   });
 
-  it('holds its rules for any weights, zones and history', () => {
+  it('holds its rules for any weights, zones and history', async () => {
     const shape = fc.record({
       weights: fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 4, maxLength: 12 }),
       zones: fc.integer({ min: 4, max: 12 }),
       gone: fc.nat(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(shape, ({ weights, zones, gone }) => {
         const cluster = peers(
           weights.length,

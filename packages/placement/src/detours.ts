@@ -38,8 +38,11 @@ export class Detours {
 
   /** PARTITION_COUNT when there is none but `except`. */
   #firstRow(giver: number, taker: number, except?: number): number {
-    const search = this.#searches.get(`${giver} ${taker}`) ?? { giver, taker, next: 0 };
-    this.#searches.set(`${giver} ${taker}`, search);
+    const search = this.#searches.getOrInsertComputed(`${giver} ${taker}`, () => ({
+      giver,
+      taker,
+      next: 0,
+    }));
     search.next = this.#rowFrom(search.next, search);
     return search.next === except ? this.#rowFrom(except + 1, search) : search.next;
   }

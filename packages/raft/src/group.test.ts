@@ -18,7 +18,7 @@ class MemoryLog implements LogStorage {
 function settle(
   groups: Map<number, { group: RaftGroup; log: MemoryLog; applied: string[]; reads: ReadState[] }>,
 ): void {
-  for (let busy = true; busy; ) {
+  for (let busy = true; busy;) {
     busy = false;
     for (const { group, log, applied, reads } of groups.values()) {
       while (group.hasReady()) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RaftBug } from './assert.ts';
 import {
@@ -33,8 +33,8 @@ function stages(from: Membership, target: { voters: number[]; learners: number[]
 }
 
 describe('a change of membership', () => {
-  it('ends with what was asked for', () => {
-    fc.assert(
+  it('ends with what was asked for', async () => {
+    await fc.assert(
       fc.property(targets, targets, (from, to) => {
         const last = stages(membershipOf(from.voters, from.learners), to).at(-1)!;
         expect(last).toEqual(membershipOf(to.voters, to.learners));
@@ -42,8 +42,8 @@ describe('a change of membership', () => {
     );
   });
 
-  it('is joint exactly when the voters differ', () => {
-    fc.assert(
+  it('is joint exactly when the voters differ', async () => {
+    await fc.assert(
       fc.property(targets, targets, (from, to) => {
         const first = toward(membershipOf(from.voters, from.learners), to);
         const isSame =
@@ -53,9 +53,9 @@ describe('a change of membership', () => {
     );
   });
 
-  it('never leaves two disjoint majorities in neighbouring memberships (paper section 6)', () => {
+  it('never leaves two disjoint majorities in neighbouring memberships (paper section 6)', async () => {
     const sides = fc.array(fc.boolean(), { minLength: 8, maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(targets, targets, sides, (from, to, side) => {
         const path = stages(membershipOf(from.voters, from.learners), to);
         for (const [i, membership] of path.entries()) {
@@ -70,8 +70,8 @@ describe('a change of membership', () => {
     );
   });
 
-  it('keeps voters and learners apart in every stage', () => {
-    fc.assert(
+  it('keeps voters and learners apart in every stage', async () => {
+    await fc.assert(
       fc.property(targets, targets, (from, to) => {
         for (const stage of stages(membershipOf(from.voters, from.learners), to)) {
           const voters = votersOf(stage);
@@ -82,8 +82,8 @@ describe('a change of membership', () => {
     );
   });
 
-  it('sends the log to everyone of before and after while it is joint', () => {
-    fc.assert(
+  it('sends the log to everyone of before and after while it is joint', async () => {
+    await fc.assert(
       fc.property(targets, targets, (from, to) => {
         const joint = stages(membershipOf(from.voters, from.learners), to).filter(isJoint);
         const needed = [...from.voters, ...to.voters, ...to.learners];
@@ -113,8 +113,8 @@ describe('a change of membership', () => {
 });
 
 describe('a membership entry', () => {
-  it('gives back what was encoded', () => {
-    fc.assert(
+  it('gives back what was encoded', async () => {
+    await fc.assert(
       fc.property(targets, targets, (from, to) => {
         for (const stage of stages(membershipOf(from.voters, from.learners), to)) {
           expect(sameMembership(decodeMembership(encodeMembership(stage)), stage)).toBe(true);

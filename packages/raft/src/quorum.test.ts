@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EMPTY_MEMBERSHIP, type Membership, membershipOf } from './membership.ts';
 import { quorumReached, quorumVote } from './quorum.ts';
@@ -38,8 +38,8 @@ describe('a majority', () => {
     expect(quorumVote(membership, (id) => id < majority)).toBe('lost');
   });
 
-  it('reaches what the definition says, and nothing above', () => {
-    fc.assert(
+  it('reaches what the definition says, and nothing above', async () => {
+    await fc.assert(
       fc.property(memberships, reached, (membership, numbers) => {
         const index = quorumReached(membership, (id) => numbers[id]!);
         expect(isReached(membership, numbers, index)).toBe(true);
@@ -55,8 +55,8 @@ describe('a majority', () => {
 });
 
 describe('a vote', () => {
-  it('is won by a majority of yes in every half, lost by no chance of that in one', () => {
-    fc.assert(
+  it('is won by a majority of yes in every half, lost by no chance of that in one', async () => {
+    await fc.assert(
       fc.property(memberships, votes, (membership, ballots) => {
         const could = (vote: boolean | undefined) => vote !== false;
         const isWon = isReached(
@@ -75,8 +75,8 @@ describe('a vote', () => {
     );
   });
 
-  it('is never won twice by disjoint sets of voters', () => {
-    fc.assert(
+  it('is never won twice by disjoint sets of voters', async () => {
+    await fc.assert(
       fc.property(memberships, reached, (membership, sides) => {
         const wonBy = (parity: number) =>
           quorumVote(membership, (id) => sides[id]! % 2 === parity) === 'won';

@@ -115,7 +115,7 @@ export class Replica {
 
   #readMemberships(): void {
     const chunkBytes = 1024 * 1024;
-    for (let at = this.log.firstIndex; at <= this.log.lastIndex; ) {
+    for (let at = this.log.firstIndex; at <= this.log.lastIndex;) {
       const entries = this.log.slice(at, this.log.lastIndex + 1, chunkBytes);
       assert(entries !== 'compacted' && entries.length > 0, 'the log cannot be read at start');
       for (const entry of entries) this.adoptMembership(entry);

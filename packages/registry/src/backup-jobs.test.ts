@@ -1,5 +1,5 @@
 import type { JobName, JobRuns, VolumeNumber, VolumePolicy } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RegistryChange, RegistryResult } from './commands.ts';
 import type { RegistryState } from './registry.ts';
@@ -138,13 +138,13 @@ describe('a job', () => {
     );
   });
 
-  it('is taken by one at a time and done once a run, whatever workers do and in whatever order', () => {
+  it('is taken by one at a time and done once a run, whatever workers do and in whatever order', async () => {
     const step = fc.record({
       do: fc.constantFrom('begin', 'end', 'fail', 'silence', 'ask', 'pass'),
       worker: fc.constantFrom('w1', 'w2', 'w3'),
       due: fc.integer({ min: 1, max: 6 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
         const bench = new Bench();
         const done: number[] = [];

@@ -32,7 +32,7 @@ export function noteCopies(records: RegistryRecords, record: VolumeRecord, befor
   const revision = records.present.answered;
   const highest = Math.max(before, policy.replicas);
   if (before > 0) mark(records, number, revision);
-  for (let at = record.from?.volume; at !== undefined; ) {
+  for (let at = record.from?.volume; at !== undefined;) {
     const origin = records.volumes.get(at)?.record;
     if (origin !== undefined && highest > origin.policy.replicas) mark(records, at, revision);
     at = origin?.from?.volume;

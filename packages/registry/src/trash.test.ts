@@ -1,5 +1,5 @@
 import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RegistryChange } from './commands.ts';
 import { RegistryState } from './registry.ts';
@@ -151,7 +151,7 @@ const change: fc.Arbitrary<RegistryChange> = fc.oneof(
   fc.record({ op: fc.constant('measure-trash'), volume, bytes: fc.nat() }),
 ) as fc.Arbitrary<RegistryChange>;
 
-it('keeps every volume under its name or in the trash, whatever comes in whatever order', () => {
+it('keeps every volume under its name or in the trash, whatever comes in whatever order', async () => {
   let trashed = 0;
   const property = (changes: readonly RegistryChange[]): void => {
     const { bench } = withVolume();
@@ -181,7 +181,7 @@ it('keeps every volume under its name or in the trash, whatever comes in whateve
     expect([...loaded.volumes]).toEqual([...bench.state.volumes]);
     expect(loaded.volumeNamed('a')).toEqual(bench.state.volumeNamed('a'));
   };
-  fc.assert(fc.property(fc.array(change, { minLength: 100, maxLength: 200 }), property), {
+  await fc.assert(fc.property(fc.array(change, { minLength: 100, maxLength: 200 }), property), {
     numRuns: 30, // each makes a registry with its table of partitions
   });
   expect(trashed).toBeGreaterThan(100);

@@ -47,8 +47,9 @@ export function holdingsOf(map: ClusterMap, self: PeerNumber): Holdings {
     if (!placement.replicas.includes(self)) continue;
     const partition = index as PartitionId;
     const signature = `${placement.replicas.join()}/${placement.previous?.join() ?? '-'}`;
-    const holding = alike.get(signature) ?? holdingOf(signature, placement, self, peers);
-    alike.set(signature, holding);
+    const holding = alike.getOrInsertComputed(signature, () =>
+      holdingOf(signature, placement, self, peers),
+    );
     held.set(partition, { partition, ...holding });
     for (const other of holding.others) {
       const partitions = shared.get(other);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Schedule } from './cron.ts';
 import {
@@ -95,8 +95,8 @@ const jobs = fc
   .map((all) => all.map((job, id) => ({ ...job, id })));
 
 describe('the choice of a job', () => {
-  it('lets nothing run beside what needs its repository alone, and comes to an end with all', () => {
-    fc.assert(
+  it('lets nothing run beside what needs its repository alone, and comes to an end with all', async () => {
+    await fc.assert(
       fc.property(jobs, fc.array(fc.nat()), (all, ends) => {
         let left: Job[] = all.filter(({ dueSinceMs }) => dueSinceMs !== undefined);
         let turn = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Schedule } from './cron.ts';
 import { parseKeep } from './retention-text.ts';
@@ -119,7 +119,7 @@ const stepOf = fc.record({
 });
 
 describe('runs under any change of leaders', () => {
-  it('are each done once, the newest missed one included, and remove only what nobody keeps', () => {
+  it('are each done once, the newest missed one included, and remove only what nobody keeps', async () => {
     const property = (
       schedule: Schedule,
       keep: string,
@@ -159,8 +159,11 @@ describe('runs under any change of leaders', () => {
       expect(new Set(made).size).toBe(made.length);
       expect(present.has('mine')).toBe(true);
     };
-    fc.assert(fc.property(scheduleOf, keepOf, fc.array(stepOf, { maxLength: 30 }), property), {
-      numRuns: 300,
-    });
+    await fc.assert(
+      fc.property(scheduleOf, keepOf, fc.array(stepOf, { maxLength: 30 }), property),
+      {
+        numRuns: 300,
+      },
+    );
   });
 });

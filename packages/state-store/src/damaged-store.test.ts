@@ -132,7 +132,7 @@ test('the only peer that has the content reads all of it right, whatever happene
   });
   let known = 0;
   await fc.assert(
-    fc.asyncProperty(harms, ways, async (all, way) => {
+    fc.property(harms, ways, async (all, way) => {
       const parent = await mkdtemp(join(tmpdir(), 'holdfast-damage-'));
       const directory = join(parent, 'volumes');
       try {

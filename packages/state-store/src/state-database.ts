@@ -35,7 +35,7 @@ export async function clearDurably(
   gte: Uint8Array,
   lt: Uint8Array,
 ): Promise<void> {
-  for (let from: Uint8Array | undefined = gte; from !== undefined; ) {
+  for (let from: Uint8Array | undefined = gte; from !== undefined;) {
     const keys: Uint8Array[] = await database.keys({ gte: from, lt, limit: CLEARED_KEYS }).all();
     const deletions = keys.map((key) => ({ type: 'del', key }) as const);
     await database.batch(deletions, { sync: true });

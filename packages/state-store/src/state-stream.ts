@@ -73,7 +73,7 @@ export async function* unpackPairs(stream: AsyncIterable<Uint8Array>): AsyncGene
 
 function pairsOf(body: Buffer): Pair[] {
   const pairs: Pair[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     if (at + 8 > body.length) throw corrupt('a pair is cut off');
     const keyEnd = at + 8 + body.readUInt32LE(at);
     const end = keyEnd + body.readUInt32LE(at + 4);

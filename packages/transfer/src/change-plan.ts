@@ -261,7 +261,7 @@ class Planner {
         }
         if (!inos.delete(ino)) continue;
         this.located.set(ino, { parent, name, kind });
-        for (let up = parent; up !== ROOT_INODE && !this.located.has(up); ) {
+        for (let up = parent; up !== ROOT_INODE && !this.located.has(up);) {
           const place = above.get(up);
           if (place === undefined) throw new HoldfastError('INTERNAL', 'a walk without its way');
           this.located.set(up, place);

@@ -106,7 +106,7 @@ async function* dataFrames(
   { offset, length }: ByteRange,
 ): AsyncGenerator<Frame> {
   const end = offset + length;
-  for (let at = offset; at < end; ) {
+  for (let at = offset; at < end;) {
     const bytes = Buffer.allocUnsafe(Math.min(STREAM_LIMITS.dataBytesMax, end - at));
     if ((await file.read(bytes, at)) < bytes.length)
       throw new HoldfastError('CORRUPT', `inode ${id} of a snapshot is shorter than it was`);

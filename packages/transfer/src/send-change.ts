@@ -18,7 +18,7 @@ function* locateFrames({ located }: ChangePlan): Generator<Frame> {
   const told = new Set<number>([ROOT_INODE]);
   for (const ino of located.keys()) {
     const way: Frame[] = [];
-    for (let id = ino; !told.has(id); ) {
+    for (let id = ino; !told.has(id);) {
       const place = located.get(id);
       if (place === undefined) break;
       told.add(id);

@@ -171,7 +171,7 @@ class Copy {
       readonly end: number;
     },
   ): Promise<void> {
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       this.#request.signal?.throwIfAborted();
       const bytes = Buffer.allocUnsafe(Math.min(PIECE_BYTES, end - at));
       const count = await from.read(bytes, at);

@@ -194,7 +194,7 @@ class OpenFile implements SinkFile {
 
   async write(data: Uint8Array, offset: number): Promise<void> {
     await guarded(this.#entry.name, async () => {
-      for (let done = 0; done < data.length; ) {
+      for (let done = 0; done < data.length;) {
         const { bytesWritten } = await this.#handle.write(data, done, undefined, offset + done);
         done += bytesWritten;
       }
@@ -206,7 +206,7 @@ class OpenFile implements SinkFile {
     // Not every file system can. Write zeros only over data, so that holes stay.
     const zeros = Buffer.alloc(Math.min(length, ZEROING_BYTES));
     const there = Buffer.alloc(zeros.length);
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const count = await this.read(there.subarray(0, length - done), offset + done);
       if (count === 0) return;
       const part = zeros.subarray(0, count);

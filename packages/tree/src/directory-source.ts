@@ -63,7 +63,7 @@ class DirectoryFile implements SourceFile {
 
   async read(into: Uint8Array, offset: number): Promise<number> {
     // A read also ends early in front of a bad sector. The next one throws.
-    for (let done = 0; ; ) {
+    for (let done = 0; ;) {
       const { bytesRead } = await this.#handle.read(into, done, into.length - done, offset + done);
       done += bytesRead;
       if (bytesRead === 0 || done === into.length || offset + done >= this.size) return done;
@@ -73,7 +73,7 @@ class DirectoryFile implements SourceFile {
   async dataRanges(): Promise<readonly ByteRange[] | undefined> {
     if (!this.#isSparse) return undefined;
     const ranges: ByteRange[] = [];
-    for (let at = 0; at < this.size; ) {
+    for (let at = 0; at < this.size;) {
       const found = nextData(this.#handle.fd, at);
       if (found === NO_DATA) break;
       // A file system that knows no holes: all is data.

@@ -50,7 +50,7 @@ export class StageFiles {
 
   /** Entries of a directory, page by page. */
   async *entries(node: NodeReference): AsyncGenerator<ListedEntry> {
-    for (let cookie = 0; ; ) {
+    for (let cookie = 0; ;) {
       const count = LIMITS.directoryEntriesMax;
       const page = await this.fileSystem.readDirectory(node, cookie, count, this.context());
       yield* page.entries;

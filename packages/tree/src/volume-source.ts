@@ -94,7 +94,7 @@ class VolumeFile implements SourceFile {
     if (!this.#isSparse && length < ASKED_BYTES_MIN) return undefined;
     const ranges: ByteRange[] = [];
     const end = Math.min(this.size, offset + length);
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const rest = { offset: at, length: end - at };
       const page = await this.#attempt(() =>
         this.#fileSystem.dataRanges(this.#node, rest, this.#context),
@@ -203,7 +203,7 @@ export class VolumeSource implements TreeSource {
   }
 
   async *#entries(path: string, node: NodeReference): AsyncIterable<SourceEntry> {
-    for (let cookie = 0; ; ) {
+    for (let cookie = 0; ;) {
       const page = await this.#attempt(path, () =>
         this.#fileSystem.readDirectory(node, cookie, LIMITS.directoryEntriesMax, this.#context),
       );

@@ -88,7 +88,7 @@ describe('the plugin protocol', () => {
 
   it('says what is wrong with a malformed call, and never fails inside', async () => {
     let taken = 0;
-    for (const { of, changes } of mutants(CALLS, { seed: 1, count: 1_000 })) {
+    for (const { of, changes } of await mutants(CALLS, { seed: 1, count: 1_000 })) {
       const [url, document] = of;
       const payload = asJson(withChanges(document, changes));
       const { statusCode, body } = await server.inject({ method: 'POST', url, payload });

@@ -7,9 +7,9 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 describe('deadlines', () => {
-  it('tell of each call that is not over, once, and at its time', () => {
+  it('tell of each call that is not over, once, and at its time', async () => {
     const call = fc.record({ afterMs: fc.nat(20), withinMs: fc.integer({ min: 1, max: 50 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(call, fc.boolean())), (calls) => {
         const late: [number, number][] = [];
         const expected: [number, number][] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeHead, FRAME, FRAME_BYTES, type FrameHead } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';
@@ -61,8 +61,8 @@ describe('the frame reader', () => {
     ]);
   });
 
-  it('finds the same however the stream is cut', () => {
-    fc.assert(
+  it('finds the same however the stream is cut', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 40 })), (sizes) => {
         const record = new Record();
         let at = 0;

@@ -84,7 +84,7 @@ export class FrameReader {
   /** A copy of the first `count` bytes. */
   #take(count: number): Buffer {
     const whole = Buffer.allocUnsafe(count);
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const part = this.#parts[0] as Buffer;
       const copied = part.copy(whole, at, 0, count - at);
       this.#drop(part, copied);

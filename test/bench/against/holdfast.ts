@@ -18,7 +18,9 @@ export async function startHoldfast(
     'Holdfast, file': await cluster.volume('bench'),
     'Holdfast, block': await attachBlockVolume(cluster.peer(0), 'block'),
   };
-  endings.push(async () => void (await cluster.peer(0).holdfast('volume', 'detach', 'block')));
+  endings.push(async () => {
+    await cluster.peer(0).holdfast('volume', 'detach', 'block');
+  });
   const pids = await Promise.all(
     cluster.peers.map(async (peer) => [await peer.mountDaemonPid(), peer.nodePid ?? 0]),
   );

@@ -4,7 +4,7 @@ import { cpus, loadavg, release, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { percentile, timed } from '@holdfast/host/bench/figures';
 import { stopReason } from '@holdfast/host/stop-signal';
-import { installPrograms } from '../../../scripts/debian-packages.mjs';
+import { installPrograms } from '../../../scripts/debian-packages.ts';
 import { command } from '../../applications/processes.ts';
 import type { Scale } from '../scale.ts';
 import type { Workload } from '../workloads.ts';

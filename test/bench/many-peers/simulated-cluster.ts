@@ -131,7 +131,7 @@ export class SimulatedCluster {
 
   /** Lets seconds pass until `isOver` holds, no partition moves, and all peers have the newest map. */
   async settle(isOver: () => boolean = () => true): Promise<void> {
-    for (const last = this.second + SECONDS_MAX; this.second < last; ) {
+    for (const last = this.second + SECONDS_MAX; this.second < last;) {
       const before = this.map;
       await this.#tick();
       if (before === this.map && isOver() && this.state.movingPartitions === 0)

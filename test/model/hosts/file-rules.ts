@@ -108,8 +108,7 @@ function rulesOf<State, Call>(
  * callers ends, and their locks with it.
  */
 export type LockCall =
-  | { readonly op: 'lock' | 'unlock' }
-  | { readonly op: 'end'; readonly callers: readonly number[] };
+  { readonly op: 'lock' | 'unlock' } | { readonly op: 'end'; readonly callers: readonly number[] };
 
 const NOBODY = -1;
 

@@ -26,10 +26,7 @@ const RECORD = { number: VOLUME, shard: SHARD, policy: POLICY } as unknown as Vo
 
 /** Something that a mount does wrong, to see it found. */
 export type Mistake =
-  | 'keeps-what-is-recalled'
-  | 'sends-twice'
-  | 'keeps-in-kernel'
-  | 'forgets-intents';
+  'keeps-what-is-recalled' | 'sends-twice' | 'keeps-in-kernel' | 'forgets-intents';
 
 /** What a mount works with. */
 export interface MountOptions {

@@ -117,6 +117,6 @@ function answerTo(call: NameCall): AnsweredCommand {
 const answers: AnsweredCommand[] = [];
 process.once('message', () => {
   while (answers.length < Number(count)) answers.push(answerTo(callAtRandom()));
-  process.send?.(answers, () => process.disconnect());
+  process.send?.(answers, () => process.disconnect?.());
 });
 process.send?.('ready');

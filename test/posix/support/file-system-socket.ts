@@ -119,7 +119,7 @@ function send(socket: Socket, message: Message | Answer): void {
 
 function receive<T>(socket: Socket, onMessage: (message: T) => void): void {
   let buffered = Buffer.alloc(0);
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     buffered = Buffer.concat([buffered, chunk]);
     while (buffered.length >= 4 && buffered.length >= 4 + buffered.readUInt32LE()) {
       const length = buffered.readUInt32LE();

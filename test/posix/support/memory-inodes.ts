@@ -87,7 +87,7 @@ export function resize(inode: MemoryInode, size: number): void {
 /** SEEK_DATA and SEEK_HOLE of lseek(2). */
 export function seekIn(inode: MemoryInode, offset: number, whence: 'data' | 'hole'): number {
   if (offset >= inode.size) throw new HoldfastError('ENXIO');
-  for (let at = offset; at < inode.size; ) {
+  for (let at = offset; at < inode.size;) {
     const number = Math.floor(at / BLOCK_BYTES);
     if (inode.blocks.has(number) === (whence === 'data')) return at;
     at = (number + 1) * BLOCK_BYTES;
@@ -105,7 +105,7 @@ function eachBlock(
   end: number,
   visit: (number: number, from: number, to: number) => void,
 ): void {
-  for (let at = offset; at < end; ) {
+  for (let at = offset; at < end;) {
     const number = Math.floor(at / BLOCK_BYTES);
     const from = at - number * BLOCK_BYTES;
     const to = Math.min(BLOCK_BYTES, end - number * BLOCK_BYTES);

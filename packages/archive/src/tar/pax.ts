@@ -29,7 +29,7 @@ export type PaxRecord = readonly [key: string, value: string];
 /** The records in a PAX header. CORRUPT when malformed. */
 export function decodePax(bytes: Buffer): PaxRecord[] {
   const records: PaxRecord[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (bytes[at] === 0) break; // padding of sloppy writers
     const space = bytes.indexOf(0x20, at);
     const digits = space < 0 || space - at > 10 ? '' : bytes.toString('latin1', at, space);

@@ -243,7 +243,7 @@ export class TarReader {
 
   async *#pieces(ranges: readonly ByteRange[], path: string): AsyncGenerator<ArchivedPiece> {
     for (const { offset, length } of ranges) {
-      for (let done = 0; done < length; ) {
+      for (let done = 0; done < length;) {
         const bytes = await this.#bytes.some(length - done);
         if (bytes.length === 0) throw corrupt(`it was cut off in the middle of ${shown(path)}`);
         this.#left -= bytes.length;

@@ -155,7 +155,7 @@ export async function readOldSparseMap(
     checkCount(ranges.length);
   };
   take(header, 386, 4);
-  for (let isLast = header[482] === 0; !isLast; ) {
+  for (let isLast = header[482] === 0; !isLast;) {
     const block = await nextBlock();
     take(block, 0, 21);
     isLast = block[504] === 0;

@@ -21,7 +21,7 @@ async function* frameBytes(bytes: ByteReader, magic: Buffer): AsyncGenerator<Uin
   const sizeBytes = sizeFlag === 0 && isSingle ? 1 : CONTENT_SIZE_BYTES[sizeFlag]!;
   const rest = (isSingle ? 0 : 1) + DICTIONARY_ID_BYTES[flags & 3]! + sizeBytes;
   yield Buffer.concat([magic, descriptor, await bytes.exactly(rest, WHAT)]);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = await bytes.exactly(3, WHAT);
     const block = header.readUIntLE(0, 3);
     isLast = (block & 1) === 1;

@@ -66,7 +66,7 @@ export class ZipBytes extends RandomAccessReader {
 
   /** The bytes of [start, end); fewer only at the end of the file. */
   async *range(start: number, end: number): AsyncGenerator<Buffer> {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const bytes = Buffer.allocUnsafe(Math.min(READ_BYTES, end - at));
       const position = this.#start + at;
       const { bytesRead } = await readFrom(this.#descriptor, bytes, 0, bytes.length, position);

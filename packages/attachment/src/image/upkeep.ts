@@ -195,9 +195,10 @@ export class ImageUpkeep {
   }
 
   #stateOf(image: MountedImage): ImageState {
-    const state = this.#states.get(keyOf(image)) ?? { wantedBytes: 0, trim: new TrimTrigger() };
-    this.#states.set(keyOf(image), state);
-    return state;
+    return this.#states.getOrInsertComputed(keyOf(image), () => ({
+      wantedBytes: 0,
+      trim: new TrimTrigger(),
+    }));
   }
 
   /** Runs work under the volume's lock if the image is still mounted then. After a failure, it logs `event` and resolves to false. */

@@ -34,8 +34,9 @@ export function serverProcess(
     if (database === undefined || /--sentinel|\[sentinel\]/.test(text(pid, 'cmdline')))
       return undefined;
     const container = namespacesOf(pid);
-    const table = tables.get(container) ?? parseMountinfo(text(pid, 'mountinfo'));
-    tables.set(container, table);
+    const table = tables.getOrInsertComputed(container, () =>
+      parseMountinfo(text(pid, 'mountinfo')),
+    );
     const directory = dataDirectoryAt(readlinkSync(`/proc/${pid}/cwd`), table);
     const startedAt = startOf(pid);
     if (startedAt === undefined) return undefined;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type CipherKey, cipherKeyFrom, seal, unseal } from './cipher.ts';
 
@@ -13,8 +13,8 @@ describe('a sealed message', () => {
     );
   });
 
-  it('gives back what went in, whatever the length', () => {
-    fc.assert(
+  it('gives back what went in, whatever the length', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (plaintext) => {
         expect(unseal(key, seal(key, plaintext, iv))).toEqual(Buffer.from(plaintext));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cipherKeyFrom } from './cipher.ts';
 import { compress, decodeDocument, decompress, encodeDocument } from './envelope.ts';
@@ -24,8 +24,8 @@ const latin1Name = fc
   .map((bytes) => Buffer.from(bytes).toString('latin1'));
 
 describe('names', () => {
-  it('survive whatever their bytes', () => {
-    fc.assert(
+  it('survive whatever their bytes', async () => {
+    await fc.assert(
       fc.property(latin1Name, (name) => {
         expect(unquoteName(quoteName(name))).toBe(name);
       }),
@@ -49,8 +49,8 @@ describe('names', () => {
 });
 
 describe('times', () => {
-  it('keep every nanosecond, before the epoch too', () => {
-    fc.assert(
+  it('keep every nanosecond, before the epoch too', async () => {
+    await fc.assert(
       fc.property(fc.bigInt(-62_167_219_200_000_000_000n, 253_402_300_799_999_999_999n), (ns) => {
         expect(timeOf(timeText(ns), 'a time')).toBe(ns);
       }),

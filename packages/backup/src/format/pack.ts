@@ -88,7 +88,7 @@ export function decodePackHeader(sealed: Uint8Array, key: CipherKey): PackedBlob
   const header = Buffer.from(unseal(key, sealed));
   const blobs: PackedBlob[] = [];
   let offset = 0;
-  for (let at = 0; at < header.length; ) {
+  for (let at = 0; at < header.length;) {
     const type = header[at] ?? 255;
     const size = type >= 2 ? COMPRESSED_ENTRY_BYTES : PLAIN_ENTRY_BYTES;
     if (type > 3 || at + size > header.length)

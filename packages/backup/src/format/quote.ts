@@ -53,7 +53,7 @@ function escapedBytes(match: RegExpExecArray): Buffer {
 export function unquoteName(text: string): string {
   if (!text.includes('\\')) return nameBytes(text);
   const parts: Buffer[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const backslash = text.indexOf('\\', at);
     const end = backslash < 0 ? text.length : backslash;
     if (end > at) parts.push(Buffer.from(text.slice(at, end), 'utf8'));

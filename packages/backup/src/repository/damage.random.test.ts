@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { SourceEntry, TreeSource } from '@holdfast/tree';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assert, it } from 'vitest';
 import { backup } from '../backup.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
@@ -187,7 +187,7 @@ const RARE: (Of<typeof HARM> | Of<typeof WORK>)[][] = [
 
 it('loses nothing more of a damaged repository, and makes whole backups in it', async () => {
   const steps = fc.array(fc.oneof(HARM, WORK), { maxLength: 24, size: 'max' });
-  const property = fc.asyncProperty(steps, async (all) => {
+  const property = fc.property(steps, async (all) => {
     const model = new Model();
     for (const step of all)
       if ('harm' in step) model.harm(step);

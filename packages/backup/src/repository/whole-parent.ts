@@ -76,7 +76,7 @@ export async function isWholeParent(
     isWhole &&= nodes.every(({ content }) => content.every((blob) => index.has(blob, 'data')));
     return nodes.flatMap(({ subtree }) => subtree ?? []);
   };
-  for (let level = [tree]; isWhole && level.length > 0; )
+  for (let level = [tree]; isWhole && level.length > 0;)
     level = [...new Set((await mapInParallel(level, BACKUP_LIMITS.loadsMax, treesBelow)).flat())];
   return isWhole;
 }

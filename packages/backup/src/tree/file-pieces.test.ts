@@ -1,5 +1,5 @@
 import type { ByteRange, SourceFile } from '@holdfast/tree';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Chunker, gearTable } from '../format/chunker.ts';
 import { type BackupPiece, filePieces, type KnownBlob } from './file-pieces.ts';
@@ -64,7 +64,7 @@ const noise = (seed: number, length: number): Uint8Array => {
 describe('the pieces of a file', () => {
   it('join to the file, within the bounds of the cutter', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.nat({ max: 20_000 }), async (seed, length) => {
+      fc.property(fc.nat(), fc.nat({ max: 20_000 }), async (seed, length) => {
         const bytes = noise(seed, length);
         const pieces = await piecesOf(fileOf(bytes));
         expect(joined(pieces, bytes).equals(bytes)).toBe(true);
@@ -95,7 +95,7 @@ describe('the pieces of a file', () => {
     });
     const change = fc.array(range, { maxLength: 5 });
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat({ max: 10_000 }),
         fc.nat({ max: 12_000 }),
         change,

@@ -54,7 +54,7 @@ async function* cutStretch(
   let from = 0;
   let filled = 0;
   let at = offset;
-  for (let isAtEnd = false; ; ) {
+  for (let isAtEnd = false; ;) {
     while (!isAtEnd && filled - from < chunkBytesMax) {
       if (filled === arena.length) {
         const rest = arena.subarray(from, filled);

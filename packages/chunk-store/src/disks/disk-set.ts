@@ -279,7 +279,7 @@ export class DiskSet implements PeerStore {
 
   async #conditions(chunks: readonly ChunkId[], readData: boolean): Promise<CopyCondition[]> {
     const found = new Map<ChunkId, CopyCondition>();
-    for (let open = chunks; open.length > 0; ) {
+    for (let open = chunks; open.length > 0;) {
       for (const [disk, held] of Map.groupBy(open, (chunk) => this.#places.holderOf(chunk))) {
         const conditions = (await disk?.run((store) => store.check.of(held, readData))) ?? [];
         for (const [at, chunk] of held.entries())

@@ -42,7 +42,7 @@ export function addDf(program: Command): void {
 }
 
 /** What `holdfast df` prints. */
-export function spaceLines(space: SpaceBreakdown, isAll: boolean, nowMs: number): string[] {
+function spaceLines(space: SpaceBreakdown, isAll: boolean, nowMs: number): string[] {
   const { totalBytes, parts, hosts } = space;
   const share = (bytes: number): string =>
     `${((100 * bytes) / Math.max(1, totalBytes)).toFixed(1)} %`;

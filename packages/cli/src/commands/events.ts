@@ -66,7 +66,7 @@ async function allAfter(
   after: number,
 ): Promise<Found> {
   const byId = new Map<string, ClusterEvent>();
-  for (let cursor = after; ; ) {
+  for (let cursor = after; ;) {
     const query = queryOf({ ...filter, after: cursor, limit: HISTORY_LIMITS.answeredEventsMax });
     const page = await admin<EventPage>('GET', `/v1/events${query}`);
     for (const event of page.events) byId.set(event.id, event);
@@ -83,7 +83,7 @@ async function followEvents(
   first: Found,
 ): Promise<void> {
   let isWaiting = false;
-  for (let { events, cursor } = first; !output.isClosed; ) {
+  for (let { events, cursor } = first; !output.isClosed;) {
     for (const event of events)
       output.write(`${output.json ? JSON.stringify(event) : lineOf(event)}\n`);
     await sleep(FOLLOW_MS);

@@ -56,7 +56,7 @@ async function withCluster<T>(
 
 async function snapshotsOf(cluster: StoppedCluster, volume: StoppedVolume): Promise<Snapshot[]> {
   const all: Snapshot[] = [];
-  for (let isEnd = false; !isEnd; ) {
+  for (let isEnd = false; !isEnd;) {
     const after = all.at(-1)?.generation ?? 0;
     const page = await cluster.query(volume, { view: 'snapshots', after, count: 1_024 });
     all.push(...page.snapshots);

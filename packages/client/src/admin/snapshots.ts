@@ -224,7 +224,7 @@ export class Snapshots {
     signal?: AbortSignal,
   ): AsyncGenerator<readonly InodeDifference[]> {
     const count = LIMITS.differencesMax;
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const view = {
         view: 'difference',
         from,
@@ -246,7 +246,7 @@ export class Snapshots {
     signal?: AbortSignal,
   ): Promise<readonly { readonly offset: number; readonly length: number }[]> {
     const ranges: { readonly offset: number; readonly length: number }[] = [];
-    for (let offset: number | undefined = 0; offset !== undefined; ) {
+    for (let offset: number | undefined = 0; offset !== undefined;) {
       const count = LIMITS.differencesMax;
       const view = { view: 'changed-ranges', ino, from, offset, count, at: to } as const;
       const page: ViewAnswers['changed-ranges'] = await this.#options.view(volume, view, signal);

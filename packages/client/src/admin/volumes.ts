@@ -424,7 +424,7 @@ export class Volumes {
 
   async #allPages(method: string, signal: AbortSignal | undefined): Promise<VolumeRecord[]> {
     const all: VolumeRecord[] = [];
-    for (let after: number | undefined = 0; after !== undefined; ) {
+    for (let after: number | undefined = 0; after !== undefined;) {
       const page: { volumes: VolumeRecord[]; next?: number } = await this.#call(
         method,
         { after },

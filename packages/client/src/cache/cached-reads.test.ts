@@ -38,7 +38,7 @@ const lookUp = (name: string) =>
 /** Names and sizes, in pages of which only `used` entries are taken, as the kernel does when its buffer is full. */
 async function list(count: number, used = count): Promise<string[]> {
   const all: string[] = [];
-  for (let cookie = 0; ; ) {
+  for (let cookie = 0; ;) {
     const { entries, end } = await world.live.readDirectory(ROOT, cookie, count, CONTEXT);
     for (const entry of entries.slice(0, used)) {
       all.push(`${entry.name}:${entry.attributes.size}`);

@@ -15,7 +15,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type ListingSource, LiveListings } from './live-listings.ts';
 import { MetadataCache } from './metadata-cache.ts';
@@ -303,7 +303,7 @@ describe('MetadataCache', () => {
   it('are true at every moment, whatever is under way and in whatever order it is heard of', async () => {
     let [cached, listed] = [0, 0];
     await fc.assert(
-      fc.asyncProperty(fc.array(STEP, { minLength: 40, maxLength: 160 }), async (steps) => {
+      fc.property(fc.array(STEP, { minLength: 40, maxLength: 160 }), async (steps) => {
         const run = new Run();
         for (const step of steps) await run.step(step);
         await run.end();
@@ -320,7 +320,7 @@ describe('MetadataCache', () => {
     let tails = 0;
     const list = { step: 'list', at: { directory: 0, name: 'a' } } as const;
     const rounds = fc.array(fc.array(STEP, { minLength: 16 }), { minLength: 6 });
-    const property = fc.asyncProperty(rounds, async (all) => {
+    const property = fc.property(rounds, async (all) => {
       const run = new Run();
       for (const step of all.flatMap((steps) => [...steps, list])) {
         if (step.step !== 'forget') await run.step(step);

@@ -18,11 +18,7 @@ export class MetadataCaches {
    * A volume's cache. It is the same object for the life of the process, because it tracks changes.
    */
   of(volume: VolumeNumber): MetadataCache {
-    let metadataCache = this.#volumes.get(volume);
-    if (metadataCache === undefined) {
-      metadataCache = new MetadataCache();
-      this.#volumes.set(volume, metadataCache);
-    }
+    const metadataCache = this.#volumes.getOrInsertComputed(volume, () => new MetadataCache());
     // The cache that was handed out last may have grown since.
     if (this.#last !== undefined) this.#count(this.#last);
     if (this.#last !== volume) {

@@ -268,7 +268,7 @@ export class Delegation {
   async returnVolume(clear: (validMs: number) => Promise<void>): Promise<void> {
     if (this.#state === 'returning') return;
     await this.#returning(clear, async () => {
-      for (let recalls = -1; recalls !== this.#recalls; ) {
+      for (let recalls = -1; recalls !== this.#recalls;) {
         recalls = this.#recalls;
         await this.#send({ op: 'return-delegation' });
       }

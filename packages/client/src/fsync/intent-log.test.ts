@@ -57,7 +57,7 @@ class Syncing {
 
   /** Resolves to the peers of all logs so far. */
   async goOn(seconds: number): Promise<string[]> {
-    for (const endMs = Date.now() + seconds * 1000; Date.now() < endMs; ) {
+    for (const endMs = Date.now() + seconds * 1000; Date.now() < endMs;) {
       if (this.log.isReady) void this.log.append(INTENT);
       await vi.advanceTimersByTimeAsync(Math.max(10, ...this.callMs));
     }

@@ -30,8 +30,11 @@ export class StatAhead {
     directory: Attributes,
     list: (page: { after: number; count: number }) => Promise<Page>,
   ): Promise<void> {
-    const progress = this.#directories.get(directory) ?? { misses: 0, entries: 0, after: 0 };
-    this.#directories.set(directory, progress);
+    const progress = this.#directories.getOrInsertComputed(directory, () => ({
+      misses: 0,
+      entries: 0,
+      after: 0,
+    }));
     const { after } = progress;
     if (after === undefined || ++progress.misses % MISSES_A_PAGE !== 0) return;
     progress.after = undefined;

@@ -56,11 +56,9 @@ export class Rollbacks {
   }
 
   #of(volume: VolumeNumber): Known {
-    let known = this.#volumes.get(volume);
-    if (known === undefined) {
-      known = { acknowledged: 0, pending: undefined };
-      this.#volumes.set(volume, known);
-    }
-    return known;
+    return this.#volumes.getOrInsertComputed(volume, () => ({
+      acknowledged: 0,
+      pending: undefined,
+    }));
   }
 }

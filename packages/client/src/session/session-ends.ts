@@ -7,8 +7,7 @@ export class SessionEnds {
 
   /** Aborts, with SESSION_EXPIRED, at the next end of the session with the volume's shard. */
   signalOf(volume: VolumeNumber): AbortSignal {
-    const end = this.#ends.get(volume) ?? new AbortController();
-    this.#ends.set(volume, end);
+    const end = this.#ends.getOrInsertComputed(volume, () => new AbortController());
     return end.signal;
   }
 

@@ -1,6 +1,6 @@
 // oxlint-disable vitest/no-standalone-expect -- the body of the test lives in a class
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CONTEXT, ROOT, SnapshotWorld } from './test-world.ts';
 
@@ -122,7 +122,7 @@ class Comparison {
 describe('.snapshots under random changes', () => {
   it('shows each snapshot as the volume was, whatever is changed, removed and taken again', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 20, maxLength: 40 }), async (steps) => {
         const comparison = new Comparison();
         for (const each of steps) await comparison.run(each);
         await comparison.lookAtAll();

@@ -181,7 +181,7 @@ export class SnapshotList implements ReadOnlyPlace {
     context: RequestContext,
   ): Promise<number | undefined> {
     if (name.length > LIMITS.nameBytesMax) throw new HoldfastError('ENAMETOOLONG');
-    for (let after = 0; ; ) {
+    for (let after = 0; ;) {
       const page = await this.#page(volume, after, SEARCHED_AT_ONCE, context);
       const found = page.snapshots.find((snapshot) => snapshot.name === name);
       const last = page.snapshots.at(-1);

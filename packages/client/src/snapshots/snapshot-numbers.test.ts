@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SNAPSHOT_NUMBERS_FROM, type VolumeNumber } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type SnapshotKey, SnapshotNumbers } from './snapshot-numbers.ts';
 
@@ -31,9 +31,9 @@ describe('numbers of snapshots', () => {
     expect(keys.map((each) => numbers.numberOf(each))).toEqual(given);
   });
 
-  it('outlive the process, in whatever order they are asked for again', () => {
+  it('outlive the process, in whatever order they are asked for again', async () => {
     const few = fc.integer({ min: 1, max: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(fc.tuple(few, few))), (lives) => {
         rmSync(path(), { force: true });
         const given = new Map<string, VolumeNumber>();

@@ -34,7 +34,7 @@ describe('.snapshots of a volume', () => {
   });
   const names = async (node: NodeReference, count = 100): Promise<string[]> => {
     const found: string[] = [];
-    for (let cookie = 0; ; ) {
+    for (let cookie = 0; ;) {
       const { entries, end } = await fileSystem.readDirectory(node, cookie, count, CONTEXT);
       found.push(...entries.map(({ name }) => name));
       cookie = entries.at(-1)?.cookie ?? cookie;

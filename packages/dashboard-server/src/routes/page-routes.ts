@@ -53,8 +53,7 @@ export function addPage(api: Api): void {
       throw new HoldfastError('NOT_FOUND', 'the dashboard has no such file; load the page again');
     // The name of each has a hash of its content.
     reply.type(type).headers({ 'cache-control': 'max-age=31536000', vary: 'accept-encoding' });
-    const content = contents.get(file) ?? read(file);
-    contents.set(file, content);
+    const content = contents.getOrInsertComputed(file, () => read(file));
     const { plain, compressed } = await content;
     if (!/\bgzip\b/.test(headers['accept-encoding'] ?? '')) return plain;
     return reply.header('content-encoding', 'gzip').send(compressed);

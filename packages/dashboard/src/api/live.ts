@@ -95,7 +95,7 @@ async function read(stop: AbortSignal): Promise<string> {
 async function* messagesOf(body: ReadableStream<Uint8Array>): AsyncIterable<Message> {
   const reader = body.getReader();
   const decoder = new TextDecoder();
-  for (let rest = ''; ; ) {
+  for (let rest = ''; ;) {
     const { value } = await reader.read().catch(() => ({ value: undefined }));
     if (value === undefined) return;
     const events = (rest + decoder.decode(value, { stream: true })).split('\n\n');

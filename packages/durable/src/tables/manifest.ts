@@ -49,7 +49,7 @@ export function tablesIn(manifest: Buffer): ReadonlyMap<number, number> {
 
 function* records(file: Buffer): Generator<Uint8Array> {
   let parts: Uint8Array[] = [];
-  for (let at = 0; at + HEAD_BYTES <= file.length; ) {
+  for (let at = 0; at + HEAD_BYTES <= file.length;) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES);
     if (left < HEAD_BYTES) {
       at += left;

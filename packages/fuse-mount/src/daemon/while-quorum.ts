@@ -21,7 +21,7 @@ export async function whileQuorum(peers: Peers, work: Promise<void>): Promise<vo
 }
 
 async function watch(peers: Peers, over: AbortSignal): Promise<void> {
-  for (let misses = 0; ; ) {
+  for (let misses = 0; ;) {
     await pause(CHECK_MS, over);
     if (over.aborted) return;
     // It throws when no peer has ever answered.

@@ -32,8 +32,7 @@ export class FreshEntries {
       this.#volumes.clear();
       this.#count = 0;
     }
-    const files = this.#volumes.get(node.volume) ?? new Map<number, Fresh>();
-    this.#volumes.set(node.volume, files);
+    const files = this.#volumes.getOrInsertComputed(node.volume, () => new Map<number, Fresh>());
     if (!files.has(node.ino)) this.#count += 1;
     // Only half of the time counts, so that the program has the rest to reach the entry.
     const untilMs = nowMs + Math.min(validMs, VALID_MS_MAX) / 2;

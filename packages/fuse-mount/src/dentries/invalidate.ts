@@ -335,12 +335,12 @@ export class Invalidator {
       this.#current = new Map();
       this.#rotatedAtMs = this.#nowMs();
     }
-    let metadataCache = this.#current.get(volume);
-    if (metadataCache === undefined) {
-      metadataCache = { nodes: new Map(), names: new Map(), callers: new Map(), validMs: 0 };
-      this.#current.set(volume, metadataCache);
-    }
-    return metadataCache;
+    return this.#current.getOrInsertComputed(volume, () => ({
+      nodes: new Map(),
+      names: new Map(),
+      callers: new Map(),
+      validMs: 0,
+    }));
   }
 }
 

@@ -71,14 +71,14 @@ export function writeFrom(descriptor: number, buffer: Uint8Array): number {
 }
 
 /** writev(2) in a thread of the pool: the buffer, and then one byte at an address that cannot be read. Never rejects. */
-export function writeWithBadByte(descriptor: number, buffer: Uint8Array): Promise<void> {
+export async function writeWithBadByte(descriptor: number, buffer: Uint8Array): Promise<void> {
   const vectors = [
     { base: buffer, length: buffer.length },
     { base: null, length: 1 },
   ];
-  return new Promise((resolve) => {
+  await new Promise((resolve) => {
     // The callback keeps the buffer from being collected.
-    cWritev.async(descriptor, vectors, vectors.length, () => resolve(void vectors));
+    cWritev.async(descriptor, vectors, vectors.length, () => resolve(vectors));
   });
 }
 

@@ -17,15 +17,7 @@ import { done, entryReply, type HandlerTable, type MountState, modesOf } from '.
 import { refuseMark } from './marks.ts';
 
 type Names =
-  | 'lookup'
-  | 'mkdir'
-  | 'mknod'
-  | 'symlink'
-  | 'readlink'
-  | 'link'
-  | 'unlink'
-  | 'rmdir'
-  | 'rename';
+  'lookup' | 'mkdir' | 'mknod' | 'symlink' | 'readlink' | 'link' | 'unlink' | 'rmdir' | 'rename';
 
 const NEW = { rdev: 0, target: '', exclusive: true } as const;
 

@@ -70,7 +70,7 @@ export class DeferredRelease {
    * steps are repeated.
    */
   async locking(node: NodeReference, owner: string, lock: () => Promise<void>): Promise<void> {
-    for (let seen = -1; seen !== this.#deferrals; ) {
+    for (let seen = -1; seen !== this.#deferrals;) {
       seen = this.#deferrals;
       await this.settled(node, owner);
       await lock();

@@ -135,12 +135,10 @@ export class WriteOrder {
   }
 
   #fileOf(key: string): BusyFile {
-    let file = this.#busy.get(key);
-    if (file === undefined) {
-      file = { writes: new Set(), writeBacks: new Set() };
-      this.#busy.set(key, file);
-    }
-    return file;
+    return this.#busy.getOrInsertComputed(key, () => ({
+      writes: new Set(),
+      writeBacks: new Set(),
+    }));
   }
 
   #forgetIdle(key: string, file: BusyFile): void {

@@ -114,12 +114,7 @@ export class Admission {
 
   #laneOf(admitted: Admitted): Lane {
     const number = laneNumber(admitted);
-    let lane = this.#lanes.get(number);
-    if (lane === undefined) {
-      lane = { running: 0, queue: [] };
-      this.#lanes.set(number, lane);
-    }
-    return lane;
+    return this.#lanes.getOrInsertComputed(number, () => ({ running: 0, queue: [] }));
   }
 
   #mayStart(lane: Lane, admitted: Admitted): boolean {

@@ -492,7 +492,7 @@ describe.each([
     const turn = () => new Promise((resolve) => setTimeout(resolve, 2));
     let sent = 0;
     // What the daemon does not read fills the socket, whose buffer is far less than the excess sent.
-    for (let fullTurns = 0; sent < limit + 3000 && fullTurns < 50; ) {
+    for (let fullTurns = 0; sent < limit + 3000 && fullTurns < 50;) {
       if (kernel.send(request(OPCODE.readlink, BigInt(sent * 2 + 4), ZEROS))) {
         sent += 1;
         fullTurns = 0;

@@ -130,9 +130,7 @@ function volumesOf(
 ): PresentLoad['volumes'] {
   const volumes = new Map<string, { row?: Amounts; containers: Containers }>();
   const volumeNamed = (name: string) => {
-    const volume = volumes.get(name) ?? { containers: [] };
-    volumes.set(name, volume);
-    return volume;
+    return volumes.getOrInsertComputed(name, () => ({ containers: [] }));
   };
   for (const { name: host, fresh } of hosts)
     for (const { load, containers = [] } of fresh) {

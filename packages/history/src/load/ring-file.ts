@@ -63,7 +63,7 @@ export class RingFile implements AsyncDisposable {
   /** The sound slots in a range, which has no more slots than the tier. */
   async read(tier: Tier, { first, last }: SlotRange): Promise<Slots> {
     const slots: Slots = new Map();
-    for (let from = first; from <= last; ) {
+    for (let from = first; from <= last;) {
       const count = Math.min(last - from + 1, tier.slots - (from % tier.slots));
       const bytes = Buffer.alloc(count * this.#slotBytes);
       await this.#file.read(bytes, 0, bytes.length, this.#offsetOf(tier, from));

@@ -14,11 +14,7 @@ export class LoadMeter {
 
   /** Counts an answered request to the volume of that number, which took `seconds`, and read or wrote `bytes`. */
   request(volume: number, seconds: number, bytes: number, isWrite: boolean): void {
-    let traffic = this.#volumes.get(volume);
-    if (traffic === undefined) {
-      traffic = noTraffic();
-      this.#volumes.set(volume, traffic);
-    }
+    const traffic = this.#volumes.getOrInsertComputed(volume, noTraffic);
     traffic.operations += 1;
     traffic.waitedSeconds += seconds;
     if (isWrite) traffic.writtenBytes += bytes;

@@ -8,7 +8,7 @@ import { type Finding, finding } from './finding.ts';
 
 /** Bytes that a data directory should have free. */
 const FREE_BYTES_MIN = 5 * 2 ** 30;
-const NODE_MAJOR_MIN = 24;
+const NODE_MAJOR_MIN = 26;
 /** The first in which files can be mapped though they bypass the page cache. */
 const LINUX_ADVISED = '6.6';
 

@@ -24,8 +24,7 @@ export interface StartLook {
 
 /** `reason` is a sentence without its full stop. */
 export type StartState =
-  | { readonly state: 'up' }
-  | { readonly state: 'starting' | 'failed'; readonly reason: string };
+  { readonly state: 'up' } | { readonly state: 'starting' | 'failed'; readonly reason: string };
 
 /** The verdict on one start. */
 export class StartVerdict {

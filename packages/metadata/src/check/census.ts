@@ -149,12 +149,7 @@ export class Census {
 
   /** The census of a volume, created empty on first use. */
   volumeOf(number: VolumeNumber): VolumeCensus {
-    let volume = this.volumes.get(number);
-    if (volume === undefined) {
-      volume = new VolumeCensus(number);
-      this.volumes.set(number, volume);
-    }
-    return volume;
+    return this.volumes.getOrInsertComputed(number, () => new VolumeCensus(number));
   }
 
   // Files a volume's record by its kind.

@@ -21,7 +21,7 @@ const END = Uint8Array.of(0xff, 0xff, 0xff, 0xff);
 export async function check(state: StateSource): Promise<string[]> {
   const census = new Census();
   let from = new Uint8Array();
-  for (let found = SCAN_ENTRIES_MAX; found === SCAN_ENTRIES_MAX; ) {
+  for (let found = SCAN_ENTRIES_MAX; found === SCAN_ENTRIES_MAX;) {
     found = 0;
     for await (const [key, bytes] of state.scan(from, END, SCAN_ENTRIES_MAX)) {
       found++;

@@ -167,7 +167,7 @@ class PartialClones implements StateSource {
     }
     const volume = volumeIn(from);
     let left = limit;
-    for (let next: Uint8Array | undefined = bareKey(from); next !== undefined && left > 0; ) {
+    for (let next: Uint8Array | undefined = bareKey(from); next !== undefined && left > 0;) {
       const page = await this.#page(volume, remoteBase, {
         from: next,
         to: bareKey(to),
@@ -230,7 +230,7 @@ class PartialClones implements StateSource {
   adoptions(): Adopt[] {
     const adoptions: Adopt[] = [];
     for (const [volume, keys] of Map.groupBy(this.used.values(), volumeIn)) {
-      for (let next = 0; next < keys.length; ) {
+      for (let next = 0; next < keys.length;) {
         const records: (readonly [Uint8Array, Uint8Array | null])[] = [];
         const chunks = new Map<ChunkId, number>();
         let bytes = 0;

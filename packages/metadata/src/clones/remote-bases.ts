@@ -64,7 +64,7 @@ export function wantRange(
 
 /** Whether a volume rests, at some depth, on a remote base of which records are missing. */
 export function restsOnPart(state: StateReader, volume: VolumeNumber): boolean {
-  for (let at = volume; ; ) {
+  for (let at = volume; ;) {
     const bytes = state.get(volumeKey(at));
     if (bytes === undefined) return false;
     const { isRemoteBase, baseVolume } = VOLUME.decode(bytes);

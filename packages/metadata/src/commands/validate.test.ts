@@ -50,8 +50,8 @@ function spoiled(operation: unknown, path: number, value: unknown): unknown {
 }
 
 describe('malformed input', () => {
-  it('is refused, never thrown, whatever a command holds', () => {
-    fc.assert(
+  it('is refused, never thrown, whatever a command holds', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...valid), fc.nat(10_000), strange, (operation, path, value) => {
         const shard = new TestShard();
         shard.create('a');
@@ -101,7 +101,7 @@ describe('malformed input', () => {
   it('is refused in queries', async () => {
     const shard = new TestShard();
     await fc.assert(
-      fc.asyncProperty(strange, strange, async (ino, offset) => {
+      fc.property(strange, strange, async (ino, offset) => {
         const wanted = { view: 'extents', ino, offset, length: 1 } as never;
         const look = view(shard.state, {
           session: shard.session,

@@ -1,12 +1,12 @@
 import type { ChunkId } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { getChunkId, setChunkId } from './chunk-id-codec.ts';
 
-it('keeps ids apart that share a slot, in any order of reading and writing', () => {
+it('keeps ids apart that share a slot, in any order of reading and writing', async () => {
   const word = fc.constantFrom('00000000', 'ffff0000');
   const id = fc.tuple(word, word, word, word).map((words) => words.join('') as ChunkId);
-  fc.assert(
+  await fc.assert(
     fc.property(id, fc.boolean(), (chunk, isRead) => {
       const bytes = Buffer.alloc(17);
       const view = new DataView(bytes.buffer);

@@ -82,7 +82,7 @@ function borrowedChunk(
   transaction: Transaction,
   { volume, chunk }: ChunkOfVolume,
 ): ChunkRecord | undefined {
-  for (let at = volume; ; ) {
+  for (let at = volume; ;) {
     const base = transaction.read(VOLUME, volumeKey(at))?.baseVolume ?? 0;
     if (base === 0) return undefined;
     at = base as VolumeNumber;

@@ -77,7 +77,7 @@ interface RegionPart {
 /** Cuts [offset, offset + length) at the borders of regions. */
 export function regionParts(offset: number, length: number): RegionPart[] {
   const parts: RegionPart[] = [];
-  for (let skipped = 0; skipped < length; ) {
+  for (let skipped = 0; skipped < length;) {
     const index = Math.floor((offset + skipped) / REGION_BYTES);
     const at = offset + skipped - index * REGION_BYTES;
     const partLength = Math.min(length - skipped, REGION_BYTES - at);

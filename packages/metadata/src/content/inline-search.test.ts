@@ -12,7 +12,7 @@ function fileOf() {
 
 async function regionsOf({ shard, file }: ReturnType<typeof fileOf>): Promise<number[]> {
   const found: number[] = [];
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const region = await nextInlineRegion(shard.state, file, from);
     if (region === undefined) return found;
     found.push(region);

@@ -14,7 +14,7 @@ const sourcesAt = (offset: number): (PieceSource | undefined)[] => [
 ];
 
 describe('a list of pieces in its stored form', () => {
-  it('reads and changes as if all of it were decoded', () => {
+  it('reads and changes as if all of it were decoded', async () => {
     const step = fc.tuple(fc.nat(40), fc.integer({ min: 1, max: 8 }), fc.nat(4));
     const property = fc.property(fc.array(step, { size: 'medium' }), (steps) => {
       let list = PieceList.EMPTY;
@@ -29,7 +29,7 @@ describe('a list of pieces in its stored form', () => {
         list = PieceList.fromBytes(changed.pieces.bytes);
       }
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('decodes only a page and its neighbours', () => {

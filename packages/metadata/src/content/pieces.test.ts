@@ -74,13 +74,13 @@ describe('pieces', () => {
     });
   });
 
-  it('equal an array of bytes under random changes', () => {
+  it('equal an array of bytes under random changes', async () => {
     const change = fc.record({
       at: fc.nat(40),
       length: fc.integer({ min: 1, max: 15 }),
       id: fc.nat(4),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 40 }), (changes) => {
         let list: Piece[] = [];
         const bytes: (string | undefined)[] = [];
@@ -117,7 +117,7 @@ describe('what writes exchange', () => {
       return placed(list, { at: at * unit, length: length * unit, source });
     }, pieces);
 
-  it('is what a scan of all pieces finds', () => {
+  it('is what a scan of all pieces finds', async () => {
     const property = fc.property(writes, writes, (earlier, later) => {
       const old = after([], earlier, 0);
       const young = after(old, later, earlier.length);
@@ -127,6 +127,6 @@ describe('what writes exchange', () => {
       const unshown = new Set(tallyOf(old).blobs).difference(tallyOf(young).blobs);
       expect(unshownBlobs(gone, PieceList.of(young))).toEqual(unshown);
     });
-    fc.assert(property, { numRuns: 2_000 });
+    await fc.assert(property, { numRuns: 2_000 });
   });
 });

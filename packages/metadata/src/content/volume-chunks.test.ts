@@ -13,7 +13,7 @@ const CLONE = 2 as VolumeNumber;
 /** All pages of so many records. */
 async function listed(shard: TestShard, volume: VolumeNumber, count: number): Promise<ChunkId[]> {
   const all: ChunkId[] = [];
-  for (let after: ChunkId | '' | undefined = ''; after !== undefined; ) {
+  for (let after: ChunkId | '' | undefined = ''; after !== undefined;) {
     const page: ViewAnswers['chunks'] = await view(shard.state, {
       session: INTERNAL_SESSION,
       volume,

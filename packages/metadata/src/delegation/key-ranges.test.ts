@@ -4,9 +4,9 @@ import { KeyRanges } from './key-ranges.ts';
 
 const key = (value: number): string => value.toString().padStart(3, '0');
 
-it('knows exactly the keys of the ranges that were added', () => {
+it('knows exactly the keys of the ranges that were added', async () => {
   const range = fc.tuple(fc.nat(60), fc.integer({ min: 1, max: 12 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 30 }), (added) => {
       const ranges = new KeyRanges();
       const known = new Set<number>();

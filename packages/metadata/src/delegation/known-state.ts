@@ -195,7 +195,7 @@ export class KnownState implements StateWriter, StateScanner {
   ): AsyncGenerator<[Uint8Array, Uint8Array]> {
     const end = keyText(toExclusive);
     let left = limit;
-    for (let at = keyText(from); at < end && left > 0; ) {
+    for (let at = keyText(from); at < end && left > 0;) {
       const known = this.#known.endFrom(at);
       if (known === undefined) {
         if (!(await this.ask(keyFromText(at))))

@@ -59,17 +59,17 @@ describe('keys', () => {
     expect(parseKey(contentCutKey(V, INO, 77))).toEqual(cut);
   });
 
-  it('are taken apart whatever their bytes are', () => {
-    fc.assert(
+  it('are taken apart whatever their bytes are', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (key) => {
         expect(Number.isSafeInteger(parseKey(key).volume)).toBe(true);
       }),
     );
   });
 
-  it('sort listings by cookie and regions by offset', () => {
+  it('sort listings by cookie and regions by offset', async () => {
     const number = fc.maxSafeNat();
-    fc.assert(
+    await fc.assert(
       fc.property(number, number, (a, b) => {
         const order = Buffer.compare(listingKey(V, INO, a), listingKey(V, INO, b));
         expect(order).toBe(Math.sign(a - b));

@@ -85,7 +85,7 @@ class Scene {
 describe('a file with names in several directories', () => {
   it('becomes delegated or no-cache only when caches are recalled', async () => {
     const steps = fc.array(STEP, { minLength: 30, maxLength: 30 });
-    const property = fc.asyncProperty(steps, async (all) => {
+    const property = fc.property(steps, async (all) => {
       const scene = new Scene();
       for (const step of all) {
         const before = scene.files.map((ino) => ({ ino, ...scene.stateOf(ino) }));
@@ -101,7 +101,7 @@ describe('a file with names in several directories', () => {
       }
       expect(await check(scene.shard.state)).toEqual([]);
     });
-    await fc.assert(property, { numRuns: 300, unbiased: true });
+    await fc.assert(property, { numRuns: 300, plugins: [fc.unbiased()] });
   });
 
   it('stays cached when all of them are no-cache, in listings too', async () => {

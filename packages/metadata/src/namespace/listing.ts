@@ -84,7 +84,7 @@ export async function pathOf(
 ): Promise<string | undefined> {
   const { transaction, volume } = context;
   const names: string[] = [];
-  for (let child = ino; child !== ROOT_INODE; ) {
+  for (let child = ino; child !== ROOT_INODE;) {
     const parent = transaction.read(INODE, inodeKey(volume, child))?.parent ?? 0;
     if (parent === 0 || names.length > LIMITS.directoryDepthMax) return undefined;
     const name = await nameIn(state, context, parent as InodeNumber, child);

@@ -110,8 +110,7 @@ export function withCachingOfMany(
   return (attributes, parent) => {
     const { ino, kind } = attributes;
     const place = `${parent} ${kind}`;
-    const around = byPlace.get(place) ?? partsAbove(context, ino, parts);
-    byPlace.set(place, around);
+    const around = byPlace.getOrInsertComputed(place, () => partsAbove(context, ino, parts));
     const isNoCache = around.length > 0 || parts.some((part) => part.ino === ino);
     return isNoCache ? { ...attributes, isNoCache } : attributes;
   };

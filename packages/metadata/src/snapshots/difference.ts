@@ -91,7 +91,7 @@ async function changedInodes(span: Span, after: string, count: number): Promise<
       ? deathsFrom(volume, from + 1, KIND.inode)
       : keyAfter(Buffer.from(after.slice(OLD.length), 'hex'));
   const end = deathsFrom(volume, to + 1);
-  for (let looked = 0; Buffer.compare(next, end) < 0; ) {
+  for (let looked = 0; Buffer.compare(next, end) < 0;) {
     const page = next;
     next = end;
     for await (const [key, bytes] of state.scan(page, end, PAGE_ENTRIES)) {

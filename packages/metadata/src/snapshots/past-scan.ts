@@ -81,7 +81,7 @@ async function* ownRecordsAt<T extends HeadRecord>(
   { generation, pageEntries }: { readonly generation: number; readonly pageEntries: number },
 ): AsyncGenerator<[Uint8Array, T]> {
   let size = pageEntries;
-  for (let next = from; Buffer.compare(next, to) < 0; ) {
+  for (let next = from; Buffer.compare(next, to) < 0;) {
     const heads = await page(state, { from: next, to }, size);
     const older = (await page(state, versionsOf({ from: next, to }), size)).map(
       ([key, bytes]): Entry => [headOfVersions(key), bytes],

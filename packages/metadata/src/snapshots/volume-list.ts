@@ -23,7 +23,7 @@ export async function* volumesOfShard(
   state: StateSource,
 ): AsyncGenerator<VolumeOfShard | HoldfastError> {
   let failures = 0;
-  for (let tree = 0 as VolumeNumber; ; ) {
+  for (let tree = 0 as VolumeNumber; ;) {
     let record: ShardVolumeRecord | undefined;
     try {
       const next = await treeAfter(state, tree);

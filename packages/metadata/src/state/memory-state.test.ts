@@ -45,9 +45,9 @@ describe('MemoryState', () => {
     expect(Buffer.from(state.get(key('a')) ?? []).toString()).toBe('one');
   });
 
-  it('equals a sorted map under random changes', () => {
+  it('equals a sorted map under random changes', async () => {
     const change = fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 3000 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { minLength: 500, maxLength: 4000, size: 'max' }), (list) => {
         const state = new MemoryState();
         const plain = new Map<string, string>();

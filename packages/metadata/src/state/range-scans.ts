@@ -39,7 +39,7 @@ export async function* marksOfLiving(
   atATime: number,
 ): AsyncGenerator<[Uint8Array, Uint8Array]> {
   const { from, to } = shardKindRange(kind);
-  for (let next: Uint8Array | undefined = from; next !== undefined; ) {
+  for (let next: Uint8Array | undefined = from; next !== undefined;) {
     const entries = entriesOf(state, { from: next, to }, atATime);
     next = undefined;
     for await (const entry of entries) {

@@ -10,7 +10,7 @@ export async function* wholeRange(
   { from, to }: { readonly from: Uint8Array; readonly to: Uint8Array },
 ): AsyncGenerator<[key: Uint8Array, record: Uint8Array]> {
   let next = from;
-  for (let found = PAGE_ENTRIES; found === PAGE_ENTRIES; ) {
+  for (let found = PAGE_ENTRIES; found === PAGE_ENTRIES;) {
     found = 0;
     for await (const [key, record] of state.scan(next, to, PAGE_ENTRIES)) {
       found++;

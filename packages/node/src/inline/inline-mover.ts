@@ -194,7 +194,7 @@ export class InlineMover {
     if (settled === 0 || turn.hasFailed) return;
     // What cannot be stored is not read, and uses up none of the pace.
     if ((await turn.packer.policyOf(file.volume)) === undefined) return;
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const region = await nextInlineRegion(state, file, from);
       if (region === undefined || turn.signal.aborted) return;
       await this.#moveRegion({ file, region }, settled, turn);

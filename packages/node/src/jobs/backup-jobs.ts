@@ -149,7 +149,7 @@ export class BackupJobs {
   ): Promise<Job | undefined> {
     // A witness is a small machine. It works only on repositories that name it.
     const isWitness = state.map?.peers.find(({ name }) => name === host)?.isWitness === true;
-    for (let left = jobs.filter(({ hosts }) => !isWitness || hosts.includes(host)); ; ) {
+    for (let left = jobs.filter(({ hosts }) => !isWitness || hosts.includes(host)); ;) {
       const job = chooseJob(left, host);
       const volume = job?.name.kind === 'backup' ? state.volume(job.name.volume) : undefined;
       if (job === undefined || volume === undefined) return job;

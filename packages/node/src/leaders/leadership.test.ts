@@ -69,13 +69,7 @@ describe('a leader', () => {
 describe('a leader of two shards', () => {
   type Act = 'handOver' | 'spread' | 'drain' | 'leaveFullDisk';
   type Voter =
-    | 'ready'
-    | 'behind'
-    | 'checking'
-    | 'silent'
-    | 'failing'
-    | 'slow'
-    | 'leading elsewhere';
+    'ready' | 'behind' | 'checking' | 'silent' | 'failing' | 'slow' | 'leading elsewhere';
 
   /** The peers to which peer 0 tries to hand SHARD. */
   async function triesOf(act: Act, voters: readonly Voter[], witness?: number): Promise<number[]> {

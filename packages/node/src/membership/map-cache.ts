@@ -95,10 +95,7 @@ export class MapCache {
   async #write(): Promise<void> {
     clearTimeout(this.#retry);
     try {
-      for (
-        let written: ClusterMap | undefined;
-        this.#map !== undefined && written !== this.#map;
-      ) {
+      for (let written: ClusterMap | undefined; this.#map !== undefined && written !== this.#map;) {
         written = this.#map;
         await writeMap(this.#path, written);
       }

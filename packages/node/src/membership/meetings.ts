@@ -107,8 +107,7 @@ export class Meetings {
     const { generations, book, peers } = this.#parts;
     const address = book.of(peer, 'grpcAddress');
     if (address === undefined || this.#isClosed) return false;
-    const client = this.#clients.get(peer) ?? peers.at(address, peer);
-    this.#clients.set(peer, client);
+    const client = this.#clients.getOrInsertComputed(peer, () => peers.at(address, peer));
     try {
       const how = { deadlineMs: ANSWER_MS_MAX };
       const answer = await client.call(RPC.meet, generations.greeting, how);

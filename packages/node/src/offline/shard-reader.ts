@@ -133,7 +133,7 @@ export class ShardReader {
 
   async #applyLog(machine: VolumeShard, { log, path }: StoppedDirectory): Promise<void> {
     const group = log.groups.get(machine.shard);
-    for (let next = machine.applied + 1; group !== undefined && next <= group.lastIndex(); ) {
+    for (let next = machine.applied + 1; group !== undefined && next <= group.lastIndex();) {
       this.#signal.throwIfAborted();
       const entries = group.entries(next, group.lastIndex() + 1, APPLIED_BYTES);
       if (entries === 'compacted') throw new HoldfastError('INTERNAL', 'the log has a gap');

@@ -181,9 +181,7 @@ export class StoppedCluster {
       return { ...rebuilt, base: { state: rebuilt.machine.state, memory: new BaseMemory(), look } };
     };
     const key = `${incarnation}/${shard}`;
-    const known = this.#shards.get(key) ?? open();
-    this.#shards.set(key, known);
-    return known;
+    return this.#shards.getOrInsertComputed(key, () => open());
   }
 
   async #shardOrFail(place: ShardPlace): Promise<OpenShard> {

@@ -81,7 +81,7 @@ export class PeerCatchUp {
     const teller = toldBy === undefined ? [] : [{ number: toldBy, grpcAddress: address }];
     const answers: PeerSurvey[] = [];
     const asked = new Set([self]);
-    for (let known: readonly PeerAddress[] = [...teller, ...(map.current?.peers ?? [])]; ; ) {
+    for (let known: readonly PeerAddress[] = [...teller, ...(map.current?.peers ?? [])]; ;) {
       const next = known.filter(({ number }) => !asked.has(number) && asked.add(number));
       if (next.length === 0) return answers;
       const more = await mapInParallel(next, ASKED_MAX, (peer) =>

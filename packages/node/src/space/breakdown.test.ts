@@ -1,5 +1,5 @@
 import type { PeerNumber, VolumeNumber, VolumeRecord } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type BreakdownInput, breakDown, type SpaceParts } from './breakdown.ts';
 
@@ -20,7 +20,7 @@ function inputOf(
   };
 }
 
-it('has no negative part and adds up to each disk, whatever peers and shards say', () => {
+it('has no negative part and adds up to each disk, whatever peers and shards say', async () => {
   const bytes = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: 2 ** 45 }));
   const all = <T extends object>(like: T) =>
     fc.record(Object.fromEntries(Object.keys(like).map((key) => [key, bytes]))) as fc.Arbitrary<T>;
@@ -30,7 +30,7 @@ it('has no negative part and adds up to each disk, whatever peers and shards say
     replicas: fc.integer({ min: 1, max: 7 }),
     chunks: all(NO_CHUNKS),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(disk, { minLength: 1 }), fc.array(volume), (disks, volumes) => {
       const { hosts, parts } = breakDown(inputOf(disks, volumes));
       expect(hosts.map(({ space }) => space?.totalBytes)).toEqual(

@@ -141,8 +141,10 @@ export class ReplicaFigures {
   }
 
   #chunks(shard: ShardId, volumes: readonly VolumeNumber[]): Promise<CountedChunks> {
-    const count = this.#counts.get(shard) ?? new CostlyResult(() => performance.now());
-    this.#counts.set(shard, count);
+    const count = this.#counts.getOrInsertComputed(
+      shard,
+      () => new CostlyResult(() => performance.now()),
+    );
     return count.get(ANSWER_MS.chunks / 2, async () => ({
       countedAt: new Date().toISOString(),
       volumes: await this.#ofEach(shard, volumes, (state, volume) =>

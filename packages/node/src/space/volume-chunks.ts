@@ -7,7 +7,7 @@ export async function* chunksOfVolume(
   { shard, number }: Pick<VolumeRecord, 'shard' | 'number'>,
   signal: AbortSignal,
 ): AsyncGenerator<ChunkId[]> {
-  for (let after: ChunkId | '' | undefined = ''; after !== undefined; ) {
+  for (let after: ChunkId | '' | undefined = ''; after !== undefined;) {
     signal.throwIfAborted();
     const view = { view: 'chunks', after, count: LIMITS.knownChunksMax } as const;
     const page: { chunks: readonly { chunk: ChunkId }[]; next?: ChunkId } = await queryShard(

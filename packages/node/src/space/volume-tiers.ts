@@ -75,8 +75,10 @@ export class VolumeTiers {
 
   #here(volume: Asked): Promise<TierBytes> {
     const { queryShard, stopping } = this.#parts;
-    const count = this.#counts.get(volume.number) ?? new CostlyResult(() => performance.now());
-    this.#counts.set(volume.number, count);
+    const count = this.#counts.getOrInsertComputed(
+      volume.number,
+      () => new CostlyResult(() => performance.now()),
+    );
     const [oldest = volume.number] = this.#counts.keys();
     if (this.#counts.size > KEPT_MAX) this.#counts.delete(oldest);
     return count.get(COUNT_MS, async () => {

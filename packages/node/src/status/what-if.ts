@@ -126,8 +126,7 @@ export function whatIf(input: WhatIfInput): Forecast {
   const volumes = inUse.map((volume) => {
     const { policy, shard } = volume;
     const key = `${policy.replicas}/${policy.minReplicas}`;
-    const chunks = chunkFates.get(key) ?? chunkFate(scene, rows, policy);
-    chunkFates.set(key, chunks);
+    const chunks = chunkFates.getOrInsertComputed(key, () => chunkFate(scene, rows, policy));
     return volumeFate(scene, volume, chunks, stopped.get(shard) ?? stopped.get(SYSTEM_SHARD));
   });
   const stoppedShards = [...stopped].flatMap(([shard, why]) => (why === undefined ? [] : shard));

@@ -202,7 +202,7 @@ export class FallingCluster {
   async problems(): Promise<string[]> {
     const found: string[] = [];
     for (const [shard, state] of this.shards) {
-      for (let plan = await planReclaim(state, 99); plan !== undefined; ) {
+      for (let plan = await planReclaim(state, 99); plan !== undefined;) {
         this.do(shard, 0 as VolumeNumber, plan);
         plan = await planReclaim(state, 99);
       }

@@ -69,7 +69,7 @@ export class LossyShard {
 
   /** Deletes all garbage. */
   async reclaim(): Promise<void> {
-    for (let plan = await planReclaim(this.#state, 99); plan !== undefined; ) {
+    for (let plan = await planReclaim(this.#state, 99); plan !== undefined;) {
       this.do(plan, 1n, { volume: 0 as VolumeNumber });
       plan = await planReclaim(this.#state, 99);
     }
@@ -110,7 +110,7 @@ export class LossyShard {
     run: async (_shard, _volume, operation, timeNs) => {
       await this.#wait?.();
       this.before();
-      for (let lost = this.#meanwhile.shift(); lost !== undefined; ) {
+      for (let lost = this.#meanwhile.shift(); lost !== undefined;) {
         this.do(operation, timeNs);
         lost();
         lost = this.#meanwhile.shift();

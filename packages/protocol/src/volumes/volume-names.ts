@@ -8,8 +8,7 @@ import { LIMITS } from '../limits.ts';
  * with NOT_FOUND. Long-running work passes the record that it started with.
  */
 export type MeantVolume =
-  | string
-  | { readonly name: string; readonly number?: VolumeNumber | undefined };
+  string | { readonly name: string; readonly number?: VolumeNumber | undefined };
 
 /** The volume's name, and its number if one was given. */
 export function nameAndNumber(volume: MeantVolume): { name: string; number?: VolumeNumber } {

@@ -1,6 +1,6 @@
 import type { ListedChunk } from '@holdfast/chunk-store';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { listing, missingFrom } from './listings.ts';
 
@@ -29,7 +29,7 @@ async function all<T>(from: AsyncIterable<T>): Promise<T[]> {
 describe('listings', () => {
   it('go on page by page, from wherever', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         counters,
         fc.integer({ min: 1, max: 9 }),
         fc.nat(40),
@@ -57,7 +57,7 @@ describe('listings', () => {
 
   it('merged, tell what the other one lacks', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         counters,
         counters,
         fc.integer({ min: 1, max: 9 }),

@@ -46,11 +46,9 @@ export class PeerDigests {
     const asked: Promise<void>[] = [];
     for (const peer of peers) {
       if (!this.isReachable(peer)) continue;
-      let asking = this.#asking.get(peer);
-      if (asking === undefined) {
-        asking = this.#ask(peer).finally(() => this.#asking.delete(peer));
-        this.#asking.set(peer, asking);
-      }
+      const asking = this.#asking.getOrInsertComputed(peer, () =>
+        this.#ask(peer).finally(() => this.#asking.delete(peer)),
+      );
       asked.push(asking);
     }
     const done = new AbortController();

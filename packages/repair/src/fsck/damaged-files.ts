@@ -84,7 +84,7 @@ async function addCandidates(
   lost: LostBlocks,
   candidates: Candidates,
 ): Promise<void> {
-  for (let after: string | undefined = ''; after !== undefined; ) {
+  for (let after: string | undefined = ''; after !== undefined;) {
     const page: ViewAnswers['chunk-users'] = await query({ view: 'chunk-users', after });
     for (const { ino, offset, length, chunks } of page.users) {
       if (!chunks.some((chunk) => lost.has(chunk))) continue;

@@ -221,7 +221,7 @@ class FsckRun {
     const count = LIMITS.knownChunksMax;
     let batch: SizedChunk[] = [];
     let bytes = 0;
-    for (let after: ChunkId | '' | undefined = ''; after !== undefined; ) {
+    for (let after: ChunkId | '' | undefined = ''; after !== undefined;) {
       const page: ViewAnswers['chunks'] = await query({ view: 'chunks', after, count });
       for (const chunk of page.chunks) {
         bytes += chunk.length;

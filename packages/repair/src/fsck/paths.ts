@@ -61,7 +61,7 @@ async function* entriesOf(
   ino: InodeNumber,
 ): AsyncGenerator<ViewAnswers['read-directory']['entries'][number]> {
   const count = LIMITS.directoryEntriesMax;
-  for (let after: number | undefined = 0; after !== undefined; ) {
+  for (let after: number | undefined = 0; after !== undefined;) {
     const page: ViewAnswers['read-directory'] | undefined = await unlessGone(
       query({ view: 'read-directory', ino, after, count }),
     );

@@ -219,7 +219,7 @@ export class Orphans {
     const often = Math.max(orphanIntervalMsMin, this.#options.ageMs / 4);
     const intervalMs = Math.min(often, orphanIntervalMsMax);
     const retryMs = Math.min(intervalMs, orphanRetryMs);
-    for (let restMs = retryMs; !signal.aborted; ) {
+    for (let restMs = retryMs; !signal.aborted;) {
       await pause(restMs, signal);
       restMs = (await this.#isDone()) ? intervalMs : retryMs;
     }

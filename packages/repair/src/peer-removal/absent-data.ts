@@ -106,7 +106,7 @@ export function absentDataFinder(parts: AbsentDataParts): FindAbsentData {
 async function absentBytes(search: Search, volume: VolumeRecord): Promise<number> {
   const count = LIMITS.knownChunksMax;
   let bytes = 0;
-  for (let after: ChunkId | '' | undefined = ''; after !== undefined; ) {
+  for (let after: ChunkId | '' | undefined = ''; after !== undefined;) {
     search.signal.throwIfAborted();
     let page: ViewAnswers['chunks'];
     try {

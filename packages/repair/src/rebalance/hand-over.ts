@@ -110,7 +110,7 @@ export class HandOver {
     let found = 0;
     let dropped = 0;
     let after: ChunkId | '' = '';
-    for (let end = false; !end && !isOver(); ) {
+    for (let end = false; !end && !isOver();) {
       const page: ChunkPage = await store.list(partition, after, REPAIR_LIMITS.pageCount);
       const chunks = page.chunks.filter(({ copies }) => !isKept(map, partition, self, copies));
       found += chunks.length;

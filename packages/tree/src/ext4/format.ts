@@ -137,7 +137,7 @@ export function decodeInode(number: number, bytes: Buffer): Ext4Inode {
 
 /** The names in one block of a directory, without '.' and '..'. A block of its hash index looks like an empty one. Throws CORRUPT. */
 export function* decodeNames(block: Buffer): Generator<{ name: string; inode: number }> {
-  for (let at = 0; at + 8 <= BLOCK_BYTES; ) {
+  for (let at = 0; at + 8 <= BLOCK_BYTES;) {
     const [inode, length] = [block.readUInt32LE(at), block.readUInt16LE(at + 4)];
     const nameEnd = at + 8 + block.readUInt8(at + 6);
     if (at + length < nameEnd || at + length > BLOCK_BYTES)

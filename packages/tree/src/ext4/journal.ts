@@ -67,7 +67,7 @@ function* tagsIn(
   const [isWide, isV3] = [features & FEATURE.wide, features & FEATURE.checksumsV3];
   const tagBytes = isV3 ? 16 : isWide ? 12 : 8;
   const end = isV3 ? BLOCK_BYTES - 4 : BLOCK_BYTES;
-  for (let at = HEADER_BYTES; at + tagBytes <= end; ) {
+  for (let at = HEADER_BYTES; at + tagBytes <= end;) {
     const flags = block.readUInt16BE(at + 6);
     const number = joined(isWide ? block.readUInt32BE(at + 8) : 0, block.readUInt32BE(at));
     yield { number, isEscaped: (flags & FLAG.escaped) !== 0 };

@@ -30,7 +30,7 @@ export function xattrsInBlock(block: Buffer): Xattr[] {
 
 function decode(area: Buffer, first: number): Xattr[] {
   const xattrs: Xattr[] = [];
-  for (let at = first; at + ENTRY_BYTES <= area.length && area.readUInt32LE(at) !== 0; ) {
+  for (let at = first; at + ENTRY_BYTES <= area.length && area.readUInt32LE(at) !== 0;) {
     const nameEnd = at + ENTRY_BYTES + area.readUInt8(at);
     const prefix = PREFIXES[area.readUInt8(at + 1)];
     const [start, length] = [area.readUInt16LE(at + 2), area.readUInt32LE(at + 8)];
@@ -49,7 +49,7 @@ function decode(area: Buffer, first: number): Xattr[] {
 /** On disk, only the entries that need an id have one. */
 function aclOf(stored: Buffer): Buffer {
   const parts = [Buffer.from([ACL_VERSION, 0, 0, 0])];
-  for (let at = 4; at + 4 <= stored.length; ) {
+  for (let at = 4; at + 4 <= stored.length;) {
     const length = TAGS_WITH_ID.has(stored.readUInt16LE(at)) ? 8 : 4;
     const entry = Buffer.alloc(8, 0xff);
     stored.copy(entry, 0, at, at + length);

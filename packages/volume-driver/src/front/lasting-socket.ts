@@ -95,7 +95,7 @@ export class LastingSocket {
 
   /** Resolves when `holdfast run` is away, or nobody waits any more. */
   async #silence(until: AbortSignal): Promise<undefined> {
-    for (let silent = 0; ; ) {
+    for (let silent = 0; ;) {
       const before = this.#heartbeats;
       await delay(TICK_MS);
       if (until.aborted) return undefined;

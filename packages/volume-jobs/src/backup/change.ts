@@ -49,7 +49,7 @@ class Climb {
   /** All directories above those that were added. */
   async climb(): Promise<void> {
     for (const parent of this.#parents.values()) {
-      for (let at = parent; !this.above.has(at); ) {
+      for (let at = parent; !this.above.has(at);) {
         this.above.add(at);
         if (at === ROOT_INODE) break;
         at = this.#parents.get(at) ?? (await this.#ask(at));

@@ -47,8 +47,9 @@ export async function openSnapshotFiles(
 ): Promise<SnapshotFiles> {
   const { volume, root, signal, lost } = snapshot;
   const files: SourceFile[] = [];
-  const close = async (): Promise<void> =>
-    void (await Promise.all(files.map((one) => one.close())));
+  const close = async (): Promise<void> => {
+    await Promise.all(files.map((one) => one.close()));
+  };
   const sourceAt = (at: NodeReference): VolumeSource =>
     new VolumeSource(client.fileSystem(), at, { signal, device: volume.number, isSnapshot: true });
   const stored = sourceAt(root);

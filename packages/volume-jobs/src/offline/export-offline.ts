@@ -74,7 +74,9 @@ export async function exportOffline(
     sparse,
     onProgress,
     // The archive takes what is left out for removed.
-    onWarning: (path, text) => void (source.unreadable.has(path) || onWarning(path, text)),
+    onWarning: (path, text) => {
+      if (!source.unreadable.has(path)) onWarning(path, text);
+    },
     signal,
   });
   try {

@@ -52,7 +52,7 @@ export async function lostRangesOf(
   signal: AbortSignal,
 ): Promise<ByteRange[]> {
   const all: ByteRange[] = [];
-  for (let offset = 0; offset < size; ) {
+  for (let offset = 0; offset < size;) {
     signal.throwIfAborted();
     const { lost, hasData } = await read(volume, ino, offset, LIMITS.ioBytesMax);
     all.push(...lost);
@@ -108,7 +108,7 @@ async function* piecesOf(
   }
   // Copies rarely rot in the same block.
   const { checksumBlockBytes } = LIMITS;
-  for (let at = chunkOffset; at < chunkOffset + length; ) {
+  for (let at = chunkOffset; at < chunkOffset + length;) {
     const end = Math.min(chunkOffset + length, at - (at % checksumBlockBytes) + checksumBlockBytes);
     yield (await volume.readChunk(chunk, at, end - at)) ?? end - at;
     at = end;

@@ -56,7 +56,7 @@ function changed(message: unknown, o: Change): unknown {
 export function mutants<T>(
   samples: readonly T[],
   o: { readonly seed: number; readonly count: number },
-): { readonly of: T; readonly changes: readonly Change[] }[] {
+): Promise<{ readonly of: T; readonly changes: readonly Change[] }[]> {
   const mutant = fc.record({
     of: fc.constantFrom(...samples),
     changes: fc.array(change, { maxLength: 3 }),

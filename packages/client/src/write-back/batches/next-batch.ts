@@ -52,7 +52,7 @@ export class NextBatch {
    * errors of `tell`, outages, and ENOSPC.
    */
   async send(batch: Batch, tell: (operation: Operation) => Promise<unknown>): Promise<Operation> {
-    for (let fence = 0; ; ) {
+    for (let fence = 0; ;) {
       const operation = await this.#operation(batch);
       try {
         await tell(operation);

@@ -340,9 +340,10 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   }
 
   #windowOf({ minReplicas }: CopyPolicy): WriteThrottle {
-    const window = this.#windows.get(minReplicas) ?? new WriteThrottle(this.#options.nowMs);
-    this.#windows.set(minReplicas, window);
-    return window;
+    return this.#windows.getOrInsertComputed(
+      minReplicas,
+      () => new WriteThrottle(this.#options.nowMs),
+    );
   }
 
   #drop(chunk: ChunkId): void {

@@ -8,7 +8,7 @@ import {
   LIMITS,
   type Operation,
 } from '@holdfast/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NextBatch } from '../batches/next-batch.ts';
 import { INTENDED_BYTES_MAX } from '../journal/change-log.ts';
@@ -162,7 +162,7 @@ describe('small writes of a batch', () => {
       places: fc.constantFrom(1, 1000),
       count: fc.constantFrom(7, 60, 400),
     });
-    const property = fc.asyncProperty(fc.array(some), async (groups) => {
+    const property = fc.property(fc.array(some), async (groups) => {
       const size = new BatchSize();
       const steps = groups.flatMap(({ files, length, places, count }, group) =>
         Array.from({ length: count }, (_, i) =>
@@ -216,7 +216,7 @@ it.each([8, 30, 60, 100])(
   async (length) => {
     const source = { kind: 'inline', bytes: Buffer.alloc(length) } as const;
     const steps: LoggedStep[] = [];
-    for (let left = INTENDED_BYTES_MAX; ; ) {
+    for (let left = INTENDED_BYTES_MAX; ;) {
       const extents = Array.from({ length: 60 }, (_, at) => ({
         offset: (steps.length * 60 + at) * 128,
         length,

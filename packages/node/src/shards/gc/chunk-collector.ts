@@ -55,8 +55,7 @@ export class ChunkCollector {
     for (const chunk of chunks) {
       const { replicas, previous = [] } = placementOf(map, partitionOf(chunk));
       for (const peer of new Set([...replicas, ...previous])) {
-        const list = byPeer.get(peer) ?? [];
-        byPeer.set(peer, list);
+        const list = byPeer.getOrInsert(peer, []);
         list.push(chunk);
       }
     }

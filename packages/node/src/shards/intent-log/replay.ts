@@ -228,8 +228,7 @@ function batchesIn(
       break;
     }
     const { volume, follows: _, ...batch } = parsed;
-    const batches = volumes.get(volume) ?? new Map<number, GrowingBatch>();
-    volumes.set(volume, batches);
+    const batches = volumes.getOrInsertComputed(volume, () => new Map<number, GrowingBatch>());
     const steps = batches.get(batch.sequence)?.steps ?? [];
     steps.push(...batch.steps);
     batches.set(batch.sequence, { ...batch, steps });

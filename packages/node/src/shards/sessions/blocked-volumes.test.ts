@@ -18,7 +18,7 @@ async function held(leaseMs = 600_000) {
   const shards = on.shards.get(PEER)!;
   const service = shards.service(SHARD);
   const pass = (ms: number): void => {
-    for (const endMs = nowMs + ms; nowMs < endMs; ) {
+    for (const endMs = nowMs + ms; nowMs < endMs;) {
       nowMs += SWEEP_MS;
       service.leases.sweep();
       service.blocked.sweep();

@@ -180,7 +180,8 @@ class Attacker {
   }
 
   async send(seed: number, answers: Map<string, number>): Promise<void> {
-    const calls = mutants(this.#samples, { seed, count: BATCH }).map(async ({ of, changes }, i) => {
+    const batch = await mutants(this.#samples, { seed, count: BATCH });
+    const calls = batch.map(async ({ of, changes }, i) => {
       const { method, body, door } = of;
       const header = withChanges(numbered(of.header, seed * BATCH + i), changes);
       const options = { deadlineMs: CALL_MS, ...(body === undefined ? {} : { body }) };

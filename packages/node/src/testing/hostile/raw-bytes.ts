@@ -25,7 +25,7 @@ export async function sendNonsense(
   ports: readonly number[],
   o: { readonly seed: number; readonly tls: TlsMaterial },
 ): Promise<void> {
-  const attempts = fc.sample(fc.tuple(fc.constantFrom(...ports), attempt), {
+  const attempts = await fc.sample(fc.tuple(fc.constantFrom(...ports), attempt), {
     seed: o.seed,
     numRuns: 10 * ports.length,
   });

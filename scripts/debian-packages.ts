@@ -3,6 +3,15 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
+type Programs = Readonly<Record<string, string>>;
+
+/** How an installation speaks to the user. */
+interface Voice {
+  readonly say: (line: string) => void;
+  /** Ends the program with one sentence. */
+  readonly refuse: (sentence: string) => never;
+}
+
 /**
  * Package → a program it brings. The program decides, so that another source of the same thing
  * (docker-ce, a PostgreSQL of one's own) is accepted. `*` stands for a version directory.
@@ -46,21 +55,24 @@ const PROGRAMS = {
   'xz-utils': 'xz',
   zip: 'zip',
   zstd: 'zstd',
-};
+} satisfies Programs;
 
 /** What for, shown to the user before anything is installed. */
 const LISTS = {
-  demo: { why: 'the demo mounts and lists processes', packages: ['mount', 'procps'] },
+  demo: {
+    why: 'the demo mounts and lists processes',
+    programs: { mount: PROGRAMS.mount, procps: PROGRAMS.procps },
+  },
   test: {
     why: 'the tests build hosts with a Docker Engine each and run real applications on the mount',
-    packages: Object.keys(PROGRAMS),
+    programs: PROGRAMS,
   },
 };
 
 const SYSTEM_DIRECTORIES = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 const POLICY = '/usr/sbin/policy-rc.d';
 
-function isPresent(program) {
+function isPresent(program: string): boolean {
   const star = program.indexOf('/*/');
   if (star >= 0) {
     const base = program.slice(0, star);
@@ -69,27 +81,26 @@ function isPresent(program) {
       existsSync(base) && readdirSync(base).some((name) => existsSync(join(base, name, below)))
     );
   }
-  const directories = [...SYSTEM_DIRECTORIES, ...(process.env.PATH ?? '').split(delimiter)];
+  const directories = [...SYSTEM_DIRECTORIES, ...(process.env['PATH'] ?? '').split(delimiter)];
   return directories.some((directory) => existsSync(join(directory, program)));
 }
 
 /** The packages whose program is not on this machine. */
-function missingOf(programs) {
-  return Object.keys(programs).filter((name) => !isPresent(programs[name]));
+function missingOf(programs: Programs): string[] {
+  return Object.entries(programs).flatMap(([name, program]) => (isPresent(program) ? [] : [name]));
 }
 
-/**
- * Installs what is missing for a list ('demo' or 'test'). `say` tells the user, `refuse` ends the
- * program with one sentence.
- */
-export function installDebianPackages(list, { say, refuse }) {
-  const { why, packages } = LISTS[list];
-  const programs = Object.fromEntries(packages.map((name) => [name, PROGRAMS[name]]));
-  installPrograms(programs, { why, say, refuse });
+/** Installs what is missing for the demo or the tests. */
+export function installDebianPackages(list: keyof typeof LISTS, voice: Voice): void {
+  const { why, programs } = LISTS[list];
+  installPrograms(programs, { why, ...voice });
 }
 
 /** Installs the packages whose program is missing (package → a program it brings); `why` is told before. */
-export function installPrograms(programs, { why, say, refuse }) {
+export function installPrograms(
+  programs: Programs,
+  { why, say, refuse }: Voice & { readonly why: string },
+): void {
   const missing = missingOf(programs);
   if (missing.length === 0) return;
   const names = missing.join(' ');
@@ -109,16 +120,12 @@ export function installPrograms(programs, { why, say, refuse }) {
 }
 
 /** Keeps maintainer scripts from starting services while apt works; gives what puts it back. */
-function holdServicesBack() {
-  const written = [];
-  const write = (path, text, mode) => {
-    if (existsSync(path)) return;
-    writeFileSync(path, text, { mode });
-    written.push(path);
-  };
-  write(POLICY, '#!/bin/sh\nexit 101\n', 0o755);
-  const undo = () => {
-    for (const path of written.splice(0)) rmSync(path, { force: true });
+function holdServicesBack(): () => void {
+  let isOurs = !existsSync(POLICY);
+  if (isOurs) writeFileSync(POLICY, '#!/bin/sh\nexit 101\n', { mode: 0o755 });
+  const undo = (): void => {
+    if (isOurs) rmSync(POLICY, { force: true });
+    isOurs = false;
   };
   // refuse() ends the process without unwinding: the guard must not outlive it.
   process.on('exit', undo);
@@ -127,7 +134,7 @@ function holdServicesBack() {
   return undo;
 }
 
-function apt(args, refuse) {
+function apt(args: readonly string[], refuse: Voice['refuse']): void {
   const { status } = spawnSync('apt-get', args, {
     // Both to standard error: standard output may be a result that goes into a file.
     stdio: ['ignore', 2, 2],
