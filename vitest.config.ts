@@ -20,9 +20,14 @@ const UNIT_FILES = [
   'scripts/**/*.test.ts',
   'test/{bench,demo,model,simulation,contracts,formats,tidy}/**/*.test.ts',
 ];
-/** Files that replace a module, or say so in a first line `// @isolated`, get a process of their own. */
+/**
+ * Files get a process of their own if they replace a module, if they depend on all timers being theirs, or if their first line
+ * is `// @isolated`.
+ */
 const ISOLATED = globSync(UNIT_FILES, { cwd: import.meta.dirname }).filter((file) =>
-  /^(vi\.mock\(|\/\/ @isolated)/m.test(readFileSync(join(import.meta.dirname, file), 'utf8')),
+  /^(vi\.mock\(|\/\/ @isolated)|vi\.(runAllTimers|getTimerCount)/m.test(
+    readFileSync(join(import.meta.dirname, file), 'utf8'),
+  ),
 );
 
 function unitProject(name: string, files: ProjectConfig): { test: ProjectConfig } {

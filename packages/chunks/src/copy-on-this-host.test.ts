@@ -29,6 +29,7 @@ describe('the copy of a chunk on this host', () => {
     copies = new CopyOnThisHost(() => nowMs);
   });
   afterEach(() => {
+    if (vi.isFakeTimers()) vi.runAllTimers(); // closes the files
     vi.useRealTimers();
     rmSync(directory, { recursive: true });
   });

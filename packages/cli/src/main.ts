@@ -1,6 +1,7 @@
 /** The `holdfast` command: parses the line, runs the command, and reports its failure. */
 import { flushCompileCache } from 'node:module';
 import { watchCaller } from '@holdfast/host/container/caller-watch';
+import { warnOfUnclosedFiles } from '@holdfast/memory/unclosed-files';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { type Command, CommanderError } from 'commander';
 import { asKnown, EXIT, exitStatusOf, failureAsJson } from './failures.ts';
@@ -15,6 +16,7 @@ let program: Command | undefined;
 
 // A full disk under the log, or a terminal that is gone, must not end a service, or keep a command from cleaning up.
 process.stderr.on('error', () => {});
+warnOfUnclosedFiles();
 
 watchCaller(() => process.kill(process.pid, 'SIGTERM'));
 

@@ -11,6 +11,7 @@ import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
 import { giveMemoryBackWhenIdle } from '@holdfast/memory/idle';
+import { isUnclosedFile, warnOfUnclosedFiles } from '@holdfast/memory/unclosed-files';
 import {
   codeOf,
   HoldfastError,
@@ -140,6 +141,7 @@ async function run(options: DaemonOptions): Promise<number> {
   flushCompileCache(); // for a quick start of the next daemon, should this one be killed
   const isIoFlusher = setIoFlusher() >= 0;
   giveMemoryBackWhenIdle();
+  warnOfUnclosedFiles();
   const client: ClusterClient = await ClusterClient.create({
     part: 'mount',
     dataDirectory: options.dataDirectory,
@@ -251,7 +253,9 @@ function inherited<T>(read: () => T): T {
  */
 function neverHangAtExit(server: MountServer): void {
   // Node.js would print it only after the 'exit' event.
-  process.on('uncaughtExceptionMonitor', (error) => log.fatal({ event: 'mount.failed', error }));
+  process.on('uncaughtExceptionMonitor', (error) => {
+    if (!isUnclosedFile(error)) log.fatal({ event: 'mount.failed', error });
+  });
   process.on('exit', (status) => {
     const isFollowed = ![0, EXIT_UNSENT, EXIT_USELESS].includes(status);
     if (isFollowed && server.isNotifying) process.kill(process.pid, 'SIGKILL');

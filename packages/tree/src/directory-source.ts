@@ -135,10 +135,13 @@ export class DirectorySource implements TreeSource {
   open(path: string, entry: SourceEntry): Promise<SourceFile> {
     return this.#at(path, async (full) => {
       // O_NONBLOCK: should the file have become a fifo, the open must not wait for a writer.
-      const handle = await open(bytesOf(full), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+      await using opened = new AsyncDisposableStack();
+      const handle = opened.use(await open(bytesOf(full), O_RDONLY | O_NOFOLLOW | O_NONBLOCK));
       const stats = await handle.stat({ bigint: true });
-      if (stats.isFile() && stats.ino === entry.inode) return new DirectoryFile(handle, stats);
-      await handle.close();
+      if (stats.isFile() && stats.ino === entry.inode) {
+        opened.move();
+        return new DirectoryFile(handle, stats);
+      }
       throw new HoldfastError('NOT_FOUND', `${nameText(path)} was replaced meanwhile`, {
         detail: { path },
       });

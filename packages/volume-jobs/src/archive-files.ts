@@ -104,14 +104,13 @@ export function standardInput(signal: AbortSignal): AsyncIterable<Uint8Array> {
 export async function checkReadable(path: string): Promise<void> {
   // To open and close a fifo would end the program that writes to it.
   if ((await stat(path).catch(() => undefined))?.isFIFO()) return;
-  const file = await open(path, 'r').catch((cause: NodeJS.ErrnoException) => {
+  await using file = await open(path, 'r').catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT')
       throw new HoldfastError('NOT_FOUND', `there is no file ${path}${unseenNote()}`, { cause });
     throw new HoldfastError('BAD_REQUEST', `cannot read ${path}: ${textOf(cause)}`, { cause });
   });
-  const isDirectory = (await file.stat()).isDirectory();
-  await file.close();
-  if (isDirectory) throw new HoldfastError('BAD_REQUEST', `${path} is a directory, not an archive`);
+  if ((await file.stat()).isDirectory())
+    throw new HoldfastError('BAD_REQUEST', `${path} is a directory, not an archive`);
 }
 
 function asKnown(error: unknown, path: string): unknown {
