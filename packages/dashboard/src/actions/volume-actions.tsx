@@ -18,7 +18,7 @@ const SIZE_HINT = 'Write a size with its unit, such as 500M or 10G.';
 const SINGLE_LABEL = 'Only one host may use it at a time, as databases need';
 const TYPES = [
   { value: 'file', label: 'File: all hosts share it' },
-  { value: 'block', label: 'Block: one host at a time, as fast as a local disk' },
+  { value: 'block', label: 'Block: one host at a time, faster with small files' },
 ];
 
 /** Bytes of a size, 0 for an empty text. Undefined when it has no unit, or is no size. */

@@ -1466,7 +1466,7 @@ export interface paths {
                         /** @default {} */
                         policy?: {
                             /**
-                             * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                             * @description file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size
                              * @enum {string}
                              */
                             type?: "file" | "block";
@@ -1685,7 +1685,7 @@ export interface paths {
                     "application/json": {
                         policy: {
                             /**
-                             * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                             * @description file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size
                              * @enum {string}
                              */
                             type?: "file" | "block";
@@ -5013,7 +5013,7 @@ export interface components {
             shard: number;
             policy: {
                 /**
-                 * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                 * @description file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size
                  * @enum {string}
                  */
                 type?: "file" | "block";
@@ -5116,7 +5116,7 @@ export interface components {
                 withPolicy: boolean;
                 asked: {
                     /**
-                     * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                     * @description file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size
                      * @enum {string}
                      */
                     type?: "file" | "block";
@@ -6050,7 +6050,7 @@ export interface components {
             shard: number;
             policy: {
                 /**
-                 * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                 * @description file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size
                  * @enum {string}
                  */
                 type?: "file" | "block";
@@ -6153,7 +6153,7 @@ export interface components {
                 withPolicy: boolean;
                 asked: {
                     /**
-                     * @description file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size
+                     * @description file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size
                      * @enum {string}
                      */
                     type?: "file" | "block";

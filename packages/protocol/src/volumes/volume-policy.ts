@@ -75,7 +75,7 @@ export const POLICY_FIELDS = {
     aliases: [],
     kind: 'choice',
     value: 'type',
-    help: 'file can be shared by hosts; block is for one host at a time, is as fast as a local disk, and needs a size',
+    help: 'file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size',
     choices: { file: 'a replicated file system', block: 'ext4 on replicated blocks' },
     absent: 'file',
     fixed: 'make a volume of the other type, and bring the files into it',
