@@ -3,7 +3,6 @@ import { constants } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type LocalPeer, until } from '../demo/local-cluster.ts';
-import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { Probe } from '../posix/support/probe.ts';
 import { pythonOnTwoHosts } from './async-io.ts';
 
@@ -108,9 +107,12 @@ function describeRings(python: Python): void {
     it('fail rather than overwrite each other where the position cannot move', async () => {
       const printed = await python(
         'fd = os.open(here, os.O_RDWR | os.O_CREAT | os.O_DIRECT); ring = Ring()',
-        "print([ring.write(fd, data) for data in (b'one', b'three')], open(there).read())",
+        "first = ring.write(fd, b'one'); position = os.lseek(fd, 0, os.SEEK_CUR)",
+        "print(position, [first, ring.write(fd, b'three')], open(there).read())",
       );
-      expect(printed).toBe(isLinuxFrom('6.6') ? '[3, -95] one\n' : '[3, 5] onethree\n');
+      // Kernels of one version differ in this, so the position tells which answer is right.
+      const hasMoved = !printed.startsWith('0 ');
+      expect(printed).toBe(hasMoved ? '3 [3, 5] onethree\n' : '0 [3, -95] one\n');
     });
 
     it('are told apart from writes that name one offset twice', async () => {
