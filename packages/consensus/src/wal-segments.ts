@@ -176,6 +176,8 @@ export class SegmentSet {
       if (freeBytes < length + reserveBytes) throw noSpace();
       this.#spare = { file: await disk.create(name, length), length };
       this.#hasNoSpare = false;
+      // The reserve was just seen to be free, and the next look may be some time away.
+      this.#isLow = false;
     } catch (error) {
       if (!isNoSpace(error)) throw error;
       this.#hasNoSpare = true;
