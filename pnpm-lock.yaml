@@ -312,6 +312,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/intent-log':
+        specifier: workspace:*
+        version: link:../intent-log
       '@holdfast/memory':
         specifier: workspace:*
         version: link:../memory
@@ -613,6 +616,28 @@ importers:
         specifier: 'catalog:'
         version: 4.7.3
 
+  packages/intent-log:
+    dependencies:
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/waiting':
+        specifier: workspace:*
+        version: link:../waiting
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../wire
+      koffi:
+        specifier: 'catalog:'
+        version: 3.5.1
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+
   packages/memory:
     dependencies:
       '@holdfast/protocol':
@@ -660,6 +685,9 @@ importers:
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history
+      '@holdfast/intent-log':
+        specifier: workspace:*
+        version: link:../intent-log
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -1069,6 +1097,9 @@ importers:
       '@holdfast/host':
         specifier: workspace:*
         version: link:../packages/host
+      '@holdfast/intent-log':
+        specifier: workspace:*
+        version: link:../packages/intent-log
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../packages/metadata

@@ -22,7 +22,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   consensus: ['durable', 'memory', 'protocol', 'raft', 'rpc', 'wire'],
   repair: ['chunk-store', 'durable', 'metadata', 'protocol', 'registry', 'rpc', 'waiting', 'wire'],
   'state-store': ['chunk-store', 'durable', 'memory', 'metadata', 'protocol', 'waiting'],
-  client: ['chunks', 'durable', 'memory', 'metadata', 'protocol', 'waiting', 'wire'],
+  'intent-log': ['durable', 'protocol', 'waiting', 'wire'],
+  client: ['chunks', 'durable', 'intent-log', 'memory', 'metadata', 'protocol', 'waiting', 'wire'],
   'fuse-mount': ['client', 'history', 'memory', 'protocol', 'waiting', 'wire'],
   attachment: ['client', 'fuse-mount', 'memory', 'protocol', 'waiting'],
   'volume-driver': [
@@ -43,6 +44,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'durable',
     'encryption',
     'history',
+    'intent-log',
     'metadata',
     'protocol',
     'registry',

@@ -9,12 +9,14 @@ import {
   ReadReports,
   SegmentCache,
 } from '@holdfast/chunks';
+import { type IntentSink, openIntentLog } from '@holdfast/intent-log/stream';
 import { budgeted } from '@holdfast/memory/budget';
 import { emptyWhenIdle } from '@holdfast/memory/idle';
 import {
   type ClusterMap,
   type FileSystem,
   HoldfastError,
+  type IntentLogId,
   membersOf,
   type PeerNumber,
   type ShardId,
@@ -107,17 +109,12 @@ export interface CertificateOptions {
 /** Bytes of chunks that are kept in memory. */
 const CACHE_BYTES = budgeted(96 * 2 ** 20);
 
-/** Milliseconds that a peer may take to append to an intent log. Then `fsync` goes to the shard. */
-const INTENT_MS_MAX = 1_000;
-
-function callPeer(
-  { connections }: Cluster,
-  peer: PeerNumber,
-  { method, header }: { readonly method: string; readonly header: object },
-): Promise<unknown> {
-  const client = connections.to(peer, 'intents');
-  if (client === undefined) return Promise.reject(new HoldfastError('UNREACHABLE'));
-  return client.call(method, header, { deadlineMs: INTENT_MS_MAX });
+/** Below feature level 3, peers keep no intent logs, and each `fsync` is a commit. */
+async function openLogOn(cluster: Cluster, peer: PeerNumber, id: IntentLogId): Promise<IntentSink> {
+  if (cluster.level < 3) throw new HoldfastError('ENOSYS', 'intent logs need feature level 3');
+  const client = cluster.connections.to(peer, 'intents');
+  if (client === undefined) throw new HoldfastError('UNREACHABLE');
+  return openIntentLog(client, id);
 }
 
 /** The owner of the space reservations. The next process with this journal inherits them. */
@@ -333,9 +330,10 @@ export class ClusterClient {
         contents,
         isForBulkOnly: journalDirectory === undefined,
         intents: {
-          call: (peer, method, header) => callPeer(cluster, peer, { method, header }),
+          open: (peer, id) => openLogOn(cluster, peer, id),
           votersOf: (shard) => this.#votersOf(shard),
         },
+        level: () => cluster.level,
         mayPack: (volume) => {
           const policy = records.knownByNumber(volume)?.policy;
           return policy === undefined || writer.mayPromise(policy);

@@ -1,6 +1,6 @@
 export { ConsensusDriver } from './driver.ts';
+export { EarlierIntents, shardLogs } from './earlier-intents.ts';
 export { forceVoters } from './force-voters.ts';
-export { IntentLogs, shardLogs } from './intent-logs.ts';
 export { ConsensusMetrics } from './metrics.ts';
 export { openLog } from './second-log.ts';
 export type {

@@ -3,8 +3,8 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codeOf, describeFailure, HoldfastError, isWithheld } from '@holdfast/protocol';
+import { EarlierIntents } from './earlier-intents.ts';
 import type { GroupLog, ReadBack } from './group-log.ts';
-import { IntentLogs } from './intent-logs.ts';
 import type { LogDisk, LogFile } from './log-disk.ts';
 import { bufferOf, decodeRecord, recordBytes } from './wal-format.ts';
 import { entryOf, Replay, replaySegments, type Segment } from './wal-recovery.ts';
@@ -15,8 +15,7 @@ const CACHE_BYTES = 16 * 2 ** 20;
 /** A write-ahead log as far as it could be read. */
 export interface StoppedLog {
   readonly groups: ReadonlyMap<number, GroupLog>;
-  /** For `take` only. */
-  readonly intents: Pick<IntentLogs, 'take'>;
+  readonly intents: Pick<EarlierIntents, 'take'>;
   /** Why the log was not read to its end. `groups` then has what lies before that place. */
   readonly damage: string | undefined;
   close(): void;
@@ -49,11 +48,7 @@ export async function readStoppedLog(directory: string): Promise<StoppedLog> {
     damage = describeFailure(error).split('. ')[0];
   }
   const { groups } = replay;
-  const refuse = (): never => {
-    throw new HoldfastError('INTERNAL', 'the log of a stopped peer is only read');
-  };
-  const unwritten = { append: nothing, drop: nothing, create: refuse, compact: refuse };
-  const intents = new IntentLogs({ groups, isScarce: false, ...unwritten });
+  const intents = new EarlierIntents({ groups, append: nothing, drop: nothing });
   return { groups, intents, damage, close };
 }
 

@@ -14,6 +14,7 @@ export {
   checkCommand,
   checkOperation,
   checkView,
+  hasItsBytes,
   parseIntent,
   shardForms,
 } from './commands/validate.ts';
@@ -36,7 +37,12 @@ export {
   nextInlineRegion,
 } from './content/inline-search.ts';
 export type { SubtreeDelegation } from './delegation/delegated-directories.ts';
-export { DelegatedVolume, isLocalQuery, type OwnUse } from './delegation/delegated-volume.ts';
+export {
+  DelegatedVolume,
+  isLocalQuery,
+  type OwnUse,
+  type StepHooks,
+} from './delegation/delegated-volume.ts';
 export { holdingsOfSession } from './delegation/holdings.ts';
 export { ownRecords } from './delegation/own-records.ts';
 export {

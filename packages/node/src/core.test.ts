@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { IntentLogs, shardLogs } from '@holdfast/consensus';
-import { LIMITS, type SessionId, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
+import { shardLogs } from '@holdfast/consensus';
+import { encode, LIMITS, SYSTEM_SHARD } from '@holdfast/protocol';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from './config.ts';
@@ -74,11 +74,14 @@ it.each([
   expect(bindOf({ config: loadConfig({ flags: { bind } }), settings })).toBe(expected);
 });
 
-it('frees at its start the intent logs of sessions that are not open', async () => {
+it('frees at its start what an earlier build has left in the intent logs of sessions that are not open', async () => {
   const cluster = await TestCluster.begin();
   onTestFinished(() => cluster.close());
-  const id = { shard: 1 as ShardId, session: 'a'.repeat(16) as SessionId, epoch: 1 };
-  await new IntentLogs(cluster.peer('n1').core.wal).begin(id, 'node/1');
+  const before = cluster.peer('n1').core.wal;
+  const data = encode([1, 'a'.repeat(16), 1, new Uint8Array(), 'node/1']);
+  const entries = [{ index: 1, term: 1, kind: 'normal', data } as const];
+  await before.create(2 ** 16, { voters: [], votersOutgoing: [], learners: [], learnersNext: [] });
+  await before.append({ group: 2 ** 16, entries, mustSync: true });
   await cluster.stop('n1');
 
   const { wal } = (await cluster.start('n1')).core;

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import {
   ConsensusDriver,
   ConsensusMetrics,
+  EarlierIntents,
   GrpcRaftTransport,
-  IntentLogs,
   openLog,
   type StateMachine,
   shardLogs,
@@ -15,6 +15,7 @@ import {
 import { diskReserve } from '@holdfast/durable';
 import type { EventOutbox } from '@holdfast/history/events/outbox';
 import type { LoadMeter } from '@holdfast/history/reports/load-meter';
+import { IntentLogs } from '@holdfast/intent-log';
 import {
   type ClusterMap,
   levelOf,
@@ -50,7 +51,7 @@ import {
 } from './leaders/shard-calls.ts';
 import { ShardGroups, type ShardParts } from './leaders/shard-groups.ts';
 import { AddressBook } from './membership/address-book.ts';
-import { DATA_NAMES } from './membership/data-directory.ts';
+import { DATA_NAMES, intentsPath } from './membership/data-directory.ts';
 import { GenerationKeeper } from './membership/generation-keeper.ts';
 import type { PeerIdentityFiles, PeerSettings } from './membership/identity.ts';
 import { Incarnation } from './membership/incarnation.ts';
@@ -333,7 +334,7 @@ async function openVolumeShards(
   teardown.add('intent logs of others', () => intentPeers.close());
   const path = join(config.dataDirectory, DATA_NAMES.state, 'volumes');
   const holder: { look?: QueryShard; ask?: AskReplica } = {};
-  const intents = new IntentLogs(wal, () => generations.isBarred);
+  const intents = await openIntentLogs({ config, teardown, log }, { wal, generations });
   const shards = await VolumeShards.open(path, {
     host,
     incarnation,
@@ -366,6 +367,21 @@ async function openVolumeShards(
   logCollector.start();
   teardown.add('intent log collector', () => logCollector.close());
   return shards;
+}
+
+async function openIntentLogs(
+  { config, teardown, log }: Pick<CoreInput, 'config' | 'teardown' | 'log'>,
+  { wal, generations }: Pick<Consensus & Network, 'wal' | 'generations'>,
+): Promise<IntentLogs> {
+  const intents = await IntentLogs.open({
+    directory: intentsPath(config.dataDirectory),
+    reserveBytes: (await diskReserve(config.dataDirectory)).forMetadata,
+    earlier: new EarlierIntents(wal),
+    isOutdated: () => generations.isBarred,
+    onFailure: (error) => log.warn({ event: 'intents.failed', error }),
+  });
+  teardown.add('intent logs', () => intents.close());
+  return intents;
 }
 
 /** False for a client, which has no peer. */

@@ -22,7 +22,7 @@ export {
 export * from './cluster/map-updates.ts';
 export * from './cluster/peer-holdings.ts';
 export * from './cluster/recovery.ts';
-export { decode, decodeRequest, encode, encodeBriefly } from './encoding/codec.ts';
+export { decode, decodeRequest, encode, encodeAfter, encodeBriefly } from './encoding/codec.ts';
 export * from './encoding/field-checks.ts';
 export { ownBytes } from './encoding/own-bytes.ts';
 export { askAnew } from './errors/ask-anew.ts';

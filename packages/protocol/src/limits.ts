@@ -32,6 +32,8 @@ export const LIMITS = {
   frameBytesMax: 5 * 1024 * 1024,
   /** Bytes of one log entry: an inline write and its names. */
   entryBytesMax: 1024 * 1024,
+  /** The same for a batch since feature level 3, whose small writes stay in it if no chunk can be stored. */
+  batchBytesMax: 3.5 * 1024 * 1024,
   /** Steps of one batch. The shard applies them in one go and does nothing else meanwhile. */
   batchStepsMax: 1024,
   /** Steps of one volume that may await write-back on a host. Beyond that, programs wait. */

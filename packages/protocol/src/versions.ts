@@ -15,6 +15,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Volume drivers report the local volumes that hide those of the cluster.
  *    A volume is renamed without a moment in the trash.
  *    Peers pass a writer's chunks on to each other.
+ *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.
  */
 export const FEATURE_LEVEL: number = 3;
 

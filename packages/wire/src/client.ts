@@ -1,14 +1,22 @@
 /** The calling side of a connection, which reconnects by itself. */
 
+import { createConnection, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
-import { FEATURE_LEVEL, HoldfastError, type PartBuild, type PeerNumber } from '@holdfast/protocol';
+import {
+  describeFailure,
+  FEATURE_LEVEL,
+  HoldfastError,
+  type PartBuild,
+  type PeerNumber,
+} from '@holdfast/protocol';
 import { WireConnection } from './connection.ts';
 import { GREETING } from './greeting.ts';
 import { hostAndPortOf, lookUpPeer } from './host-names.ts';
 import { peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { connectLocally, type LocalSocket } from './local-socket.ts';
+import { enterSideSocket, type Invitation } from './side-socket.ts';
 
 /** Options of {@link WireClient}. */
 export interface WireClientOptions {
@@ -62,6 +70,7 @@ export class WireClient {
   #failedAt = Number.NEGATIVE_INFINITY;
   #lastFailure: HoldfastError | undefined;
   #stopConnecting: () => void = () => {};
+  readonly #sideSockets = new Set<Socket>();
 
   constructor(options: WireClientOptions) {
     this.#options = options;
@@ -96,6 +105,30 @@ export class WireClient {
     const connection = await within(this.#connected(), connectMs, method, options.signal);
     const left = Math.max(1, deadlineMs - (performance.now() - start));
     return connection.call(method, header, { ...options, deadlineMs: left });
+  }
+
+  /** Opens the side socket to which the peer has just invited. It ends with the connection. Throws UNREACHABLE. */
+  async openSideSocket({ ticket, key }: Invitation, withinMs: number): Promise<Socket> {
+    const { local, address } = this.#options;
+    const connection = this.#open;
+    const remote = connection?.remote;
+    const end = remote ?? (local && { path: local.path });
+    if (connection?.isOpen !== true || end === undefined)
+      throw new HoldfastError('UNREACHABLE', `${address}: the connection ended`);
+    const socket = createConnection(end);
+    const timer = setTimeout(() => socket.destroy(), withinMs);
+    this.#sideSockets.add(socket);
+    socket
+      .on('error', () => socket.destroy())
+      .once('close', () => this.#sideSockets.delete(socket));
+    try {
+      return await enterSideSocket(socket, { ticket, key: remote && key });
+    } catch (cause) {
+      socket.destroy();
+      throw new HoldfastError('UNREACHABLE', `${address}: ${describeFailure(cause)}`, { cause });
+    } finally {
+      clearTimeout(timer);
+    }
   }
 
   /** See WireConnection.giveUp. Calls that still wait for the connection go on. */
@@ -137,6 +170,7 @@ export class WireClient {
     this.#open = connection;
     this.#lastFailure = undefined;
     connection.onClose(() => {
+      for (const socket of this.#sideSockets) socket.destroy();
       this.#connection = undefined;
       if (this.#state === 'open') this.#state = 'idle';
     });

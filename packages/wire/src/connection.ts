@@ -5,6 +5,7 @@ import {
   decode,
   decodeRequest,
   encode,
+  encodeBriefly,
   fromWireError,
   HoldfastError,
   toWireError,
@@ -18,20 +19,11 @@ import type { PeerIdentity } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { Outbox } from './outbox.ts';
 import { readInPlace } from './read-in-place.ts';
+import { Cancellation, type RequestOn, ServedRequest } from './served-request.ts';
 import { bodyPassed } from './v8-garbage-collection.ts';
 
 /** One call as the serving side sees it. */
-export interface WireRequest<Header = unknown> {
-  readonly method: string;
-  readonly header: Header;
-  readonly body: Uint8Array;
-  /** CRC-32 of each WIRE_LIMITS.segmentBytes of the body, as it left its sender; undefined when it was cut otherwise. */
-  readonly checksums: readonly number[] | undefined;
-  readonly peer: PeerIdentity;
-  readonly connection: WireConnection;
-  /** Aborted when the caller gives up or its connection ends. */
-  readonly signal: AbortSignal;
-}
+export type WireRequest<Header = unknown> = RequestOn<WireConnection, Header>;
 
 export interface WireAnswer {
   readonly header: unknown;
@@ -79,7 +71,7 @@ export class WireConnection {
   readonly #reader: FrameReader;
   readonly #calls = new Map<number, PendingCall>();
   readonly #deadlines = new Deadlines((id) => this.#late(id));
-  readonly #serving = new Map<number, AbortController>();
+  readonly #serving = new Map<number, Cancellation>();
   readonly #arriving = new Map<number, Arriving>();
   readonly #closeListeners: (() => void)[] = [];
   readonly #heartbeat: NodeJS.Timeout;
@@ -102,7 +94,7 @@ export class WireConnection {
       filled: (head) => this.#filled(head),
     });
     this.#socket.setNoDelay(true);
-    readInPlace(this.#socket, (part) => this.#data(part));
+    readInPlace(this.#socket, (part) => this.received(part));
     this.#socket.on('error', (cause: NodeJS.ErrnoException) => {
       this.#wasEndedThere ||= this.isOpen && ENDED_THERE.has(cause.code ?? '');
       this.#fail('UNREACHABLE', cause.message, cause);
@@ -125,6 +117,12 @@ export class WireConnection {
    */
   get wasEndedThere(): boolean {
     return this.#wasEndedThere;
+  }
+
+  /** Where the other end listens, for the calling side; undefined on a unix socket, or when it has ended. */
+  get remote(): { readonly host: string; readonly port: number } | undefined {
+    const { remoteAddress: host, remotePort: port } = this.#socket;
+    return host === undefined || port === undefined ? undefined : { host, port };
   }
 
   /** Why the connection ended; undefined while it has not. */
@@ -173,7 +171,7 @@ export class WireConnection {
     const id = this.#freeId();
     return new Promise((resolve, reject) => {
       const { signal, deadlineMs, tag } = options;
-      const payload = encode({ method, header });
+      const payload = encodeBriefly({ method, header });
       const parts = bodyParts(options.body);
       if (!fitsMessage(payload, parts))
         throw new HoldfastError('TOO_LARGE', `${method}: the request does not fit a message`);
@@ -237,6 +235,7 @@ export class WireConnection {
         resolve();
       };
       this.onClose(done);
+      this.#outbox.flush();
       this.#socket.end(done);
     });
   }
@@ -248,7 +247,8 @@ export class WireConnection {
     }
   }
 
-  #data(part: Buffer): void {
+  /** Takes bytes that were read from the socket. */
+  received(part: Buffer): void {
     if (!this.isOpen) return;
     this.#heardAt = performance.now();
     try {
@@ -355,7 +355,7 @@ export class WireConnection {
     payload: Buffer,
     { body, checksums }: Pick<Arriving, 'body' | 'checksums'>,
   ): Promise<void> {
-    const controller = new AbortController();
+    const controller = new Cancellation();
     let answer: WireAnswer | undefined;
     try {
       const { serve } = this.#options;
@@ -365,11 +365,10 @@ export class WireConnection {
       if (this.#serving.size >= WIRE_LIMITS.requestsMax) throw new HoldfastError('OVERLOADED');
       this.#serving.set(id, controller);
       const { method, header } = decodeRequest<WireRequest>(payload, 'the request');
-      const { peer } = this;
-      const { signal } = controller;
-      answer = await serve({ method, header, body, checksums, peer, connection: this, signal });
-      if (!this.isOpen || signal.aborted) return;
-      const encoded = encode(answer.header);
+      const call = { method, body, checksums, peer: this.peer, connection: this };
+      answer = await serve(new ServedRequest(call, header, controller));
+      if (!this.isOpen || controller.isAborted) return;
+      const encoded = encodeBriefly(answer.header);
       const parts = bodyParts(answer.body);
       // Not a refusal: the call has taken effect.
       if (!fitsMessage(encoded, parts))
@@ -433,8 +432,10 @@ export class WireConnection {
     this.#deadlines.close();
     for (const controller of this.#serving.values()) controller.abort();
     this.#arriving.clear();
-    if (code === 'OTHER_VERSION') this.#socket.destroySoon();
-    else this.#socket.destroy();
+    if (code === 'OTHER_VERSION') {
+      this.#outbox.flush();
+      this.#socket.destroySoon();
+    } else this.#socket.destroy();
     for (const listener of this.#closeListeners.splice(0)) listener();
   }
 }

@@ -8,6 +8,8 @@ export { dropsLargePackets } from './large-packets.ts';
 export { WIRE_LIMITS } from './limits.ts';
 export { type LocalSocket, localSocketOf } from './local-socket.ts';
 export { probePort } from './probe-port.ts';
+export { readInPlace } from './read-in-place.ts';
+export { withHeader } from './served-request.ts';
 export {
   type ShapeOf,
   type WireGate,
@@ -15,6 +17,7 @@ export {
   WireServer,
   type WireServerOptions,
 } from './server.ts';
+export type { Invitation } from './side-socket.ts';
 export { checkKey, checkTlsMaterial } from './tls-material.ts';
 export { UnauthenticatedConnections, type UnauthenticatedLimits } from './unauthenticated.ts';
 export { cachedBytesDropped } from './v8-garbage-collection.ts';

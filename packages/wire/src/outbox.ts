@@ -1,12 +1,17 @@
 /** Sends frames: small ones first, large ones in pieces. */
 
 import type { Socket } from 'node:net';
-import { encodeHead, FRAME, type FrameType } from './frame.ts';
+import { encodeHead, FRAME, FRAME_BYTES, type FrameType } from './frame.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { bodyPassed } from './v8-garbage-collection.ts';
 
 /** Bytes up to which copying a payload behind its head is cheaper than writing the two. */
-const JOINED_BYTES_MAX = 16 * 1024;
+const JOINED_BYTES_MAX = 48 * 1024;
+/** Bytes of a buffer in which small frames are gathered. */
+const GATHERED_BYTES_MAX = 64 * 1024;
+/** Such buffers that no socket uses. With new memory for each message, V8 went through its whole heap every second. */
+const SPARE_BUFFERS: Buffer[] = [];
+const SPARE_BUFFERS_MAX = 16;
 
 /** A body on its way: cut into segments, of which others' messages may pass in front. */
 interface Sending {
@@ -24,7 +29,11 @@ interface Sending {
 export class Outbox {
   readonly #socket: Socket;
   readonly #bodies: Sending[] = [];
-  #corked = false;
+  /** The small frames of this turn. */
+  #gathered: Buffer | undefined;
+  #gatheredBytes = 0;
+  #isFlushDue = false;
+  #isCorked = false;
   #isTurnOfOldest = false;
 
   constructor(socket: Socket) {
@@ -33,8 +42,8 @@ export class Outbox {
   }
 
   /**
-   * Sends a message; resolves when its body has been handed to the socket. `checksums`: of each segment of a
-   * body in one part, so that they need not be computed.
+   * Sends a message; resolves when its body has been handed to the socket. The payload is copied. `checksums`: of each
+   * segment of a body in one part, so that they need not be computed.
    */
   send(
     type: FrameType,
@@ -44,7 +53,8 @@ export class Outbox {
     checksums: readonly number[] = [],
   ): Promise<void> {
     const bodyBytes = parts.reduce((sum, part) => sum + part.length, 0);
-    this.#write(encodeHead(type, id, payload, { bodyBytes }), payload);
+    const own = payload.length > JOINED_BYTES_MAX ? Buffer.from(payload) : payload;
+    this.#write(encodeHead(type, id, own, { bodyBytes }), own);
     if (bodyBytes === 0) return Promise.resolve();
     for (const part of parts) bodyPassed(part);
     return new Promise((resolve) => {
@@ -108,18 +118,55 @@ export class Outbox {
   /** One system call for all that is written in this turn. */
   #write(head: Buffer, payload: Uint8Array): void {
     if (this.#socket.destroyed) return;
-    if (!this.#corked) {
-      this.#corked = true;
-      this.#socket.cork();
-      process.nextTick(() => {
-        this.#corked = false;
-        this.#socket.uncork();
-      });
+    if (!this.#isFlushDue) process.nextTick(this.flush);
+    this.#isFlushDue = true;
+    const isSmall = payload.length <= JOINED_BYTES_MAX;
+    const end = this.#gatheredBytes + FRAME_BYTES + payload.length;
+    if (!isSmall || end > GATHERED_BYTES_MAX) {
+      if (!this.#isCorked) this.#socket.cork();
+      this.#isCorked = true;
+      this.#writeGathered();
     }
-    if (payload.length <= JOINED_BYTES_MAX) this.#socket.write(Buffer.concat([head, payload]));
+    if (isSmall) this.#gather(head, payload);
     else {
       this.#socket.write(head);
       this.#socket.write(payload);
     }
   }
+
+  #gather(head: Buffer, payload: Uint8Array): void {
+    this.#gathered ??= SPARE_BUFFERS.pop() ?? Buffer.allocUnsafeSlow(GATHERED_BYTES_MAX);
+    this.#gathered.set(head, this.#gatheredBytes);
+    this.#gathered.set(payload, this.#gatheredBytes + FRAME_BYTES);
+    this.#gatheredBytes += FRAME_BYTES + payload.length;
+  }
+
+  #writeGathered(): void {
+    const buffer = this.#gathered;
+    if (buffer === undefined) return;
+    const frames = buffer.subarray(0, this.#gatheredBytes);
+    this.#gathered = undefined;
+    this.#gatheredBytes = 0;
+    if (!this.#socket.writable) return;
+    // On a socket that is backed up, each few bytes would keep a whole buffer.
+    if (this.#socket.writableLength > 0) {
+      this.#socket.write(Buffer.from(frames));
+      spare(buffer);
+    } else
+      this.#socket.write(frames, (error) => {
+        if (error == null) spare(buffer);
+      });
+  }
+
+  /** Hands the socket what was written in this turn. Call it before ending the socket. */
+  readonly flush = (): void => {
+    this.#isFlushDue = false;
+    this.#writeGathered();
+    if (this.#isCorked) this.#socket.uncork();
+    this.#isCorked = false;
+  };
+}
+
+function spare(buffer: Buffer): void {
+  if (SPARE_BUFFERS.length < SPARE_BUFFERS_MAX) SPARE_BUFFERS.push(buffer);
 }

@@ -13,8 +13,11 @@ import {
 import { type WireAnswer, WireConnection, type WireRequest } from './connection.ts';
 import { GREETING, type Greeting, parseGreeting } from './greeting.ts';
 import { type PeerIdentity, type PeerRole, peerIdentity, type TlsMaterial } from './identity.ts';
+import { Invitations, type SideSocketTaker } from './invitations.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import type { LocalSocket } from './local-socket.ts';
+import { withHeader } from './served-request.ts';
+import { type Invitation, SIDE_SOCKET } from './side-socket.ts';
 import { UnauthenticatedConnections } from './unauthenticated.ts';
 
 /**
@@ -66,7 +69,10 @@ export class WireServer {
     connectionsMax: WIRE_LIMITS.unauthenticatedMax,
     lifeMsMax: WIRE_LIMITS.handshakeMsMax,
   });
-  readonly #server: Server;
+  readonly #invitations = new Invitations();
+  readonly #server = createPlainServer();
+  /** It does not listen, but gets the sockets that begin with a handshake. */
+  readonly #tls: Server;
   readonly #local = createPlainServer();
   #gate = REFUSE_ALL;
   #isClosing = false;
@@ -74,7 +80,7 @@ export class WireServer {
   constructor(options: WireServerOptions) {
     this.#options = options;
     const { ca, cert, key } = options.tls;
-    this.#server = createServer(
+    this.#tls = createServer(
       {
         ca,
         cert,
@@ -88,15 +94,33 @@ export class WireServer {
     );
     this.#server.maxConnections = WIRE_LIMITS.connectionsMax;
     this.#server.on('connection', (socket: Socket) => {
-      this.#sockets.add(socket);
       this.#unauthenticated.add(socket);
-      socket.once('close', () => this.#sockets.delete(socket));
+      this.#sort(socket, { isLocal: false }, (first) => {
+        socket.pause().unshift(first);
+        this.#tls.emit('connection', socket);
+      });
     });
-    this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
+    this.#tls.on('tlsClientError', (error: NodeJS.ErrnoException, socket) => {
       // The caller has left by itself, as a health check does.
       if (error.code === 'ECONNRESET') return;
       options.onProblem?.('wire.refused', { from: socket.remoteAddress, why: error.message });
     });
+  }
+
+  /** Hands a new socket over if it is a side socket. Otherwise `serve` gets its first bytes. */
+  #sort(socket: Socket, how: { readonly isLocal: boolean }, serve: (first: Buffer) => void): void {
+    this.#sockets.add(socket);
+    socket.once('close', () => this.#sockets.delete(socket));
+    socket.on('error', () => socket.destroy());
+    socket.once('data', (first: Buffer) => {
+      if (first[0] === SIDE_SOCKET) this.#invitations.redeem(socket, first.subarray(1), how);
+      else serve(first);
+    });
+  }
+
+  /** Lets the caller on a connection open a side socket, which `take` gets. See side-socket.ts. */
+  invite(connection: WireConnection, take: SideSocketTaker): Invitation {
+    return this.#invitations.add(connection, take);
   }
 
   /**
@@ -112,7 +136,7 @@ export class WireServer {
     if (this.#methods.has(method))
       throw new HoldfastError('INTERNAL', `method ${method} is registered twice`);
     const answer = (request: WireRequest): Promise<WireAnswer> => {
-      const checked = { ...request, header: shape(request.header) };
+      const checked = withHeader(request, shape(request.header));
       const { rights } = request.peer;
       if (rights === undefined) return handler(checked);
       return this.#gate(checked, rights, handler as WireHandler<unknown>);
@@ -158,7 +182,9 @@ export class WireServer {
     const failed = (error: unknown): void =>
       this.#options.onProblem?.('wire.error', { why: String(error) });
     this.#local.maxConnections = WIRE_LIMITS.connectionsMax;
-    this.#local.on('connection', (socket) => this.#add(socket, peer));
+    this.#local.on('connection', (socket) =>
+      this.#sort(socket, { isLocal: true }, (first) => this.#add(socket, peer).received(first)),
+    );
     try {
       rmSync(path, { force: true }); // of a peer that was killed
       // Not chmod afterwards: somebody could connect in between.
@@ -200,7 +226,7 @@ export class WireServer {
 
   /** Connections made from now on see this certificate. */
   renew({ ca, cert, key }: TlsMaterial): void {
-    this.#server.setSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });
+    this.#tls.setSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });
   }
 
   /** Ends connections whose certificate has been revoked meanwhile. */
@@ -240,7 +266,7 @@ export class WireServer {
     }
   }
 
-  #add(socket: Socket, peer: PeerIdentity): void {
+  #add(socket: Socket, peer: PeerIdentity): WireConnection {
     const connection: WireConnection = new WireConnection({
       socket,
       peer,
@@ -252,6 +278,7 @@ export class WireServer {
     });
     this.#connections.add(connection);
     connection.onClose(() => this.#closed(connection));
+    return connection;
   }
 
   #closed(connection: WireConnection): void {
@@ -267,7 +294,8 @@ export class WireServer {
     });
   }
 
-  async #serve(request: WireRequest): Promise<WireAnswer> {
+  /** May throw, too. */
+  #serve(request: WireRequest): Promise<WireAnswer> {
     const supported = this.#greetings.get(request.connection)?.level ?? 1;
     checkCallerLevel(supported, this.#options.level?.() ?? 1);
     const method = this.#methods.get(request.method);

@@ -68,7 +68,9 @@ export function garbagePercent(usedBytes: number): number {
 function leaveSpaceForGarbage(): void {
   const adjust = (): void => {
     const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
-    setFlagsFromString(`--heap-growing-percent=${garbagePercent(heap + external)}`);
+    const percent = garbagePercent(heap + external);
+    setFlagsFromString(`--heap-growing-percent=${percent}`);
+    setFlagsFromString(`--external-memory-max-growing-factor=${1 + percent / 100}`);
   };
   adjust();
   new PerformanceObserver((list) => {

@@ -1,5 +1,9 @@
-/** The intent logs of peers that never fail, with a write-ahead log in memory. */
+/** The intent logs of peers: the real store on a disk in memory, which now and then loses its power in the middle of a write. */
 
+import { IntentStore, type TakenIntent } from '@holdfast/intent-log';
+import type { IntentSink } from '@holdfast/intent-log/stream';
+import { MemoryDisk } from '@holdfast/intent-log/testing/memory-disk';
+import { frameOf } from '@holdfast/intent-log/testing/writers';
 import {
   HoldfastError,
   type IntentLogId,
@@ -7,76 +11,106 @@ import {
   type SessionId,
   type ShardId,
 } from '@holdfast/protocol';
-import { GroupLog } from '../../../packages/consensus/src/group-log.ts';
-import { IntentLogs } from '../../../packages/consensus/src/intent-logs.ts';
-import type { Wal, WalRequest } from '../../../packages/consensus/src/wal.ts';
-import type { TakenIntent } from '../../../packages/node/src/shards/intent-log/replay.ts';
 import type { Random } from '../../simulation/random.ts';
 import { pause } from './virtual-time.ts';
 
 /** Milliseconds of one write and flush, at most. */
 const FLUSH_MS_MAX = 3;
+/** Small, so that segments are reused within a run. */
+const SEGMENT_BYTES = 256 * 1024;
+/** Of how many flushes one is cut off, after which the peer starts again. */
+const CUT_EVERY = 150;
 
-/** As far as intent logs use it. */
-class LogInMemory
-  implements Pick<Wal, 'groups' | 'create' | 'append' | 'compact' | 'drop' | 'isScarce'>
-{
-  readonly isScarce = false;
-  readonly groups = new Map<number, GroupLog>();
+/** Waits for as long as a message takes, and throws if it is lost. */
+export type Travel = () => Promise<void>;
+
+class Peer {
+  readonly #disk = new MemoryDisk();
   readonly #random: Random;
-  #tail: Promise<void> = Promise.resolve();
+  readonly #sockets = new Set<() => void>();
+  store = this.#started();
 
   constructor(random: Random) {
     this.#random = random;
   }
 
-  async create(group: number): Promise<GroupLog> {
-    const log = new GroupLog(group, () => {
-      throw new Error('all entries are in memory');
+  #started(): IntentStore {
+    return new IntentStore({ disk: this.#disk, segmentBytes: SEGMENT_BYTES });
+  }
+
+  /** A socket to a log. Like a real one it keeps the order of frames, and ends with the first that is lost. */
+  connect(id: IntentLogId, travel: Travel): IntentSink {
+    const waiting: PromiseWithResolvers<void>[] = [];
+    let [there, back] = [Promise.resolve(), Promise.resolve()];
+    let isOpen = true;
+    const end = (): void => {
+      isOpen = false;
+      this.#sockets.delete(end);
+      for (const { reject } of waiting.splice(0)) reject(new HoldfastError('UNREACHABLE'));
+    };
+    this.#sockets.add(end);
+    const { store } = this;
+    const receive = store.attach(id, {
+      durable: () => {
+        back = back.then(travel).then(() => waiting.shift()?.resolve(), end);
+      },
+      refused: end,
     });
-    this.groups.set(group, log);
-    return log;
+    const send = (frame: Buffer): void => {
+      there = there.then(travel).then(() => {
+        if (!isOpen) return;
+        receive(frame);
+        void this.#flush();
+      }, end);
+    };
+    return {
+      get isOpen() {
+        return isOpen;
+      },
+      append: (frame) => {
+        const durable = Promise.withResolvers<void>();
+        waiting.push(durable);
+        if (isOpen) send(frame);
+        else end();
+        return durable.promise;
+      },
+      settle: (settled) => send(frameOf({ index: 0, settled })),
+      close: () => {},
+    };
   }
 
-  append({ group, entries, hardState }: WalRequest): Promise<void> {
-    const log = this.groups.get(group);
-    if (log === undefined) return Promise.reject(new HoldfastError('INTERNAL'));
-    if (entries !== undefined) log.append(entries);
-    if (hardState !== undefined) log.hardState = hardState;
-    const before = this.#tail;
-    this.#tail = pause(this.#random.between(0, FLUSH_MS_MAX)).then(() => before);
-    return this.#tail;
-  }
-
-  compact(group: number, mark: Parameters<Wal['compact']>[1]): void {
-    this.groups.get(group)?.compact(mark);
-  }
-
-  async drop(group: number): Promise<void> {
-    this.groups.delete(group);
+  async #flush(): Promise<void> {
+    await pause(this.#random.between(0, FLUSH_MS_MAX));
+    const isCut = this.#random.between(1, CUT_EVERY) === 1;
+    if (isCut) this.#disk.tear = () => this.#random.chance(0.5);
+    this.store.flush();
+    if (!isCut) return;
+    this.#disk.tear = undefined;
+    for (const end of this.#sockets) end();
+    this.store = this.#started();
   }
 }
 
 /** The intent logs of all peers. */
 export class PeersIntents {
-  readonly #logs: readonly IntentLogs[];
+  readonly #peers: readonly Peer[];
   readonly #areLost: boolean;
   /** How often a leader has begun to read a log. */
   reads = 0;
 
   /** `areLost`: something is wrong, and whoever wants to read them finds nothing. */
   constructor(peers: number, random: Random, { areLost }: { readonly areLost: boolean }) {
-    this.#logs = Array.from({ length: peers }, () => new IntentLogs(new LogInMemory(random)));
+    this.#peers = Array.from({ length: peers }, () => new Peer(random));
     this.#areLost = areLost;
   }
 
-  /** What a mount asks of a peer. */
-  async call(peer: PeerNumber, method: string, header: never): Promise<void> {
-    const logs = this.#logs[peer - 1] as IntentLogs;
-    const { settled, session } = header as { settled: number; session: SessionId };
-    if (method === 'intents.begin') await logs.begin(header, session);
-    else if (method === 'intents.settle') logs.settle(header, settled);
-    else await logs.append(header, header);
+  /** As openIntentLog. */
+  async open(number: PeerNumber, id: IntentLogId, travel: Travel): Promise<IntentSink> {
+    const peer = this.#peers[number - 1] as Peer;
+    await travel();
+    peer.store.begin(id, id.session);
+    await travel();
+    return peer.connect(id, travel);
   }
 
   /** As TakeIntents. */
@@ -87,11 +121,11 @@ export class PeersIntents {
   ): Promise<readonly TakenIntent[]> => {
     if (from === 1) this.reads += 1;
     await pause(1);
-    const taken = await (this.#logs[peer - 1] as IntentLogs).take(id, from);
+    const taken = (this.#peers[peer - 1] as Peer).store.take(id, from);
     return this.#areLost ? [] : taken;
   };
 
   ended(shard: ShardId, session: SessionId): void {
-    for (const logs of this.#logs) logs.ended(shard, session);
+    for (const { store } of this.#peers) store.ended(shard, session);
   }
 }

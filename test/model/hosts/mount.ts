@@ -92,7 +92,7 @@ export class Mount {
         contents,
         // Files here are too small for the real bound.
         runBytesMin: random.chance(0.5) ? 0 : undefined,
-        intents: { call: this.wire.callPeer, votersOf: () => shard.peers },
+        intents: { open: this.wire.openLog, votersOf: () => shard.peers },
       },
       chunks: {
         sink: contents,

@@ -1,5 +1,6 @@
 /** The way between hosts and the leader of a shard: calls take time, get lost, and find the next leader. */
-import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
+import type { IntentSink } from '@holdfast/intent-log/stream';
+import { HoldfastError, type IntentLogId, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import { BoundedWait, followLeader } from '@holdfast/waiting';
 import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
 import type { VolumeService } from '../../../packages/node/src/shards/volume-service.ts';
@@ -62,16 +63,13 @@ export class Wire {
     return pause(this.#random.between(0, WAY_MS_MAX));
   }
 
-  /** Asks a peer that keeps an intent log. */
-  callPeer = async (peer: PeerNumber, method: string, header: object): Promise<void> => {
-    const isAnswered = (): boolean =>
-      (!this.isCut || this.#isPartly) && this.#random.between(1, LOST_EVERY) > 1;
-    await this.#way();
-    if (!isAnswered()) throw new HoldfastError('UNREACHABLE');
-    await this.#shard.intents.call(peer, method, header as never);
-    await this.#way();
-    if (!isAnswered()) throw new HoldfastError('UNREACHABLE');
-  };
+  /** Begins an intent log on a peer. */
+  openLog = (peer: PeerNumber, id: IntentLogId): Promise<IntentSink> =>
+    this.#shard.intents.open(peer, id, async () => {
+      await this.#way();
+      const isThere = (!this.isCut || this.#isPartly) && this.#random.between(1, LOST_EVERY) > 1;
+      if (!isThere) throw new HoldfastError('UNREACHABLE');
+    });
 
   /** As Cluster.callLeader. */
   callLeader = async (

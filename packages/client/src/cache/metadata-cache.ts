@@ -255,6 +255,18 @@ export class MetadataCache {
     }
   }
 
+  /** As {@link change}, for a change of one inode during which nothing else could happen. */
+  changed(attributes: Attributes, mayKeep: boolean): void {
+    const { ino } = attributes;
+    const key = inodeKey(ino);
+    this.#changes += 1;
+    this.#begin(key);
+    if (this.#creating > 0) this.#changedMeanwhile.add(ino);
+    for (const changed of this.#listings) changed.add(ino);
+    if (this.#end(key) && mayKeep && attributes.isNoCache !== true) this.#keepInode(attributes);
+    else this.#markUnknown({ inos: [ino], names: [] });
+  }
+
   /** Nothing is deleted: a large Map gets slower each time that the same key is deleted and set again. */
   #markUnknown({ inos, names }: WriteSet): void {
     for (const ino of inos) if (this.#attributes.has(ino)) this.#attributes.set(ino, UNKNOWN);

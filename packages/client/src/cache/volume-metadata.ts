@@ -182,6 +182,11 @@ export class VolumeMetadata {
     return this.#cache.change(operation, () => this.#delegation.watch(send()), this.#mayKeep());
   }
 
+  /** Takes note of a change of one inode that has just been made, without any wait. */
+  changed(attributes: Attributes): void {
+    this.#cache.changed(attributes, this.#delegation.validMs() > 0);
+  }
+
   /**
    * An answer that may be cached while the read delegation of that epoch lasts, unless its
    * attributes forbid it.

@@ -6,6 +6,7 @@ import {
   isDead,
   isRefusal,
   LIMITS,
+  levelOf,
   type MapUpdate,
   mapQuestion,
   membersOf,
@@ -123,6 +124,11 @@ export class Cluster {
   get map(): ClusterMap {
     if (this.#map === undefined) throw this.#nobodyAnswers();
     return this.#map;
+  }
+
+  /** The feature level in force, or 1 while no map is known. */
+  get level(): number {
+    return levelOf(this.#map);
   }
 
   #nobodyAnswers(): HoldfastError {

@@ -272,7 +272,28 @@ export class ClusterFileSystem implements FileSystem {
     context: RequestContext,
   ): Promise<number> {
     const pieces = [{ offset: options.append ? 0 : offset, bytes }];
-    return (await this.#write(node, pieces, options, context)).offset ?? offset;
+    const written =
+      this.#writeAtOnce(node, pieces, options, context) ??
+      this.#write(node, pieces, options, context);
+    return (await written).offset ?? offset;
+  }
+
+  /** The way of most writes under a write delegation. Undefined if this one has to wait for something. */
+  #writeAtOnce(
+    node: NodeReference,
+    pieces: readonly PlacedBytes[],
+    options: WriteOptions,
+    context: RequestContext,
+  ): OperationAnswer | Promise<OperationAnswer> | undefined {
+    const { records, data, session } = this.#volumes;
+    const record = records.knownByNumber(node.volume);
+    if (record === undefined || this.delegationEpochOf(node) === undefined) return undefined;
+    this.#inUse.changing(node.volume, 'write-extents');
+    const volume = this.#volumes.use(record);
+    const how = { generation: session.generation, delegationEpoch: options.delegationEpoch };
+    return data.writeAtOnce(record, node, pieces, options, context, (operation) =>
+      volume.writeAtOnce(operation, context, how),
+    );
   }
 
   async writeBack(
@@ -325,10 +346,9 @@ export class ClusterFileSystem implements FileSystem {
     const volumes = this.#volumes;
     if (isRoot(node)) return interruptible(volumes.writeBack.syncAll(), context.signal);
     const volume = volumes.get(node.volume) ?? volumes.of(await volumes.recordOf(node, context));
-    await interruptible(volume.fsync(node.ino), context.signal);
-    // The file may have been closed and reopened since its changes were lost. Report the loss only
-    // after the wait, so that a caller that is being killed does not consume the error.
-    volume.changes.tellLoss(node.ino);
+    await volume.fsync(node.ino, context);
+    // The file may have been closed and reopened since its changes were lost.
+    volume.changes.tellLoss(node.ino, context);
   }
 
   async allocate(node: NodeReference, options: Allocation, context: RequestContext): Promise<void> {

@@ -22,6 +22,7 @@ import { NextFiles, SMALL_FILE_BYTES_MAX } from '../prefetch/next-files.ts';
 import { HEADER_BYTES, Readers, type Stretch } from '../prefetch/read-ahead.ts';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { leaveRefusal } from '../write-back/outcomes.ts';
+import type { WriteExtents } from '../write-back/steps.ts';
 import { bringAhead, bytesBetween, type ChunkSource } from './extent-bytes.ts';
 import { hasOtherChunks, MovedBytes } from './moved-bytes.ts';
 
@@ -361,12 +362,10 @@ export class FileData {
     options: WriteOptions & Committing,
     context: RequestContext,
   ): Promise<OperationAnswer> {
-    if (pieces.some(({ offset, bytes }) => offset + bytes.length > LIMITS.fileBytesMax))
-      throw new HoldfastError('EFBIG');
-    const { commit, append, killPrivileges, keepSize = false, mayKeep = false } = options;
-    const plain = { op: 'write-extents', ino: node.ino, append, killPrivileges } as const;
-    // A copy that the library makes must take no more space than its original.
-    const claimsBlocks = !append && !keepSize && context.requestId !== 0 && isBlockClaim(pieces);
+    refuseTooLong(pieces);
+    const { commit, keepSize = false, mayKeep = false } = options;
+    const writeOf = (extents: readonly ExtentWrite[]): WriteExtents =>
+      operationOf(node, pieces, extents, options, context);
     for (let anew = 0; ; anew++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
       if (extents === undefined) {
@@ -376,18 +375,13 @@ export class FileData {
         const needsChunks = pieces.some(({ bytes }) => bytes.length > LIMITS.inlineBytesMax);
         if (needsChunks && options.hasRepeats !== true && this.#refused.isRefusing(node.volume))
           await this.#refused.checkShard(node.volume, () =>
-            commit({ ...plain, extents: [] }, { ...context, requestId: 0 }),
+            commit(writeOf([]), { ...context, requestId: 0 }),
           );
         extents = (
           await Promise.all(pieces.map((piece) => this.#store(volume, piece, context)))
         ).flat();
       }
-      const operation = {
-        ...plain,
-        extents,
-        ...(keepSize && { keepSize }),
-        ...(claimsBlocks && { claimsBlocks }),
-      };
+      const operation = writeOf(extents);
       try {
         return await this.#extents.changing(node, () => commit(operation, context));
       } catch (error) {
@@ -400,6 +394,25 @@ export class FileData {
         this.#sink.fenced(before);
       }
     }
+  }
+
+  /**
+   * Like {@link write}, for one small piece and a `commit` that does not wait. Returns undefined, and has done nothing, if the
+   * piece needs a chunk or `commit` declines.
+   */
+  writeAtOnce<T>(
+    volume: VolumeRecord,
+    node: NodeReference,
+    pieces: readonly PlacedBytes[],
+    options: WriteOptions,
+    context: RequestContext,
+    commit: (operation: WriteExtents) => T | undefined,
+  ): T | undefined {
+    refuseTooLong(pieces);
+    const extents = this.#withoutChunks(volume, node, pieces, options.mayKeep === true);
+    const answer = extents && commit(operationOf(node, pieces, extents, options, context));
+    if (answer !== undefined) this.#extents.outdate(node);
+    return answer;
   }
 
   /** Inline extents for a single piece that is too small for a chunk of its own; else undefined. */
@@ -451,6 +464,26 @@ export class FileData {
       source: { kind: 'chunk', chunk, chunkOffset: 0, chunkLength },
     };
   }
+}
+
+function refuseTooLong(pieces: readonly PlacedBytes[]): void {
+  if (pieces.some(({ offset, bytes }) => offset + bytes.length > LIMITS.fileBytesMax))
+    throw new HoldfastError('EFBIG');
+}
+
+function operationOf(
+  { ino }: NodeReference,
+  pieces: readonly PlacedBytes[],
+  extents: readonly ExtentWrite[],
+  { append, killPrivileges, keepSize }: WriteOptions,
+  { requestId }: RequestContext,
+): WriteExtents {
+  const write: WriteExtents = { op: 'write-extents', ino, append, killPrivileges, extents };
+  if (extents.length === 0) return write;
+  if (keepSize === true) return { ...write, keepSize };
+  // A copy that the library makes must take no more space than its original.
+  const claimsBlocks = !append && requestId !== 0 && isBlockClaim(pieces);
+  return claimsBlocks ? { ...write, claimsBlocks } : write;
 }
 
 /** The same write, but at the end of the file. */

@@ -1,11 +1,6 @@
+import { sinkOf } from '@holdfast/intent-log/testing/writers';
 import { apply, intentLogsOf } from '@holdfast/metadata';
-import {
-  decode,
-  HoldfastError,
-  type Intent,
-  type Operation,
-  type PeerNumber,
-} from '@holdfast/protocol';
+import { HoldfastError, type Intent, type Operation, type PeerNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { MemoryJournal } from '../session/request-journal.ts';
 import { Session } from '../session/session.ts';
@@ -22,6 +17,7 @@ afterEach(() => void vi.useRealTimers());
 class Syncing {
   readonly told: Extract<Operation, { op: 'keep-intents' }>[] = [];
   readonly appended: Intent[] = [];
+  readonly hurried: number[] = [];
   lastApplied: number | undefined;
   turns = 0;
   callMs: readonly number[];
@@ -31,12 +27,13 @@ class Syncing {
     voters: () => [1, 2, 3] as PeerNumber[],
     settle: async () => {},
     newEpoch: () => ++this.turns,
-    call: async (peer, method, header) => {
-      if (method === 'intents.append' && peer === 1)
-        this.appended.push(decode((header as { intent: Uint8Array }).intent));
-      const ms = this.callMs[peer - 1];
-      if (ms === DOWN) throw new HoldfastError('UNREACHABLE');
-      await new Promise((resolve) => setTimeout(resolve, ms));
+    hurry: (volume) => this.hurried.push(volume),
+    open: async (peer) => {
+      await this.#call(peer);
+      return sinkOf((intent) => {
+        if (peer === 1) this.appended.push(intent);
+        return this.#call(peer);
+      });
     },
     session: {
       lastApplied: () => this.lastApplied,
@@ -53,6 +50,12 @@ class Syncing {
 
   constructor(...callMs: number[]) {
     this.callMs = callMs;
+  }
+
+  async #call(peer: PeerNumber): Promise<void> {
+    const ms = this.callMs[peer - 1];
+    if (ms === DOWN) throw new HoldfastError('UNREACHABLE');
+    await new Promise((resolve) => setTimeout(resolve, ms));
   }
 
   /** Resolves to the peers of all logs so far. */
@@ -79,6 +82,20 @@ it('notes in each entry what it builds on in its own volume', async () => {
   append(7, 3);
   const follows = [{ entry: 1 }, { entry: 2 }, { entry: 1 }, { entry: 3, command: 1 }];
   expect(syncing.appended.map((intent) => intent.follows)).toEqual(follows);
+});
+
+it('has the volume with the oldest entry sent before the entries of a busy one fill the log', async () => {
+  const { log, hurried } = new Syncing(1, 1, 1);
+  while (!log.isReady) await vi.advanceTimersByTimeAsync(10);
+  const operation = { op: 'set-xattr', value: new Uint8Array(500_000) };
+  const busy = { ...INTENT, volume: 8, steps: [{ timeNs: 1n, operation }] } as unknown as Intent;
+  void log.append(INTENT);
+  while (hurried.length === 0 && log.isReady) {
+    void log.append(busy);
+    await vi.advanceTimersByTimeAsync(10);
+    log.settled(busy);
+  }
+  expect([hurried, log.isReady]).toEqual([[7], true]);
 });
 
 it('stays with peers that are only a little slower', async () => {
@@ -138,8 +155,10 @@ it('writes to no logs that the shard would forget when the registration of earli
     voters: () => [1, 2, 3] as PeerNumber[],
     settle: async () => {},
     newEpoch: () => ++epoch,
-    call: async (peer) => {
+    hurry: () => {},
+    open: async (peer) => {
       if (peer === down) throw new HoldfastError('UNREACHABLE');
+      return sinkOf(() => {});
     },
   });
   const isReadySoon = async (): Promise<boolean> => {

@@ -2,8 +2,9 @@
  * Makes small changes durable for `fsync` in intent logs on a majority of the shard's voters, with
  * one write and one flush on each. The shard gets the changes later, in batches.
  */
+import { type IntentSink, intentFrame } from '@holdfast/intent-log/stream';
 import {
-  encode,
+  codeOf,
   HoldfastError,
   type Intent,
   type IntentLogId,
@@ -13,10 +14,8 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import type { Session } from '../session/session.ts';
+import { leaveRefusal } from '../write-back/outcomes.ts';
 import { SlowVoters } from './slow-voters.ts';
-
-/** Calls a peer. Throws the peer's errors, and outages. */
-export type IntentCall = (peer: PeerNumber, method: string, header: object) => Promise<unknown>;
 
 /** What {@link IntentLog} works with. */
 export interface IntentLogOptions {
@@ -25,39 +24,43 @@ export interface IntentLogOptions {
     Session,
     'execute' | 'idWith' | 'internalContext' | 'lastApplied' | 'requests'
   >;
-  readonly call: IntentCall;
+  /** Begins a log on a peer. Throws the peer's errors, and outages. */
+  readonly open: (peer: PeerNumber, id: IntentLogId) => Promise<IntentSink>;
   /** The shard's voters, best first. Empty if they are not known. */
   readonly voters: () => readonly PeerNumber[];
   /** Resolves when the shard has all of this session's changes. Throws outages. */
   readonly settle: () => Promise<void>;
+  /** Starts to send a volume's changes, which keep the peers from freeing the later entries of other volumes. */
+  readonly hurry: (volume: VolumeNumber) => void;
   /** Returns an epoch that none of the session's logs has had. */
   readonly newEpoch: () => number;
 }
 
 /** Milliseconds of backoff after a failure. */
 const RETRY_MS = 1_000;
-/**
- * Limit on bytes that only the logs have. Above it, `fsync` goes to the shard. Peers accept
- * somewhat more.
- */
-const UNSETTLED_BYTES_MAX = 2 * 2 ** 20;
-/** Limit on volumes with such changes. Each takes one of the session's request numbers. */
+/** Limit on the bytes of a log. Above it, `fsync` goes to the shard. Peers accept one entry more. */
+const LOG_BYTES_MAX = 5.5 * 2 ** 20;
+/** Limit on volumes with changes that only the logs have. Each takes one of the session's request numbers. */
 const UNSETTLED_BATCHES_MAX = 32;
 
 /** An entry that the shard may not have. */
 interface Unsettled extends Pick<Intent, 'volume' | 'sequence'> {
-  readonly bytes: number;
+  /** Bytes of all entries before it. */
+  readonly bytesBefore: number;
 }
 
 /** The log that is in use. */
 interface OpenLog {
   readonly id: IntentLogId;
   readonly peers: readonly PeerNumber[];
+  /** One for each peer, the farthest first: the peer of this host takes the processor from us as soon as it is written to. */
+  readonly sinks: readonly (readonly [PeerNumber, IntentSink])[];
   /** Position of the next entry. */
   next: number;
   readonly unsettled: Map<number, Unsettled>;
-  /** The volumes that have unsettled entries. */
-  readonly volumes: Set<VolumeNumber>;
+  /** The volumes that have unsettled entries, each with the position of its first. */
+  readonly volumes: Map<VolumeNumber, number>;
+  /** Bytes of all entries so far. */
   bytes: number;
 }
 
@@ -68,6 +71,9 @@ interface OpenLog {
 export class IntentLog {
   readonly #options: IntentLogOptions;
   #open: OpenLog | undefined;
+  /** The log before it, which the peers keep until they hear that the shard has all of it. */
+  #retired: OpenLog | undefined;
+  #isClosed = false;
   #opening: Promise<void> | undefined;
   #retryAtMs = 0;
   /** The epoch of an unfinished attempt to open logs, and its peers if the shard may know them. */
@@ -88,7 +94,7 @@ export class IntentLog {
   get isReady(): boolean {
     if (this.#open !== undefined) {
       if (this.#isValid(this.#open)) return this.#hasSpace(this.#open);
-      this.#open = undefined;
+      this.#retire();
     }
     this.#prepare();
     return false;
@@ -101,19 +107,26 @@ export class IntentLog {
    */
   followVoters(peers: readonly PeerNumber[]): void {
     if (this.#isMajority(this.#open?.peers ?? peers)) return;
-    this.#open = undefined;
+    this.#retire();
     this.#prepare();
   }
 
+  #retire(): void {
+    this.#retired = this.#open ?? this.#retired;
+    this.#open = undefined;
+  }
+
   #prepare(): void {
-    if (this.#opening !== undefined || performance.now() < this.#retryAtMs) return;
+    if (this.#isClosed || this.#opening !== undefined || performance.now() < this.#retryAtMs)
+      return;
     this.#opening = this.#begin().finally(() => {
       this.#opening = undefined;
     });
   }
 
-  #isValid({ id, peers }: OpenLog): boolean {
+  #isValid({ id, peers, sinks }: OpenLog): boolean {
     const { session, shard } = this.#options;
+    if (!sinks.every(([, sink]) => sink.isOpen)) return false;
     return this.#isMajority(peers) && id.session === session.idWith(shard);
   }
 
@@ -123,8 +136,16 @@ export class IntentLog {
     return peers.length > voters.length / 2 && peers.every((peer) => voters.includes(peer));
   }
 
-  #hasSpace({ bytes, volumes }: OpenLog): boolean {
-    return bytes < UNSETTLED_BYTES_MAX && volumes.size < UNSETTLED_BATCHES_MAX;
+  #hasSpace(log: OpenLog): boolean {
+    return keptBytes(log) < LOG_BYTES_MAX && log.volumes.size < UNSETTLED_BATCHES_MAX;
+  }
+
+  /** Peers free a log from its front, so the oldest entry has to settle before the log is full. */
+  #makeSpace(log: OpenLog): void {
+    const isFilling =
+      keptBytes(log) > LOG_BYTES_MAX / 2 || log.volumes.size > UNSETTLED_BATCHES_MAX / 2;
+    const oldest = isFilling ? log.unsettled.get(settledBelow(log)) : undefined;
+    if (oldest !== undefined) this.#options.hurry(oldest.volume);
   }
 
   async #begin(): Promise<void> {
@@ -133,12 +154,15 @@ export class IntentLog {
     if (session.requests(shard).some((request) => this.#beforeFailure.has(request))) return;
     const peers = this.#slow.choose(voters());
     if (peers.length === 0) return;
+    let opening: Promise<readonly [PeerNumber, IntentSink]>[] = [];
     try {
       // Flush what the earlier logs contain, because the shard will no longer replay them.
       await settle();
+      this.#closeRetired();
       const epoch = this.#epochFor(peers);
       const id = { shard, session: session.idWith(shard), epoch };
-      await Promise.all(peers.map((peer) => this.#beginOn(peer, id)));
+      opening = peers.toReversed().map((peer) => this.#openOn(peer, id));
+      const sinks = await Promise.all(opening);
       this.#begun = { epoch, toldPeers: peers };
       const operation = { op: 'keep-intents', peers, epoch } as const;
       const address = { shard, volume: ROOT_VOLUME };
@@ -150,8 +174,11 @@ export class IntentLog {
         });
       this.#begun = undefined;
       this.#retryAtMs = 0;
-      this.#open = { id, peers, next: 1, unsettled: new Map(), volumes: new Set(), bytes: 0 };
+      const entries = { next: 1, unsettled: new Map(), volumes: new Map(), bytes: 0 };
+      this.#open = { id, peers, sinks, ...entries };
+      if (this.#isClosed) this.close();
     } catch (error) {
+      for (const one of opening) one.then(([, sink]) => sink.close(), leaveRefusal);
       if (!(error instanceof HoldfastError)) throw error;
     }
   }
@@ -167,15 +194,24 @@ export class IntentLog {
     return this.#begun.epoch;
   }
 
-  #beginOn(peer: PeerNumber, id: IntentLogId): Promise<unknown> {
-    return this.#options
-      .call(peer, 'intents.begin', id)
-      .catch((error: unknown) => this.#failed(peer, error));
+  #closeRetired(): void {
+    for (const [, sink] of this.#retired?.sinks ?? []) sink.close();
+    this.#retired = undefined;
   }
 
-  #appendOn(peer: PeerNumber, header: object): Promise<boolean> {
+  async #openOn(peer: PeerNumber, id: IntentLogId): Promise<readonly [PeerNumber, IntentSink]> {
+    try {
+      return [peer, await this.#options.open(peer, id)];
+    } catch (error) {
+      // The peer has restarted since an earlier try, or a leader has read the log.
+      if (codeOf(error) === 'CONFLICT') this.#begun = undefined;
+      return this.#failed(peer, error);
+    }
+  }
+
+  #appendOn(peer: PeerNumber, sink: IntentSink, frame: Buffer): Promise<boolean> {
     const startMs = performance.now();
-    return this.#options.call(peer, 'intents.append', header).then(
+    return sink.append(frame).then(
       () => this.#slow.took(peer, performance.now() - startMs),
       (error: unknown) => this.#failed(peer, error),
     );
@@ -188,7 +224,7 @@ export class IntentLog {
 
   /** Closes the logs if faster peers are available. The next `fsync` opens new ones. */
   #leaveSlowPeers({ peers }: OpenLog): void {
-    if (!areSame(peers, this.#slow.choose(this.#options.voters(), peers))) this.#open = undefined;
+    if (!areSame(peers, this.#slow.choose(this.#options.voters(), peers))) this.#retire();
   }
 
   /**
@@ -198,53 +234,61 @@ export class IntentLog {
   async append(intent: Intent): Promise<boolean> {
     const log = this.#open;
     if (log === undefined) return false;
-    const { volume, sequence } = intent;
+    const { volume, sequence, steps, nextInode } = intent;
     const index = log.next;
     const command = this.#options.session.lastApplied({ shard: log.id.shard, volume });
-    const entry = log.unsettled.entries().find(([, one]) => one.volume === volume)?.[0] ?? index;
-    const follows = { entry, ...(command !== undefined && { command }) };
-    const bytes = encode({ ...intent, follows } satisfies Intent);
+    const entry = log.volumes.getOrInsert(volume, index);
+    const follows = command === undefined ? { entry } : { entry, command };
+    const position = { index, settled: settledBelow(log) };
+    const frame = intentFrame(position, { volume, sequence, steps, nextInode, follows });
     log.next += 1;
-    log.unsettled.set(index, { volume, sequence, bytes: bytes.length });
-    log.volumes.add(volume);
-    log.bytes += bytes.length;
-    const header = { ...log.id, index, settled: settledBelow(log), intent: bytes };
+    log.unsettled.set(index, { volume, sequence, bytesBefore: log.bytes });
+    log.bytes += frame.length;
     try {
-      const endsRound = await Promise.all(log.peers.map((peer) => this.#appendOn(peer, header)));
+      const appends = log.sinks.map(([peer, sink]) => this.#appendOn(peer, sink, frame));
+      const endsRound = await Promise.all(appends);
       if (log !== this.#open) return false;
+      this.#makeSpace(log);
       if (endsRound.includes(true)) this.#leaveSlowPeers(log);
       return true;
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
-      if (log === this.#open) this.end();
+      if (log === this.#open) this.#pause();
       return false;
     }
   }
 
-  /** Stops using the logs, because one could not be written or their changes are discarded. */
-  end(): void {
-    this.#open = undefined;
+  #pause(): void {
+    this.#retire();
     this.#retryAtMs = performance.now() + RETRY_MS;
+  }
+
+  /** Stops using the logs, because changes are discarded. The peers keep all entries, which a replay may need. */
+  end(): void {
+    this.#pause();
+    this.#closeRetired();
+  }
+
+  /** Closes the sockets, and leaves the logs as they are. */
+  close(): void {
+    this.#isClosed = true;
+    this.end();
   }
 
   /** The shard has applied a batch, so the logs need not keep it. */
   settled({ volume, sequence }: Pick<Intent, 'volume' | 'sequence'>): void {
-    const log = this.#open;
+    const log = this.#open ?? this.#retired;
     if (log === undefined || log.unsettled.size === 0) return;
+    if (log.id.session !== this.#options.session.idWith(log.id.shard)) return;
     log.volumes.delete(volume);
     for (const [index, one] of log.unsettled) {
       if (one.volume !== volume) continue;
-      if (one.sequence > sequence) log.volumes.add(volume);
-      else {
-        log.unsettled.delete(index);
-        log.bytes -= one.bytes;
-      }
+      if (one.sequence > sequence) log.volumes.getOrInsert(volume, index);
+      else log.unsettled.delete(index);
     }
     if (log.unsettled.size > 0) return;
     // Otherwise the peers would keep it until the next entry, which may never come.
-    const header = { ...log.id, settled: log.next };
-    for (const peer of log.peers)
-      this.#options.call(peer, 'intents.settle', header).catch(() => {});
+    for (const [, sink] of log.sinks) sink.settle(log.next);
   }
 }
 
@@ -253,7 +297,11 @@ function areSame(peers: readonly PeerNumber[], others: readonly PeerNumber[]): b
 }
 
 /** The shard has all entries below this position. */
-function settledBelow({ unsettled, next }: OpenLog): number {
-  for (const index of unsettled.keys()) return index;
-  return next;
+function settledBelow({ volumes, next }: OpenLog): number {
+  return Math.min(next, ...volumes.values());
+}
+
+/** Bytes that the peers have to keep: all from the oldest unsettled entry on. */
+function keptBytes(log: OpenLog): number {
+  return log.bytes - (log.unsettled.get(settledBelow(log))?.bytesBefore ?? log.bytes);
 }

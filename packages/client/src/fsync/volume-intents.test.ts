@@ -1,11 +1,12 @@
 import { cpSync, mkdtempSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { IntentSink } from '@holdfast/intent-log/stream';
+import { sinkOf } from '@holdfast/intent-log/testing/writers';
 import { intentLogsOf } from '@holdfast/metadata';
 import {
   type ChunkId,
   type Command,
-  decode,
   type ExtentSource,
   HoldfastError,
   type InodeNumber,
@@ -24,7 +25,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ADDRESS, create, request, SessionShard } from '../session/test-shard.ts';
 import { startClient } from '../volume/test-client.ts';
 import { RETRY_MS } from '../write-back/batches/send-all.ts';
-import { WRITE_BACK_DELAY_MS } from '../write-back/batches/sending-limits.ts';
+import { SYNCED_DELAY_MS, WRITE_BACK_DELAY_MS } from '../write-back/batches/sending-limits.ts';
 import { ChangeLog, type ChangeLogOptions } from '../write-back/journal/change-log.ts';
 
 type Client = ReturnType<typeof startClient>;
@@ -45,6 +46,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
   /** The chunk stores, and the second in which this host makes chunks. */
   let stores: { haveSpace: boolean; second: number };
   let client: Client;
+  let nowNs: bigint;
 
   beforeEach(async () => {
     // Nothing is sent because its time has come.
@@ -54,6 +56,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     written = new Map(VOTERS.map((peer) => [peer, []]));
     isDown = () => false;
     voters = VOTERS;
+    nowNs = 1_000_000n;
     room = Number.POSITIVE_INFINITY;
     onLost = () => {};
     stores = { haveSpace: true, second: 1_000 };
@@ -77,7 +80,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
       shard,
       directory,
       writeTo,
-      intents: { call, votersOf: () => voters },
+      intents: { open, votersOf: () => voters },
       contents: {
         store: async () => {
           if (!stores.haveSpace) throw new HoldfastError('ENOSPC');
@@ -88,14 +91,19 @@ describe('what a program syncs in a volume that its host has to itself', () => {
         },
       },
       onChangesLost: () => onLost(),
-      nowNs: () => 1_000_000n,
+      nowNs: () => nowNs,
     });
   }
 
-  async function call(peer: PeerNumber, method: string, header: object): Promise<void> {
-    if (isDown(peer)) throw new HoldfastError('UNREACHABLE');
-    if (method !== 'intents.append') return;
-    written.get(peer)?.push(decode((header as { intent: Uint8Array }).intent));
+  async function open(peer: PeerNumber): Promise<IntentSink> {
+    const reach = (): void => {
+      if (isDown(peer)) throw new HoldfastError('UNREACHABLE');
+    };
+    reach();
+    return sinkOf((intent) => {
+      reach();
+      written.get(peer)?.push(intent);
+    });
   }
 
   const operations = (): Operation['op'][] => shard.commands.map(({ operation }) => operation.op);
@@ -125,6 +133,31 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     expect(written.get(VOTERS[0] as PeerNumber)?.map(({ sequence }) => sequence)).toEqual(
       Array(3).fill(batches()[0]?.sequence),
     );
+  });
+
+  async function pass(ms: number): Promise<void> {
+    for (let left = ms; left > 0; left -= 50) {
+      nowNs += 50_000_000n;
+      await vi.advanceTimersByTimeAsync(50);
+    }
+  }
+
+  it('waits longer for its batch than what is not synced', async () => {
+    await change('synced', 6);
+    await client.volume.changes.makeDurable();
+    await pass(SYNCED_DELAY_MS - 50);
+    expect(operations()).toEqual([]);
+    await pass(50);
+    await vi.waitUntil(() => batches().length === 1);
+  });
+
+  it('does not keep a later change waiting that is not synced', async () => {
+    await change('synced', 6);
+    await client.volume.changes.makeDurable();
+    await pass(WRITE_BACK_DELAY_MS + 50);
+    await change('unsynced', 8);
+    await pass(WRITE_BACK_DELAY_MS);
+    expect(batches()).toHaveLength(2);
   });
 
   it('is sent under the same number by the next mount daemon, with what was not synced', async () => {

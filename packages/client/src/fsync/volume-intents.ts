@@ -1,8 +1,20 @@
 /** Tracks a volume's changes that are durable in intent logs but not yet in the shard. */
-import { type BatchStep, HoldfastError, type Intent } from '@holdfast/protocol';
+import { FRAME_BYTES_MAX } from '@holdfast/intent-log/stream';
+import { hasItsBytes } from '@holdfast/metadata';
+import {
+  type BatchStep,
+  HoldfastError,
+  type Intent,
+  type RequestContext,
+} from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import type { ChangeLog } from '../write-back/journal/change-log.ts';
+import type { LoggedStep } from '../write-back/journal/log-records.ts';
 import type { IntentLog } from './intent-log.ts';
+
+/** Logged bytes of the steps of one entry. The rest is for its numbers. */
+const ENTRY_BYTES_MAX = FRAME_BYTES_MAX - 1024;
 
 /** What {@link VolumeIntents} works with. */
 export interface VolumeIntentsOptions {
@@ -30,20 +42,26 @@ export class VolumeIntents {
     this.#options = options;
   }
 
+  /** How many steps are durable, in intent logs or in the shard. */
+  get safe(): number {
+    return Math.max(this.#safe, this.#options.sent());
+  }
+
   /**
    * Makes the first `until` steps durable. Returns false if they must go to the shard for that.
-   * Throws the outages of a batch in flight.
+   * Throws the outages of a batch in flight, and EINTR if the caller gives up waiting for it. An append takes a second at
+   * most, and is not worth the cost of a signal.
    */
-  async add(until: number): Promise<boolean> {
+  async add(until: number, caller: Pick<RequestContext, 'signal'>): Promise<boolean> {
     const { sent, intents, arrival, log, address } = this.#options;
-    while (Math.max(this.#safe, sent()) < until) {
+    while (this.safe < until) {
       if (intents?.isReady !== true) return false;
       // The batch in flight may have been sent before any `fsync`, and be in no intent log.
-      if (Math.max(this.#safe, sent()) < sent() + log.sending(address.volume)) {
+      if (this.safe < sent() + log.sending(address.volume)) {
         const arriving = arrival();
         // It met an outage, and has not been resent yet.
         if (arriving === undefined) return false;
-        await arriving;
+        await interruptible(arriving, caller.signal);
       } else {
         this.#adding ??= this.#add().finally(() => {
           this.#adding = undefined;
@@ -59,7 +77,7 @@ export class VolumeIntents {
     const { volume } = address;
     const request = log.nextRequest(volume);
     const sequence = this.#sequenceOf(request);
-    const batch = sequence === undefined ? undefined : log.intend(volume, isSmall);
+    const batch = sequence === undefined ? undefined : log.intend(volume, fitOneEntry);
     // An unused reserved number makes the shard keep all later replies, until it refuses the
     // session.
     if (log.intendedRequest(volume) === undefined) session.answered(request);
@@ -103,11 +121,9 @@ export class VolumeIntents {
   }
 }
 
-/**
- * Whether a step contains all of its data. A step with a chunk has already taken the slow path, so
- * the rest can take it too.
- */
-function isSmall({ operation }: BatchStep): boolean {
-  if (operation.op !== 'write-extents') return true;
-  return operation.extents.every(({ source }) => source.kind !== 'chunk');
+/** A step with a chunk has already taken the slow path, so the rest can take it too. */
+function fitOneEntry(steps: readonly LoggedStep[]): boolean {
+  // A step takes fewer bytes in an entry than in the journal, which has its answer too.
+  const bytes = steps.reduce((sum, step) => sum + step.bytes, 0);
+  return bytes <= ENTRY_BYTES_MAX && steps.every(hasItsBytes);
 }

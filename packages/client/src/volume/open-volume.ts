@@ -11,16 +11,19 @@ import {
   type VolumeRecord,
   type VolumeSpace,
 } from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
 import type { Volumes } from '../admin/volumes.ts';
 import type { Invalidations } from '../cache/invalidations.ts';
 import { type SharedCaches, VolumeMetadata } from '../cache/volume-metadata.ts';
 import { Delegation } from '../delegation/delegation.ts';
+import { attributesOf } from '../file-system/answers.ts';
 import type { FilesInUse } from '../file-system/files-in-use.ts';
 import { DelegatedSpace } from '../free-space/delegated-space.ts';
 import { withFreedSpace } from '../free-space/enospc-retry.ts';
 import type { ExecuteOptions, Session, VolumeAddress } from '../session/session.ts';
 import { wallClockNs } from '../wall-clock.ts';
 import { leaveRefusal } from '../write-back/outcomes.ts';
+import type { WriteExtents } from '../write-back/steps.ts';
 import type { VolumeChanges } from '../write-back/volume-changes.ts';
 import type { WriteBack } from '../write-back/write-back.ts';
 import { AccessTimes } from './access-times.ts';
@@ -187,6 +190,20 @@ export class OpenVolume {
     return this.metadata.changing(operation, () => this.changes.execute(sent, context, options));
   }
 
+  /** See VolumeChanges.writeAtOnce. The promise is for a write that has to be sent before it is acknowledged. */
+  writeAtOnce(
+    operation: WriteExtents,
+    context: RequestContext,
+    options: ExecuteOptions,
+  ): OperationAnswer | Promise<OperationAnswer> | undefined {
+    const { changes, delegation, metadata } = this;
+    if (delegation.hasNoCache || context.asOwner !== undefined) return undefined;
+    const answer = changes.writeAtOnce(operation, context, options);
+    if (answer === undefined) return undefined;
+    metadata.changed(attributesOf(answer));
+    return changes.isUnlogged ? delegation.watch(changes.sync()).then(() => answer) : answer;
+  }
+
   /** Runs a change, and retries it if it needs the space of files that were just removed. */
   withSpace<T>(context: RequestContext, attempt: (index: number) => Promise<T>): Promise<T> {
     const use = () => this.changes.view({ view: 'space' }, context.signal);
@@ -208,14 +225,15 @@ export class OpenVolume {
 
   /**
    * Resolves when every change to an inode, from any host, would survive the loss of that host.
-   * Throws outages, and SESSION_EXPIRED if changes are lost, even those of an earlier process.
+   * Throws outages, EINTR, and SESSION_EXPIRED if changes are lost, even those of an earlier process.
    */
-  async fsync(ino: InodeNumber): Promise<void> {
+  async fsync(ino: InodeNumber, caller: Pick<RequestContext, 'signal'>): Promise<void> {
     // If the inode is cached here, no other host has unsent changes to it.
     const isCached = this.metadata.known(ino) !== undefined;
-    await this.changes.makeDurable();
+    await this.changes.makeDurable(caller);
     // The query makes the host with its write delegation flush.
-    if (!isCached && !this.delegation.isWhole) await this.changes.view({ view: 'attributes', ino });
+    if (!isCached && !this.delegation.isWhole)
+      await interruptible(this.changes.view({ view: 'attributes', ino }), caller.signal);
   }
 
   /** See Delegation.isAlone. `record` is the volume's last known record. */

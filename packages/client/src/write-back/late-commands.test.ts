@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { sinkOf } from '@holdfast/intent-log/testing/writers';
 import { apply, intentLogsOf } from '@holdfast/metadata';
 import {
   type Command,
-  decode,
   type Intent,
   type IntentLogId,
   type Operation,
@@ -46,11 +46,9 @@ afterEach(() => {
 
 function start(): void {
   nowNs += 1_000_000_000n;
-  const call = async (_: PeerNumber, method: string, header: object): Promise<void> => {
-    const { epoch, intent } = header as IntentLogId & { intent: Uint8Array };
-    if (method === 'intents.append') written.push({ epoch, intent: decode(intent) });
-  };
-  const intents = { call, votersOf: () => [1, 2, 3] as PeerNumber[] };
+  const open = async (_: PeerNumber, { epoch }: IntentLogId) =>
+    sinkOf((intent) => void written.push({ epoch, intent }));
+  const intents = { open, votersOf: () => [1, 2, 3] as PeerNumber[] };
   client = startClient({ shard, directory, intents, nowNs: () => nowNs });
   ({ session } = client.volumes);
 }

@@ -4,6 +4,7 @@ import {
   HoldfastError,
   type InodeNumber,
   type Operation,
+  type RequestContext,
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
@@ -29,9 +30,14 @@ export class LostFiles {
     if ('newParent' in operation) this.#inos.add(operation.newParent);
   }
 
-  /** Throws SESSION_EXPIRED, once, if a change to the file is lost. */
-  tell(ino: InodeNumber): void {
-    if (!this.#inos.delete(ino)) return;
+  /**
+   * Throws SESSION_EXPIRED, once, if a change to the file is lost. A caller that is being killed gets EINTR, and leaves the
+   * error to the next.
+   */
+  tell(ino: InodeNumber, caller: Pick<RequestContext, 'signal'> = {}): void {
+    if (!this.#inos.has(ino)) return;
+    if (caller.signal?.aborted === true) throw new HoldfastError('EINTR');
+    this.#inos.delete(ino);
     for (const inos of Object.values(this.#incomplete)) inos.delete(ino);
     throw new HoldfastError('SESSION_EXPIRED', 'the last changes of the file are lost');
   }

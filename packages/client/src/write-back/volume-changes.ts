@@ -1,8 +1,9 @@
 /** The changes of one volume: write-back under a write delegation, and write-through otherwise. */
 
-import { type DelegatedVolume, isLocalQuery } from '@holdfast/metadata';
+import { type DelegatedVolume, isLocalQuery, type StepHooks } from '@holdfast/metadata';
 import {
   type AwaitedLock,
+  type BatchStep,
   type CommandResult,
   DELEGATION_TUNING,
   type DelegationOffer,
@@ -27,7 +28,7 @@ import { SequentialWrites } from './data/sequential-writes.ts';
 import { DirectoryReturns } from './directory-returns.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
-import { endingFor, isStep } from './steps.ts';
+import { endingFor, isStep, type WriteExtents } from './steps.ts';
 
 const WAITING = { mayWait: true };
 
@@ -44,6 +45,9 @@ export interface VolumeChangesOptions extends SendingOptions {
   /** See WriteBack.hasRepeats. */
   readonly hasRepeats?: () => boolean;
 }
+
+/** See VolumeChanges.#obstacleTo. */
+type Obstacle = 'awaited-lock' | 'unsafe' | 'records' | 'grant' | 'recounts' | 'unsent';
 
 /** Work that uses write-back although its log does not outlive the process. */
 interface Bulk {
@@ -145,6 +149,34 @@ export class VolumeChanges {
     return this.#isWaitedFor ? done.then((answer) => this.sync().then(() => answer)) : done;
   }
 
+  /**
+   * Applies and logs a write if nothing has to be waited for, as is usual under a write delegation. Otherwise it returns
+   * undefined and has done nothing. If it {@link isUnlogged} afterwards, the caller must {@link sync}.
+   */
+  writeAtOnce(
+    operation: WriteExtents,
+    context: RequestContext,
+    options: ExecuteOptions,
+  ): OperationAnswer | undefined {
+    const { log, isForBulkOnly, nowNs } = this.#options;
+    const { local, isWritable } = this.#delegation;
+    if (local === undefined || !isWritable || this.#gate.isClosed || isForBulkOnly === true)
+      return undefined;
+    if (this.#bulk !== undefined || log.answerOf(context.requestId) !== undefined) return undefined;
+    if (!isStep(operation) || this.#obstacleTo(operation) !== undefined) return undefined;
+    this.#sender.sendWhenMuch();
+    if (this.#sender.isLate || this.#writes.needsChunk(operation)) return undefined;
+    const step = { timeNs: nowNs(), operation };
+    const answer = local.executeIfKnown(step, this.#hooksOf(step, context, options));
+    if (answer !== undefined) this.#countMemory(operation);
+    return answer;
+  }
+
+  /** Whether a killed daemon's successor would miss the last change. */
+  get isUnlogged(): boolean {
+    return this.#options.log.isBroken;
+  }
+
   #countMemory(operation?: Operation): void {
     const { budget, address } = this.#options;
     const { local } = this.#delegation;
@@ -223,36 +255,17 @@ export class VolumeChanges {
    */
   async #applyLocally(
     operation: Operation,
-    { requestId }: RequestContext,
-    { generation, delegationEpoch }: ExecuteOptions,
+    context: RequestContext,
+    options: ExecuteOptions,
   ): Promise<CommandResult | 'outside' | undefined> {
-    const { session, address, contents, nowNs } = this.#options;
+    const { log, contents, nowNs } = this.#options;
     const local = this.#delegation.local as DelegatedVolume;
-    const timeNs = nowNs();
-    let isSafe = true;
-    let logged = operation;
-    const how = {
-      prepare: () => {
-        if (generation !== undefined) session.refuseStale(generation, address);
-        if (local !== this.#delegation.local) throw new HoldfastError('SESSION_EXPIRED');
-        if (delegationEpoch !== undefined && delegationEpoch !== this.#delegation.writeEpoch)
-          throw new HoldfastError('EAGAIN', 'the write delegation is of another epoch');
-        logged = this.#writes.inChunk(operation);
-        return logged;
-      },
-      done: (answer: OperationAnswer, nextInode: number) => {
-        if (answer.created === false) return;
-        const request = Math.max(0, requestId);
-        isSafe = this.#sender.add({ timeNs, operation: logged, answer, request, nextInode });
-        if (touchesAny(logged, this.#lockWaits)) this.#sender.sendUnasked();
-        this.#writes.done(operation, logged, answer);
-      },
-    };
+    const step = { timeNs: nowNs(), operation };
     let isRefused = true;
     try {
-      const result = await local.execute({ timeNs, operation }, how);
+      const result = await local.execute(step, this.#hooksOf(step, context, options));
       isRefused = result !== undefined && result !== 'outside' && !result.ok;
-      if (!isSafe) await this.sync();
+      if (!isRefused && log.isBroken) await this.sync();
       return result;
     } catch (error) {
       // A new session tried to fetch more records under the old session's delegation.
@@ -261,6 +274,34 @@ export class VolumeChanges {
     } finally {
       if (isRefused) contents.forget(operation);
     }
+  }
+
+  /** Checks that a step may still be applied, and logs it when it was. */
+  #hooksOf(
+    { timeNs, operation }: BatchStep,
+    { requestId }: RequestContext,
+    { generation, delegationEpoch }: ExecuteOptions,
+  ): StepHooks {
+    const { session, address } = this.#options;
+    const { local } = this.#delegation;
+    let logged = operation;
+    return {
+      prepare: () => {
+        if (generation !== undefined) session.refuseStale(generation, address);
+        if (local !== this.#delegation.local) throw new HoldfastError('SESSION_EXPIRED');
+        if (delegationEpoch !== undefined && delegationEpoch !== this.#delegation.writeEpoch)
+          throw new HoldfastError('EAGAIN', 'the write delegation is of another epoch');
+        logged = this.#writes.inChunk(operation);
+        return logged;
+      },
+      done: (answer, nextInode) => {
+        if (answer.created === false) return;
+        const request = Math.max(0, requestId);
+        this.#sender.add({ timeNs, operation: logged, answer, request, nextInode });
+        if (touchesAny(logged, this.#lockWaits)) this.#sender.sendUnasked();
+        this.#writes.done(operation, logged, answer);
+      },
+    };
   }
 
   /** Sends a change to the shard, and waits for its reply. */
@@ -413,11 +454,17 @@ export class VolumeChanges {
 
   /**
    * fsync: resolves when all earlier changes would survive the loss of this host. The shard has
-   * applied them, or will apply them from the intent logs. Throws as {@link sync} does.
+   * applied them, or will apply them from the intent logs. Throws as {@link sync} does, and EINTR.
    */
-  makeDurable(): Promise<void> {
+  makeDurable(caller: Pick<RequestContext, 'signal'> = {}): Promise<void> {
     this.#writes.end();
-    return this.#delegation.isWritable ? this.#sender.makeDurable() : this.sync();
+    if (this.#delegation.isWritable) return this.#sender.makeDurable(caller);
+    return interruptible(this.sync(), caller.signal);
+  }
+
+  /** See VolumeSender.sendSoon. */
+  sendSoon(): void {
+    this.#sender.sendSoon();
   }
 
   /** See VolumeSender.sync. */
@@ -526,8 +573,8 @@ export class VolumeChanges {
   }
 
   /** See LostFiles.tell. */
-  tellLoss(ino: InodeNumber): void {
-    this.#sender.lostFiles.tell(ino);
+  tellLoss(ino: InodeNumber, caller: Pick<RequestContext, 'signal'> = {}): void {
+    this.#sender.lostFiles.tell(ino, caller);
   }
 
   /** Stops without sending. The next process to open the log sends the rest. */
@@ -543,25 +590,36 @@ export class VolumeChanges {
    * a lock from another host.
    */
   async #throttle(operation: Operation, context: RequestContext): Promise<void> {
-    const { session, log, address } = this.#options;
     const wait = (work: Promise<unknown>) => this.#before(operation, context, work);
-    const isAwaited = this.#delegation.awaitedLocks.areTouchedBy(operation);
-    if (isAwaited || !session.hasAmpleSpace(address.shard) || this.#delegation.mayWriteBeRevoked) {
+    const obstacle = this.#obstacleTo(operation);
+    if (obstacle === 'awaited-lock' || obstacle === 'unsafe') {
       await wait(this.sync()); // this gives up in an outage
       const how = endingFor(operation);
       if (!this.#delegation.isWhole) return wait(this.returnDirectories(how));
-      return wait(isAwaited ? this.downgrade() : this.endWhole(how));
+      return wait(obstacle === 'awaited-lock' ? this.downgrade() : this.endWhole(how));
     }
     const { local } = this.#delegation;
-    if (local?.isFull === true) await wait(this.refresh());
-    else if (local?.isSpent === true)
+    if (obstacle === 'records') await wait(this.refresh());
+    else if (obstacle === 'grant')
       await wait(this.#ending(false, () => this.sync().then(() => this.#delegation.renew())));
-    else if (local?.isCostly === true) await wait(this.sync().then(() => local.caughtUp()));
-    else if (log.isFull(address.volume) || this.#sender.isStuck) await wait(this.sync());
+    else if (obstacle === 'recounts') await wait(this.sync().then(() => local?.caughtUp()));
+    else if (obstacle === 'unsent') await wait(this.sync());
     else this.#sender.sendWhenMuch();
     // Do not wait until all is sent, or the shard would be idle while the next changes are made.
     while (this.#delegation.local !== undefined && this.#sender.isLate)
       await wait(this.#sender.sendOne());
+  }
+
+  /** Why all unsent changes have to be sent before an operation, if they have to. */
+  #obstacleTo(operation: Operation): Obstacle | undefined {
+    const { session, log, address } = this.#options;
+    const { awaitedLocks, mayWriteBeRevoked, local } = this.#delegation;
+    if (awaitedLocks.areTouchedBy(operation)) return 'awaited-lock';
+    if (!session.hasAmpleSpace(address.shard) || mayWriteBeRevoked) return 'unsafe';
+    if (local?.isFull === true) return 'records';
+    if (local?.isSpent === true) return 'grant';
+    if (local?.isCostly === true) return 'recounts';
+    return log.isFull(address.volume) || this.#sender.isStuck ? 'unsent' : undefined;
   }
 
   /** Takes the leader's offer of a write delegation, together with those for other running changes. */

@@ -145,7 +145,7 @@ it('takes no write delegation before it has answered what an earlier process sen
 it('asks the shard at an fsync, even when that is the first use of the volume', async () => {
   const shard = new SessionShard();
   const calls = vi.spyOn(shard, 'callLeader');
-  await begin(false, undefined, shard).volume.fsync(ROOT_INODE);
+  await begin(false, undefined, shard).volume.fsync(ROOT_INODE, {});
   expect(calls.mock.calls.map(([, method]) => method)).toContain('meta.view');
 });
 

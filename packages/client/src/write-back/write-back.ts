@@ -26,10 +26,10 @@ const GATHERED_BYTES_MAX = 20 * 2 ** 20;
 export interface WriteBackOptions
   extends Pick<
     VolumeChangesOptions,
-    'session' | 'log' | 'isForBulkOnly' | 'mayPack' | 'runBytesMin' | 'nowNs'
+    'session' | 'log' | 'isForBulkOnly' | 'mayPack' | 'runBytesMin' | 'level' | 'nowNs'
   > {
-  /** How to call the peers that keep intent logs, and a shard's voters. Omit for no intent logs. */
-  readonly intents?: Pick<IntentLogOptions, 'call'> & {
+  /** How to open an intent log on a peer, and a shard's voters. Omit for no intent logs. */
+  readonly intents?: Pick<IntentLogOptions, 'open'> & {
     readonly votersOf: (shard: ShardId) => readonly PeerNumber[];
   };
   /** The written contents of files. */
@@ -98,11 +98,12 @@ export class WriteBack {
     const log = new IntentLog({
       shard,
       session,
-      call: intents.call,
+      open: intents.open,
       voters: () => intents.votersOf(shard),
       settle: async () => {
         await Promise.all(this.#volumesOf(shard).map((changes) => changes.sync()));
       },
+      hurry: (volume) => this.#volumes.get(volume)?.sendSoon(),
       newEpoch: () => Number(nowNs() / 1_000_000n),
     });
     this.#intents.set(shard, log);
@@ -188,6 +189,7 @@ export class WriteBack {
   /** Stops without sending. The next process to open the log sends the rest. */
   abandon(): void {
     for (const changes of this.#volumes.values()) changes.abandon();
+    for (const log of this.#intents.values()) log.close();
     this.#options.log.close();
   }
 }

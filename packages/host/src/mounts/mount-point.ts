@@ -90,7 +90,8 @@ export function keeperArguments(
     mount.path,
     mount.stateDirectory,
     process.execPath,
-    '--disable-sigusr1', // see bin/holdfast
+    '--disable-sigusr1', // for both, see bin/holdfast
+    '--max-semi-space-size=8',
     '--disable-warning=ExperimentalWarning',
     DAEMON,
     '--mountpoint',

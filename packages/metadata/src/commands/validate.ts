@@ -470,14 +470,21 @@ const INTENT: ChecksOf<Intent> = {
 };
 
 /**
- * Decodes an entry of an intent log and checks its whole shape, which also bounds its depth: before it is stored, and again
- * when it is replayed. BAD_REQUEST.
+ * Decodes an entry of an intent log and checks its whole shape, which also bounds its depth. BAD_REQUEST.
  */
 export function parseIntent(bytes: Uint8Array): Intent {
   const intent = decodeRequest<Intent>(bytes, 'the intent');
   refuse('intent', wrongField(intent, INTENT, HIGHEST_LEVEL));
   checkSteps(intent.steps, HIGHEST_LEVEL);
+  // Nobody has checked whose chunk that would be.
+  if (!intent.steps.every(hasItsBytes)) refuse('intent', 'names a chunk');
   return intent;
+}
+
+/** Whether a step contains all of its data, as each in an intent log must. */
+export function hasItsBytes({ operation }: BatchStep): boolean {
+  if (operation.op !== 'write-extents') return true;
+  return operation.extents.every(({ source }) => source.kind !== 'chunk');
 }
 
 /** Describes all that a shard's log, the intent logs and queries may contain at a feature level. */

@@ -101,6 +101,14 @@ export interface OwnUse extends Pick<VolumeSpace, 'usedBytes' | 'usedInodes'> {
   readonly basis: symbol;
 }
 
+/** What the holder does around a step. */
+export interface StepHooks {
+  /** Called right before each attempt. It may throw, or return another operation to apply instead. */
+  readonly prepare?: () => Operation;
+  /** Called synchronously after the operation takes effect, with the next inode number. */
+  readonly done: (answer: OperationAnswer, nextInode: number) => void;
+}
+
 /**
  * The holder's local copy of a volume under a write delegation. It answers queries and applies
  * changes as the shard would, without a round trip. The caller must write the changes back in
@@ -224,40 +232,48 @@ export class DelegatedVolume {
   }
 
   /**
-   * Applies an operation locally. `prepare` is called right before each attempt, and may throw or
-   * return another operation to apply instead. `done` is called synchronously after the operation
-   * takes effect, with the next inode number.
+   * Applies an operation locally.
    *
    * Returns undefined if the shard must decide; the caller must then drop the cache. Returns
    * 'outside' if the operation touches nothing delegated; the cache stays valid. Throws outages
    * from fetching records.
    */
-  async execute(
-    step: BatchStep,
-    {
-      prepare,
-      done,
-    }: {
-      readonly prepare?: () => Operation;
-      readonly done: (answer: OperationAnswer, nextInode: number) => void;
-    },
-  ): Promise<CommandResult | 'outside' | undefined> {
-    const result = await this.#untilKnown((state) => {
-      const operation = prepare?.() ?? step.operation;
-      const outcome = applyIn(state, this.#commandOf({ timeNs: step.timeNs, operation }));
-      if (outcome?.ok !== true) return outcome;
-      state.settle();
-      const visitor = this.#visitor(state);
-      const own = ownDelegation(visitor);
-      this.#firstShare ??= own?.share;
-      this.#isSpent =
-        own !== undefined &&
-        (own.end - own.next < NUMBERS_MIN || isShareSpent(this.#firstShare, own.share));
-      done(outcome.answer, nextNumberOf(visitor));
-      return outcome;
-    });
+  async execute(step: BatchStep, hooks: StepHooks): Promise<CommandResult | 'outside' | undefined> {
+    const result = await this.#untilKnown((state) => this.#attempt(state, step, hooks));
     if (result === undefined || result.ok || this.#isFinal(result)) return result;
     return result.detail?.['where'] === 'outside' ? 'outside' : undefined;
+  }
+
+  /** Like {@link execute}, if the cached records are enough and the operation succeeds. Otherwise nothing happens. */
+  executeIfKnown(step: BatchStep, hooks: StepHooks): OperationAnswer | undefined {
+    try {
+      const result = this.#attempt(this.#state, step, hooks);
+      return result?.ok === true ? result.answer : undefined;
+    } catch (error) {
+      if (missingIn(error) === undefined) throw error;
+      return undefined;
+    }
+  }
+
+  #attempt(
+    state: KnownState,
+    { timeNs, operation }: BatchStep,
+    { prepare, done }: StepHooks,
+  ): CommandResult | undefined {
+    const outcome = applyIn(
+      state,
+      this.#commandOf({ timeNs, operation: prepare?.() ?? operation }),
+    );
+    if (outcome?.ok !== true) return outcome;
+    state.settle();
+    const visitor = this.#visitor(state);
+    const own = ownDelegation(visitor);
+    this.#firstShare ??= own?.share;
+    this.#isSpent =
+      own !== undefined &&
+      (own.end - own.next < NUMBERS_MIN || isShareSpent(this.#firstShare, own.share));
+    done(outcome.answer, nextNumberOf(visitor));
+    return outcome;
   }
 
   /**

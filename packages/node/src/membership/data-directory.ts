@@ -182,3 +182,8 @@ async function lockFailure(path: string, code: string, cause: unknown): Promise<
   const text = `cannot lock ${path} (${refused ?? code}); run as root or name another with --data`;
   return new HoldfastError('EACCES', text, { cause });
 }
+
+/** Where a peer keeps its intent logs. */
+export function intentsPath(dataDirectory: string): string {
+  return join(dataDirectory, DATA_NAMES.log, 'intents');
+}

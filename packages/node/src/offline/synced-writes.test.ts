@@ -1,7 +1,9 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { IntentLogs, Wal } from '@holdfast/consensus';
+import { Wal } from '@holdfast/consensus';
+import { IntentLogs } from '@holdfast/intent-log';
+import { appendTo } from '@holdfast/intent-log/testing/writers';
 import {
   encode,
   INTERNAL_SESSION,
@@ -10,6 +12,7 @@ import {
   type ShardId,
 } from '@holdfast/protocol';
 import { afterAll, expect, it } from 'vitest';
+import { intentsPath } from '../membership/data-directory.ts';
 import { StoppedCluster } from './stopped-cluster.ts';
 
 const SESSION = '0000000000000001' as SessionId;
@@ -49,9 +52,10 @@ async function directory(follows?: number): Promise<string> {
     const steps = [{ timeNs: 2n, operation: { op: 'create', parent: ROOT_INODE, ...file } }];
     const batch = { volume: 1, sequence: follows + 1, nextInode: 3, steps };
     const intent = encode({ ...batch, follows: { entry: 1, command: follows } });
-    const intents = new IntentLogs(wal);
+    const intents = await IntentLogs.open({ directory: intentsPath(path), reserveBytes: 0 });
     await intents.begin(LOG, 'writer');
-    await intents.append(LOG, { index: 1, settled: 1, intent });
+    await appendTo(intents, LOG, { index: 1, settled: 1, intent });
+    await intents.close();
   }
   await wal.close();
   return path;

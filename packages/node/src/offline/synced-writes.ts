@@ -1,10 +1,10 @@
 /** Replays what hosts had synced to intent logs, as a shard's leader does when a host has died. */
+import { readStoppedIntents, type TakenIntent } from '@holdfast/intent-log';
 import {
   holdingsOfSession,
   includesCommand,
   openSessions,
   type PartialClonesParts,
-  parseIntent,
   planAdoption,
 } from '@holdfast/metadata';
 import {
@@ -19,12 +19,14 @@ import {
   ROOT_VOLUME,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { intentsPath } from '../membership/data-directory.ts';
 import { withoutGaps } from '../shards/intent-log/gaps.ts';
 import {
   type ReplayOptions,
+  reachOf,
+  readable,
   replayIntents,
   type TakeIntents,
-  type TakenIntent,
   takenFrom,
 } from '../shards/intent-log/replay.ts';
 import type { VolumeShard } from '../shards/shard.ts';
@@ -56,8 +58,9 @@ export async function replaySyncedWrites(
       const all = await longestLog(parts.directories, peer, id);
       // The directories may lack changes on which later entries build.
       const usable = new Set(withoutGaps(all, isInShard));
-      const dropped = all.filter((one) => !usable.has(one)).map((one) => parseIntent(one.intent));
-      if (dropped.some((one) => one.volume === volume && !isInShard(one.sequence))) hosts.add(host);
+      const dropped = all.filter((one) => !usable.has(one));
+      for (const { intent } of readable(dropped, () => hosts.add(host)))
+        if (intent.volume === volume && !isInShard(intent.sequence)) hosts.add(host);
       return [...usable].filter(({ index }) => index >= from);
     };
     const options: ReplayOptions = {
@@ -83,13 +86,15 @@ async function longestLog(
   id: IntentLogId,
 ): Promise<readonly TakenIntent[]> {
   const logs = await Promise.all(
-    directories.map(({ log }) =>
-      takenFrom(peer, id, (_, ...rest) => log.intents.take(...rest)).catch(() => undefined),
-    ),
+    directories
+      .flatMap(({ path, log }) => [readStoppedIntents(intentsPath(path)), log.intents])
+      .map((kept) =>
+        takenFrom(peer, id, (_, ...rest) => kept.take(...rest)).catch(() => undefined),
+      ),
   );
   const [longest] = logs
     .filter((entries) => entries !== undefined)
-    .sort((a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0));
+    .sort((a, b) => reachOf(b) - reachOf(a));
   if (longest === undefined) throw new HoldfastError('NOT_FOUND');
   return longest;
 }

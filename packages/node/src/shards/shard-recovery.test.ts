@@ -1,3 +1,4 @@
+import { frameOf } from '@holdfast/intent-log/testing/writers';
 import {
   type Attributes,
   encode,
@@ -27,8 +28,7 @@ async function recoverWith(entries: readonly Entry[]) {
   const writer = await new VolumeSession(world, 'a').open();
   await writer.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   await writer.execute({ op: 'acquire-delegation', mode: 'write' });
-  const log = { session: writer.id, epoch: 1 };
-  await writer.call('intents.begin', log);
+  const log = await writer.openLog(PEER, 1);
   // The numbers fit what is replayed, so that only the check for gaps can refuse an entry.
   const dropped = (entries.at(-1)?.settled ?? 1) - 1;
   for (const [at, { settled = 1, ...entry }] of entries.entries()) {
@@ -36,7 +36,7 @@ async function recoverWith(entries: readonly Entry[]) {
     const steps = [{ timeNs: 1n, operation }];
     const nextInode = Math.max(3, 3 + at - dropped);
     const intent = encode({ volume: VOLUME, steps, nextInode, ...entry });
-    await writer.call('intents.append', { ...log, index: at + 1, settled, intent });
+    await log.append(frameOf({ index: at + 1, settled }, intent));
   }
   incarnation.current = { incarnation: 1, survivors: [PEER], firstPeer: 1001 } as never;
   expect(() => world.shards.get(PEER)?.service(SHARD)).toThrow('is being recovered');

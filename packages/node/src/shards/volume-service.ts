@@ -317,10 +317,10 @@ export class VolumeService {
     const known = isLeader ? repeatedBatch(this.#shard.state, command) : undefined;
     if (known !== undefined) return known;
     const data = encode(command);
-    if (data.byteLength > LIMITS.entryBytesMax) {
-      throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);
-    }
     const { operation } = command;
+    const bytesMax = operation.op === 'batch' ? LIMITS.batchBytesMax : LIMITS.entryBytesMax;
+    if (data.byteLength > bytesMax)
+      throw new HoldfastError('BAD_REQUEST', `a command has at most ${bytesMax} bytes`);
     const mode = operation.op === 'acquire-delegation' ? operation.mode : undefined;
     if (isLeader && mode === 'read' && !this.#delegator.mayCache(command)) return NOT_GRANTED;
     const withHints = isLeader ? this.#delegator.arrived(command) : undefined;

@@ -1,6 +1,7 @@
 /** The volume shards of this peer: their state, their services, and the calls that reach them. */
 
-import type { IntentLogs, ShardHost, StateMachine } from '@holdfast/consensus';
+import type { ShardHost, StateMachine } from '@holdfast/consensus';
+import type { IntentLogs } from '@holdfast/intent-log';
 import {
   checkCommand,
   checkView,

@@ -27,6 +27,11 @@ export function encode(value: unknown): Uint8Array {
   return packr.pack(value);
 }
 
+/** Like {@link encode}, behind `headBytes` (0 to 255) that are for the caller to fill. */
+export function encodeAfter(headBytes: number, value: unknown): Buffer {
+  return packr.pack(value, RESERVE_START_SPACE | headBytes);
+}
+
 /**
  * Like {@link encode}, but reuses one buffer, which the next call of either function overwrites.
  * The caller must copy or write the bytes at once. The first `headBytes` (0 to 255) precede the

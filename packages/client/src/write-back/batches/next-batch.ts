@@ -2,6 +2,7 @@
 import {
   type BatchStep,
   type ChunkId,
+  FEATURE_LEVEL,
   gcWatermarkOf,
   HoldfastError,
   type Operation,
@@ -11,6 +12,7 @@ import type { VolumeAddress } from '../../session/session.ts';
 import type { DirtyChunks } from '../data/dirty-chunks.ts';
 import { BatchSize, fitsUnpacked, packed } from '../data/small-writes.ts';
 import type { Batch, ChangeLog } from '../journal/change-log.ts';
+import { unpackedBytesMax } from './sending-limits.ts';
 
 /** Milliseconds for which an uncommitted chunk stays usable. Peers free such chunks after a day. */
 const PACKED_MS_MAX = 3_600_000;
@@ -24,6 +26,8 @@ export interface NextBatchOptions {
    * If false, small writes should go through the shard's log, which needs fewer peers than chunks.
    */
   readonly mayPack?: ((volume: VolumeNumber) => boolean) | undefined;
+  /** The cluster's feature level, as far as it is known. Default: that of this build. */
+  readonly level?: (() => number) | undefined;
 }
 
 /** Takes batches from the log, and packs each only once, even if it is resent. */
@@ -82,8 +86,10 @@ export class NextBatch {
     let known = this.#packed;
     if (known?.request !== request || atMs - known.atMs > PACKED_MS_MAX) {
       const store = (bytes: Uint8Array): Promise<ChunkId> => contents.store(bytes, address.volume);
-      const bytesMin = this.#mayPack || !fitsUnpacked(steps) ? undefined : Number.POSITIVE_INFINITY;
-      known = { request, steps: await packed(steps, store, bytesMin), atMs };
+      const bytesMax = unpackedBytesMax(this.#options.level?.() ?? FEATURE_LEVEL);
+      const isPacked = this.#mayPack || !fitsUnpacked(steps, bytesMax);
+      const bytesMin = isPacked ? undefined : Number.POSITIVE_INFINITY;
+      known = { request, steps: await packed(steps, store, bytesMax, bytesMin), atMs };
       this.#packed = known;
     }
     return { op: 'batch', steps: known.steps, nextInode: steps.at(-1)?.nextInode ?? 0 };

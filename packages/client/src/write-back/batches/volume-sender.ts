@@ -1,16 +1,25 @@
 /** Sends the logged changes of one volume to its shard, one batch at a time. */
-import { HoldfastError, type Operation, type RequestContext } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, type Operation, type RequestContext } from '@holdfast/protocol';
+import { interruptible } from '@holdfast/waiting';
 import type { IntentLog } from '../../fsync/intent-log.ts';
 import { VolumeIntents } from '../../fsync/volume-intents.ts';
 import type { ExecuteOptions, Session, VolumeAddress } from '../../session/session.ts';
 import type { DirtyChunks } from '../data/dirty-chunks.ts';
 import { WriteThrottle } from '../data/throttle.ts';
 import type { ChangeLog } from '../journal/change-log.ts';
+import type { LoggedStep } from '../journal/log-records.ts';
 import { LostFiles } from '../lost-files.ts';
 import { hasNoVerdict, isConflict, leaveRefusal } from '../outcomes.ts';
 import { NextBatch, type NextBatchOptions } from './next-batch.ts';
 import { RETRY_MS } from './send-all.ts';
-import { SEND_BYTES_MIN, SYNCED_BYTES_MIN, WRITE_BACK_DELAY_MS } from './sending-limits.ts';
+import {
+  INTENDED_BYTES_MAX,
+  OVERDUE_MS_MAX,
+  SEND_BYTES_MIN,
+  SEND_SHARE,
+  SYNCED_DELAY_MS,
+  WRITE_BACK_DELAY_MS,
+} from './sending-limits.ts';
 
 /** Where a volume's changes come from, and where they go. */
 export interface SendingOptions {
@@ -24,6 +33,7 @@ export interface SendingOptions {
     'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'notesOf'
   >;
   readonly mayPack?: NextBatchOptions['mayPack'];
+  readonly level?: NextBatchOptions['level'];
   /** Called when acknowledged changes are lost. All open files of the volume become stale. */
   readonly onLost: (reason: unknown) => void;
   /**
@@ -89,29 +99,45 @@ export class VolumeSender {
   }
 
   /**
-   * Whether programs must wait for a batch: a change has been unsent for a second, or sending
-   * everything would take as long.
+   * Whether programs must wait for a batch: a change is long overdue, or sending everything would take a second.
    */
   get isLate(): boolean {
-    const { log, address, nowNs } = this.#options;
+    const { log, address } = this.#options;
     const isTooMuch = log.unsent(address.volume).bytes >= this.#window.bytes;
-    return isTooMuch || log.isLate(address.volume, nowNs());
+    return isTooMuch || this.#dueInMs() < -OVERDUE_MS_MAX;
   }
 
-  /** Logs a step, to be sent within WRITE_BACK_DELAY_MS. Returns as ChangeLog.append. */
-  add(step: Parameters<ChangeLog['append']>[1]): boolean {
+  /** Milliseconds until the next batch has to be sent. */
+  #dueInMs(): number {
+    const { log, address, nowNs } = this.#options;
+    const steps = log.stepsOf(address.volume);
+    const now = nowNs();
+    const leftMs = (step: LoggedStep | undefined, delayMs: number): number => {
+      if (step === undefined) return Number.POSITIVE_INFINITY;
+      // The clock may have been set back.
+      return step.timeNs > now ? 0 : delayMs - Number(now - step.timeNs) / 1e6;
+    };
+    const unsynced = steps[this.#intents.safe - this.#sent];
+    return Math.min(leftMs(steps[0], SYNCED_DELAY_MS), leftMs(unsynced, WRITE_BACK_DELAY_MS));
+  }
+
+  /** Logs a step, to be sent within WRITE_BACK_DELAY_MS. */
+  add(step: Omit<LoggedStep, 'bytes'>): void {
     const { log, address, contents } = this.#options;
     const chunks = contents.notesOf(step.operation);
-    const isSafe = log.append(address, chunks.length === 0 ? step : { ...step, chunks });
+    log.append(address, chunks.length === 0 ? step : { ...step, chunks });
     this.#done += 1;
     this.#sendAfter(WRITE_BACK_DELAY_MS);
-    return isSafe;
   }
 
-  /** Like {@link sync}, but resolves as soon as the changes are durable in intent logs. */
-  async makeDurable(): Promise<void> {
+  /**
+   * Like {@link sync}, but resolves as soon as the changes are durable in intent logs. Throws EINTR if the caller gives up
+   * while it waits for the shard.
+   */
+  async makeDurable(caller: Pick<RequestContext, 'signal'>): Promise<void> {
     const losses = this.#losses;
-    if (this.#isStuck || !(await this.#intents.add(this.#done))) return this.sync();
+    if (this.#isStuck || !(await this.#intents.add(this.#done, caller)))
+      return interruptible(this.sync(), caller.signal);
     if (losses !== this.#losses) throw new HoldfastError('SESSION_EXPIRED');
   }
 
@@ -147,10 +173,18 @@ export class VolumeSender {
   /** Starts sending in the background if enough has gathered and no batch is in flight. */
   sendWhenMuch(): void {
     const { log, address } = this.#options;
-    const isSynced = log.intendedRequest(address.volume) !== undefined;
-    const sendAt = isSynced ? SYNCED_BYTES_MIN : SEND_BYTES_MIN;
-    if (this.#sending === undefined && log.unsent(address.volume).bytes >= sendAt)
-      this.sendUnasked();
+    const { count, bytes } = log.unsent(address.volume);
+    const isMuch =
+      log.intendedRequest(address.volume) === undefined
+        ? bytes >= SEND_BYTES_MIN
+        : bytes >= SEND_SHARE * Math.min(INTENDED_BYTES_MAX, this.#window.bytes) ||
+          count >= SEND_SHARE * LIMITS.batchStepsMax;
+    if (isMuch) this.sendSoon();
+  }
+
+  /** Starts sending in the background, unless a batch is in flight. */
+  sendSoon(): void {
+    if (this.#sending === undefined) this.sendUnasked();
   }
 
   /** Discards the unsent changes. */
@@ -185,7 +219,11 @@ export class VolumeSender {
     if (!this.hasUnsent || this.#isAbandoned) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.sendUnasked();
+      const mayWait = !this.#isStuck && this.#intents.safe > this.#sent;
+      const leftMs = mayWait ? this.#dueInMs() : 0;
+      // A change that is made meanwhile sets no timer of its own.
+      if (leftMs > 0) this.#sendAfter(Math.min(leftMs, WRITE_BACK_DELAY_MS));
+      else this.sendUnasked();
     }, delayMs).unref();
   }
 

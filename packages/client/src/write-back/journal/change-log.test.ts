@@ -33,7 +33,8 @@ function begin() {
 it('is of use to a successor as soon as there is space again, though never all is sent', () => {
   const { log, open, write } = begin();
   write.mockReturnValueOnce(0);
-  expect(log.append(ADDRESS, STEP)).toBe(false);
+  log.append(ADDRESS, STEP);
+  expect(log.isBroken).toBe(true);
   log.next(ADDRESS.volume, () => true);
   log.append(ADDRESS, STEP);
   log.sent(ADDRESS.volume);

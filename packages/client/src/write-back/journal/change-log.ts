@@ -23,6 +23,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import type { VolumeAddress } from '../../session/session.ts';
+import { INTENDED_BYTES_MAX } from '../batches/sending-limits.ts';
 import type { ChunkNote } from '../data/chunk-checksums.ts';
 import { allocatedBy } from '../steps.ts';
 import { AbandonedSessions } from './abandoned-sessions.ts';
@@ -69,19 +70,9 @@ const UNSENT_ALLOCATED_MAX = 4 * LIMITS.allocateBytesMax;
  * amount. All bytes take the same path to the peers, so a recall of one volume waits for all.
  */
 const CROWDED_BYTES = 8 * 2 ** 20;
-/**
- * Programs wait when a change has been unsent for longer than this. So a power cut loses a second's work at most, however
- * slow the cluster is.
- */
-const UNSENT_NS_MAX = 1_000_000_000n;
 /** Request ids of batches start far above those of the kernel. */
 const FIRST_BATCH = 2 ** 52;
 const BATCHES_PER_SECOND = 2 ** 16;
-/**
- * Limit on the logged bytes of a batch in intent logs. Such a batch can no longer be split, and
- * must fit within LIMITS.entryBytesMax even if none of it goes into a chunk.
- */
-export const INTENDED_BYTES_MAX = 896 * 1024;
 /** Milliseconds between tries to rewrite the file after it ran out of space. */
 const MEND_PAUSE_MS = 1_000;
 /** Above this many bytes, the file is compacted once most of it is obsolete. */
@@ -175,7 +166,9 @@ export class ChangeLog {
 
   /** Bytes of the unsent steps of all volumes. */
   get unsentBytes(): number {
-    return this.#volumes.values().reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
+    let sum = 0;
+    for (const { unsentBytes } of this.#volumes.values()) sum += unsentBytes;
+    return sum;
   }
 
   /** The latest note of each dirty chunk that unsent steps refer to. */
@@ -204,28 +197,23 @@ export class ChangeLog {
     );
   }
 
-  /** Whether a change of the volume has been unsent for so long that new ones must wait. */
-  isLate(volume: VolumeNumber, nowNs: bigint): boolean {
-    const oldest = this.#volumes.get(volume)?.steps[0];
-    return oldest !== undefined && nowNs - oldest.timeNs > UNSENT_NS_MAX;
+  /** Whether the file is out of space. A change must then be sent before it is acknowledged. */
+  get isBroken(): boolean {
+    return this.#isBroken;
   }
 
-  /**
-   * Logs a step. Returns true if a killed daemon's successor would find it. If there was no space,
-   * returns false, and the change must be sent before it is acknowledged.
-   */
-  append({ shard, volume }: VolumeAddress, step: Omit<LoggedStep, 'bytes'>): boolean {
+  /** Logs a step. A killed daemon's successor finds it, unless the log {@link isBroken}. */
+  append({ shard, volume }: VolumeAddress, step: Omit<LoggedStep, 'bytes'>): void {
     this.#note(['step', shard, volume, step]);
-    return !this.#isBroken;
   }
 
   /**
    * Takes the steps that are neither in flight nor in intent logs, so that they can be appended
    * there as part of the next batch. From now on that batch has the returned request id and at
    * least these steps, whoever sends it. Returns undefined if there are no such steps, too many, or
-   * one that `fits` rejects.
+   * if `fits` rejects them.
    */
-  intend(volume: VolumeNumber, fits: (step: LoggedStep) => boolean): Batch | undefined {
+  intend(volume: VolumeNumber, fits: (steps: readonly LoggedStep[]) => boolean): Batch | undefined {
     const log = this.#volumes.get(volume);
     // With a broken file, a successor of this process would not know of the batch.
     if (log === undefined || this.#isBroken) return undefined;
@@ -233,7 +221,7 @@ export class ChangeLog {
     const count = log.steps.length - log.sending;
     const isTooMuch =
       count > LIMITS.batchStepsMax || log.unsentBytes - log.sendingBytes > INTENDED_BYTES_MAX;
-    if (steps.length === 0 || isTooMuch || !steps.every(fits)) return undefined;
+    if (steps.length === 0 || isTooMuch || !fits(steps)) return undefined;
     const request = this.nextRequest(volume);
     const record: LogRecord = ['intended', volume, count, request];
     const bytes = this.#write(record);

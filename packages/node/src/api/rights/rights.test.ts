@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import {
   type ChunkId,
-  encode,
   type InodeNumber,
   type KnownRecords,
   LIMITS,
@@ -97,20 +96,12 @@ describe('chunks', () => {
     expect(await outcomeOf(shop.call('chunk.forwarded', { chunk, to: 2 }))).toBe('FORBIDDEN');
   });
 
-  test('of others cannot be named in its file: not at once, in a batch, or in an intent log', async () => {
+  test('of others cannot be named in its file: not at once, and not in a batch', async () => {
     const volume = number['shop-db'];
     const operation = naming(await shop.create(volume, 'thief'), secret.chunk, 6);
     const batch = { steps: [{ timeNs: 1n, operation }], nextInode: 9 };
     expect(await outcomeOf(shop.run(volume, operation))).toBe('FORBIDDEN');
     expect(await outcomeOf(shop.run(volume, { op: 'batch', ...batch }))).toBe('FORBIDDEN');
-    const log = { shard: 1, session: shop.session, epoch: 1 };
-    await shop.call('intents.begin', log);
-    const intent = encode({ volume, sequence: 1_000, ...batch });
-    const append = shop.call('intents.append', { ...log, index: 1, settled: 1, intent });
-    expect(await outcomeOf(append)).toBe('FORBIDDEN');
-    const steps = [{ timeNs: 1n, operation: { op: 'unlink', parent: 1, name: 'thief' } }];
-    const honest = encode({ volume, sequence: 1_000, ...batch, steps });
-    await shop.call('intents.append', { ...log, index: 1, settled: 1, intent: honest });
   });
 });
 

@@ -5,7 +5,6 @@ import {
   checkView,
   nameOfVolume,
   ownRecords,
-  parseIntent,
   type StateReader,
 } from '@holdfast/metadata';
 import {
@@ -140,17 +139,8 @@ export function shardRules(parts: ShardRuleParts, signer: TicketSigner): Record<
     'meta.view': (call: Query) => query(parts, signer, call),
     'meta.keepalive': inOwnSession,
     'meta.answer': inOwnSession,
-    'intents.begin': inOwnSession,
-    'intents.settle': inOwnSession,
-    // A leader replays these steps in its own name, so they are checked now.
-    'intents.append': (call: RestrictedCall<{ shard: ShardId; intent: Uint8Array }>) => {
-      const { header, rights, peer } = call;
-      const { volume, steps } = parseIntent(header.intent);
-      const name = nameHere(parts, { shard: header.shard, volume });
-      if (name === undefined || !rights.allows('write', name)) throw refusal(rights, name, volume);
-      for (const { operation } of steps) needOf(peer, operation);
-      return call.pass();
-    },
+    // Its entries are replayed only under a write delegation, and never name a chunk.
+    'intents.open': inOwnSession,
   };
 }
 

@@ -9,7 +9,7 @@ import {
   type VolumeRight,
 } from '@holdfast/protocol';
 import { authoritySecret, type KeyPair } from '@holdfast/rpc/certificates';
-import type { WireGate } from '@holdfast/wire';
+import { type WireGate, withHeader } from '@holdfast/wire';
 import type { Registry } from '../../membership/registry.ts';
 import type { VolumeBeginning } from '../../volumes/volumes.ts';
 import { chunkRules, TicketSigner } from './chunk-rules.ts';
@@ -69,9 +69,12 @@ export function wireRules(parts: WireRuleParts): ReadonlyMap<string, WireRule> {
 export function wireGate(parts: WireRuleParts): WireGate {
   const rules = wireRules(parts);
   return (request, rights, answer) => {
-    const pass = (header = request.header): unknown => answer({ ...request, header });
+    const pass = (header = request.header): unknown => answer(withHeader(request, header));
     const rule = rules.get(request.method) ?? never;
-    return rule({ ...request, rights, pass } as RestrictedCall<never, never>);
+    return rule({ ...request, signal: request.signal, rights, pass } as RestrictedCall<
+      never,
+      never
+    >);
   };
 }
 

@@ -1,5 +1,5 @@
 /** Frees the intent logs of sessions whose end this peer has not seen. */
-import type { IntentLogs } from '@holdfast/consensus';
+import type { IntentLogs } from '@holdfast/intent-log';
 import {
   LIMITS,
   ROOT_VOLUME,

@@ -1,4 +1,5 @@
 /** Fetches intent logs from peers. */
+import type { TakenIntent } from '@holdfast/intent-log';
 import {
   type ClusterMap,
   HoldfastError,
@@ -6,7 +7,6 @@ import {
   type PeerNumber,
 } from '@holdfast/protocol';
 import type { CallOptions } from '@holdfast/wire';
-import type { TakenIntent } from './replay.ts';
 
 /** Milliseconds for one answer: a few megabytes from memory or disk. */
 const ANSWER_MS_MAX = 10_000;

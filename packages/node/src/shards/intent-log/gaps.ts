@@ -1,7 +1,7 @@
 /** Finds the entries of an intent log that a recovery may replay. */
-import { parseIntent } from '@holdfast/metadata';
+import type { TakenIntent } from '@holdfast/intent-log';
 import type { VolumeNumber } from '@holdfast/protocol';
-import type { TakenIntent } from './replay.ts';
+import { readable } from './replay.ts';
 
 /**
  * A shard normally has all that it has acknowledged. After a recovery it may not, and an entry that
@@ -9,14 +9,14 @@ import type { TakenIntent } from './replay.ts';
  * volume up to the last one that builds only on the shard's state and on entries of this log.
  *
  * `entries` is all that one peer has of the log. `isInShard` says whether the shard's state includes
- * a command of the log's session. Throws BAD_REQUEST for a malformed entry.
+ * a command of the log's session. Nothing counts from a malformed entry on.
  */
 export function withoutGaps(
   entries: readonly TakenIntent[],
   isInShard: (sequence: number) => boolean,
 ): readonly TakenIntent[] {
   const first = entries[0]?.index ?? 0;
-  const parsed = entries.map((taken) => ({ taken, intent: parseIntent(taken.intent) }));
+  const parsed = readable(entries, () => {});
   const lastSound = new Map<VolumeNumber, number>();
   for (const { taken, intent } of parsed) {
     const { volume, follows } = intent;

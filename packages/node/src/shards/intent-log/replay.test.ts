@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import { appendTo } from '@holdfast/intent-log/testing/writers';
 import { keyFromText, keyText } from '@holdfast/metadata';
 import {
   type BatchStep,
@@ -57,7 +58,7 @@ it.each([
   expect(Buffer.concat(intents).length).toBeGreaterThan(LIMITS.entryBytesMax);
   for (const [n, intent] of intents.entries())
     for (const [at, log] of logs.entries())
-      if (n === 0 || at !== damaged) await log.append(id, { index: n + 1, settled: 1, intent });
+      if (n === 0 || at !== damaged) await appendTo(log, id, { index: n + 1, settled: 1, intent });
 
   const silentFromMs = performance.now();
   now = () => performance.now() - silentFromMs;
@@ -93,7 +94,7 @@ it.each([
   const id = { shard: SHARD, session: dead.id, epoch: intent === undefined ? 2 : 1 };
   await logs.begin(id, 'node/1');
   await dead.execute({ op: 'keep-intents', peers: [peer], epoch: 1 }, ROOT_VOLUME);
-  if (intent !== undefined) await logs.append(id, { index: 1, settled: 1, intent });
+  if (intent !== undefined) await appendTo(logs, id, { index: 1, settled: 1, intent });
   now = () => performance.now();
   await on.cluster.until(() => logs.sessions.length === 0);
   expect(losses).toMatchObject(reasons.map((one) => ({ reason: expect.stringContaining(one) })));
@@ -179,7 +180,7 @@ async function syncedOnDamage() {
   const id = { shard: SHARD, session: dead.id, epoch: 1 };
   await logs.begin(id, 'node/1');
   await dead.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
-  await logs.append(id, { index: 1, settled: 1, intent: batchWith(FILE + 1) });
+  await appendTo(logs, id, { index: 1, settled: 1, intent: batchWith(FILE + 1) });
   const service = on.shards.get(PEER)!.service(SHARD);
   return { on, clock, dead, logs, service, onSyncedLost };
 }

@@ -1,4 +1,5 @@
 /** Replays into a shard the changes that a session fsynced but could not write back. */
+import type { TakenIntent } from '@holdfast/intent-log';
 import { hostOfSession, intentLogsOf, parseIntent, type StateReader } from '@holdfast/metadata';
 import {
   type BatchStep,
@@ -19,12 +20,6 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { pause } from '@holdfast/waiting';
-
-/** An entry of an intent log, with its position. */
-export interface TakenIntent {
-  readonly index: number;
-  readonly intent: Uint8Array;
-}
 
 /**
  * Fetches some entries of a peer's intent log from a position on; an empty result marks the end.
@@ -161,7 +156,7 @@ const OTHERS_MS = 500;
 
 /**
  * Each peer received everything that was fsynced, so one reply is enough. But a peer may mistake
- * damage at the end of its write-ahead log for a torn write, so the longest log wins. Returns
+ * damage at the end of a log for a torn write, so the longest log wins. Returns
  * undefined if no peer has the log.
  */
 async function taken(
@@ -172,7 +167,7 @@ async function taken(
   let furthest: readonly TakenIntent[] = [];
   const answers = peers.map(async (peer) => {
     const entries = await takenFrom(peer, id, take);
-    if (lastIndex(entries) > lastIndex(furthest)) furthest = entries;
+    if (reachOf(entries) > reachOf(furthest)) furthest = entries;
   });
   try {
     await Promise.any(answers);
@@ -186,6 +181,11 @@ async function taken(
   void Promise.allSettled(answers).then(() => answered.abort());
   await pause(OTHERS_MS, answered.signal);
   return furthest;
+}
+
+/** How far a log can be read. A damaged entry counts a little, so that it is reported if no peer has it. */
+export function reachOf(entries: readonly TakenIntent[]): number {
+  return lastIndex(entries) - (entries.at(-1)?.intent.length === 0 ? 0.5 : 0);
 }
 
 function lastIndex(entries: readonly TakenIntent[]): number {
@@ -203,11 +203,26 @@ export async function takenFrom(
     const some = await take(peer, id, lastIndex(all) + 1);
     if (some.length === 0) return all;
     all.push(...some);
+    if (some.at(-1)?.intent.length === 0) return all;
   }
 }
 
 function isNotFound(error: unknown): boolean {
   return error instanceof HoldfastError && error.code === 'NOT_FOUND';
+}
+
+/** Decodes the entries up to the first malformed one, on which the later ones may build. */
+export function readable(
+  entries: readonly TakenIntent[],
+  onUnreadable: (why: string) => void,
+): readonly { readonly taken: TakenIntent; readonly intent: Intent }[] {
+  const parsed = [];
+  try {
+    for (const taken of entries) parsed.push({ taken, intent: parseIntent(taken.intent) });
+  } catch (error) {
+    onUnreadable(describeFailure(error));
+  }
+  return parsed;
 }
 
 type GrowingBatch = IntendedBatch & { readonly steps: BatchStep[] };
@@ -218,16 +233,8 @@ function batchesIn(
   onUnreadable: (why: string) => void,
 ): ReadonlyMap<VolumeNumber, ReadonlyMap<number, IntendedBatch>> {
   const volumes = new Map<VolumeNumber, Map<number, GrowingBatch>>();
-  for (const { intent } of entries) {
-    let parsed: Intent;
-    try {
-      parsed = parseIntent(intent);
-    } catch (error) {
-      // Later entries build on this one, so they cannot be applied either.
-      onUnreadable(describeFailure(error));
-      break;
-    }
-    const { volume, follows: _, ...batch } = parsed;
+  for (const { intent } of readable(entries, onUnreadable)) {
+    const { volume, follows: _, ...batch } = intent;
     const batches = volumes.getOrInsertComputed(volume, () => new Map<number, GrowingBatch>());
     const steps = batches.get(batch.sequence)?.steps ?? [];
     steps.push(...batch.steps);

@@ -1,3 +1,4 @@
+import { frameOf } from '@holdfast/intent-log/testing/writers';
 import {
   encode,
   type InodeNumber,
@@ -41,12 +42,12 @@ async function holding() {
   await holder.create('file');
   await holder.execute({ op: 'acquire-delegation', mode: 'write' });
   const id = { shard: SHARD, session: holder.id, epoch: 1 };
-  expect(await holder.callPeer(PEER, 'intents.begin', id)).toBe('ok');
+  const log = await holder.openLog(PEER, 1);
   await holder.execute({ op: 'keep-intents', peers: [PEER], epoch: 1 }, ROOT_VOLUME);
   const logs = on.intents.get(PEER)!;
   const service = on.shards.get(PEER)!.service(SHARD);
-  const append = (intent: Uint8Array, index = 1, by = holder): Promise<string> =>
-    by.callPeer(PEER, 'intents.append', { ...id, index, settled: 1, intent });
+  const append = (intent: Uint8Array, index = 1): Promise<void> =>
+    log.append(frameOf({ index, settled: 1 }, intent));
   /** Lets the holder's lease run out, and answers the size of the file as the next session finds it. */
   const sizeAfterSilence = async (beside?: VolumeSession): Promise<number> => {
     clock.nowMs = 200;
@@ -61,33 +62,27 @@ async function holding() {
 }
 
 describe('an intent', () => {
-  it('is refused when it is malformed, and what was synced before it is kept', async () => {
+  const stepped = (operation: object) => encode({ ...INTENT, steps: [{ ...STEP, operation }] });
+  const source = { kind: 'chunk', chunk: '1'.repeat(32), chunkOffset: 0, chunkLength: 9 };
+  const extents = [{ offset: 0, length: 9, source }];
+  it.each([
+    ['is nested 2,000 deep', nested(2_000)],
+    ['is nested 500,000 deep', nested(500_000)],
+    ['is cut off', Uint8Array.of(0xde)],
+    ['has a field too many', encode({ ...INTENT, more: 1 })],
+    ['ends the session', stepped({ op: 'close-session' })],
+    ['has too many steps', encode({ ...INTENT, steps: Array.from({ length: 1025 }, () => STEP) })],
+    [
+      "names a chunk, which may be another client's",
+      stepped({ op: 'write-extents', ino: FILE, append: false, killPrivileges: false, extents }),
+    ],
+  ])('that %s is reported, and what was synced before it is kept', async (_, intent) => {
     const { append, sizeAfterSilence, onSyncedLost } = await holding();
-    expect(await append(encode(INTENT))).toBe('ok');
-    const malformed = [
-      nested(8_000),
-      nested(500_000),
-      Uint8Array.of(0xde),
-      encode({ ...INTENT, volume: 0 }),
-      encode({ ...INTENT, more: 1 }),
-      encode({ ...INTENT, steps: [{ ...STEP, operation: { op: 'close-session' } }] }),
-      encode({ ...INTENT, steps: Array.from({ length: 1025 }, () => STEP) }),
-    ];
-    for (const intent of malformed) expect(await append(intent, 2)).toBe('BAD_REQUEST');
+    await append(encode(INTENT));
+    await append(intent, 2);
     expect(await sizeAfterSilence()).toBe(5);
-    expect(onSyncedLost).not.toHaveBeenCalled();
+    expect(onSyncedLost.mock.calls).toMatchObject([[{ syncedOn: 'here' }]]);
   });
-
-  it.each([2_000, 8_000])(
-    'that is stored although it is nested %i deep is reported, and blocks nothing',
-    async (depth) => {
-      const { id, logs, append, sizeAfterSilence, onSyncedLost } = await holding();
-      await append(encode(INTENT));
-      await logs.append(id, { index: 2, settled: 1, intent: nested(depth) });
-      expect(await sizeAfterSilence()).toBe(5);
-      expect(onSyncedLost.mock.calls).toMatchObject([[{ syncedOn: 'here' }]]);
-    },
-  );
 
   it('for a volume that only another host may use is reported, and blocks nothing', async () => {
     const { on, service, append, sizeAfterSilence, onSyncedLost } = await holding();
@@ -104,12 +99,12 @@ describe('an intent', () => {
   });
 
   it('that makes a replay larger than the log takes is reported, and blocks nothing', async () => {
-    const { id, logs, sizeAfterSilence, onSyncedLost } = await holding();
+    const { logs, append, sizeAfterSilence, onSyncedLost } = await holding();
     const value = new Uint8Array(1_000_000);
     const operation = { op: 'set-xattr', ino: FILE, name: 'user.a', value, mode: 'set' };
     const intent = encode({ ...INTENT, steps: [{ ...STEP, operation }] });
     const entries = Array.from({ length: 9 }, (_, at) => ({ index: at + 1, intent }));
-    await logs.append(id, { index: 1, settled: 1, intent });
+    await append(intent);
     vi.spyOn(logs, 'take').mockImplementation(async (_, from) => entries.slice(from - 1));
     expect(await sizeAfterSilence()).toBe(0);
     expect(onSyncedLost.mock.calls).toMatchObject([[{ volume: VOLUME }]]);
@@ -123,13 +118,13 @@ describe('an intent log', () => {
     for (let first = 0; first < 8_192; first += 512) {
       const calls = Array.from({ length: 512 }, (_, n) => {
         const session = (first + n).toString(16).padStart(16, 'e');
-        return holder.callPeer(PEER, 'intents.begin', { session, epoch: 1 });
+        return holder.callPeer(PEER, 'intents.open', { session, epoch: 1 });
       });
       for (const answer of await Promise.all(calls)) answers.add(answer);
     }
     expect([...answers]).toEqual(['SESSION_EXPIRED']);
     expect(logs.sessions).toEqual([[SHARD, holder.id]]);
-    expect(await holder.callPeer(PEER, 'intents.begin', { ...id, epoch: 2 })).toBe('ok');
+    expect(await holder.callPeer(PEER, 'intents.open', { ...id, epoch: 2 })).toBe('ok');
   });
 
   it('is out of reach of other clients than the one that opened its session', async () => {
@@ -137,9 +132,8 @@ describe('an intent log', () => {
     await append(encode(INTENT));
     const other = new VolumeSession(on, holder.id);
     await expect(other.open()).rejects.toThrow(/another certificate/);
-    expect(await other.callPeer(PEER, 'intents.begin', { ...id, epoch: 2 })).toBe('FORBIDDEN');
-    expect(await append(encode(INTENT), 2, other)).toBe('FORBIDDEN');
-    expect(await other.callPeer(PEER, 'intents.settle', { ...id, settled: 9 })).toBe('FORBIDDEN');
+    expect(await other.callPeer(PEER, 'intents.open', { ...id, epoch: 2 })).toBe('FORBIDDEN');
+    expect(await other.callPeer(PEER, 'intents.take', { ...id, from: 1 })).toBe('FORBIDDEN');
     expect(await sizeAfterSilence()).toBe(5);
   });
 
@@ -150,7 +144,7 @@ describe('an intent log', () => {
     const other = new VolumeSession(on, 'c');
     for (const session of [first, second, other]) await session.open();
     const begin = (by: VolumeSession, epoch: number): Promise<string> =>
-      by.callPeer(PEER, 'intents.begin', { session: by.id, epoch });
+      by.callPeer(PEER, 'intents.open', { session: by.id, epoch });
     const answers = await Promise.all(Array.from({ length: 600 }, (_, n) => begin(first, n + 1)));
     expect(answers.filter((answer) => answer === 'ok')).toHaveLength(256);
     expect(await begin(second, 1)).toBe('OVERLOADED');
@@ -165,7 +159,7 @@ describe('an intent log', () => {
     const late = [1, 2, 3].find((peer) => peer !== leader) as PeerNumber;
     for (const peer of [1, 2, 3]) on.cluster.cut(late, peer);
     const mount = await new VolumeSession(on, 'a').open();
-    const begin = () => mount.callPeer(late, 'intents.begin', { session: mount.id, epoch: 1 });
+    const begin = () => mount.callPeer(late, 'intents.open', { session: mount.id, epoch: 1 });
     expect(await begin()).toBe('SESSION_EXPIRED');
     on.cluster.heal();
     await on.cluster.until(async () => (await begin()) === 'ok');

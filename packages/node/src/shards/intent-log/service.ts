@@ -1,11 +1,9 @@
-/** The calls by which sessions write their intent logs on this peer, and leaders of shards read them. */
-import type { IntentLogs } from '@holdfast/consensus';
-import { parseIntent } from '@holdfast/metadata';
+/** The calls by which sessions open their intent logs on this peer, and leaders of shards read them. */
+import type { IntentLogs } from '@holdfast/intent-log';
 import {
   HoldfastError,
   type IntentLogId,
   isSessionId,
-  LIMITS,
   type SessionId,
   type ShardId,
 } from '@holdfast/protocol';
@@ -19,25 +17,12 @@ const LOG = {
   session: z.custom<SessionId>(isSessionId, 'a session has an id of 16 hexadecimal digits'),
   epoch: POSITION,
 };
-const INTENT = z.custom<Uint8Array>(
-  (value) => value instanceof Uint8Array && value.length <= LIMITS.entryBytesMax,
-  `an intent has at most ${LIMITS.entryBytesMax} bytes`,
-);
-const BEGIN = shapeOf(z.strictObject(LOG));
-const APPEND = shapeOf(
-  z.strictObject({ ...LOG, index: POSITION, settled: POSITION, intent: INTENT }),
-);
-const SETTLE = shapeOf(z.strictObject({ ...LOG, settled: POSITION }));
+const OPEN = shapeOf(z.strictObject(LOG));
 const TAKE = shapeOf(z.strictObject({ ...LOG, from: POSITION }));
 
 /** A caller's name as the owner of sessions and intent logs. It survives certificate renewal. */
 export function ownerName({ role, name, serial }: PeerIdentity): string {
   return `${role}/${role === 'node' ? name : serial}`;
-}
-
-function checkOwner(owner: string | undefined, caller: PeerIdentity): void {
-  if (owner !== undefined && owner !== ownerName(caller))
-    throw new HoldfastError('FORBIDDEN', 'the session was opened with another certificate');
 }
 
 /**
@@ -49,27 +34,16 @@ export function serveIntents(
   logs: IntentLogs,
   sessionOwner: (id: IntentLogId) => string | undefined,
 ): void {
-  server.handle('intents.begin', ['client', 'node'], BEGIN, async ({ header, peer }) => {
+  server.handle('intents.open', ['client', 'node'], OPEN, async ({ header, peer, connection }) => {
     const owner = sessionOwner(header);
     // A replica that has not yet applied the opening refuses too. That is safe: until a mount has
     // logs, the shard commits each fsync.
     if (owner === undefined)
       throw new HoldfastError('SESSION_EXPIRED', 'this peer knows of no such open session');
-    checkOwner(owner, peer);
+    if (owner !== ownerName(peer))
+      throw new HoldfastError('FORBIDDEN', 'the session was opened with another certificate');
     await logs.begin(header, owner);
-    return { header: {} };
-  });
-  server.handle('intents.append', ['client', 'node'], APPEND, async ({ header, peer }) => {
-    checkOwner(logs.ownerOf(header), peer);
-    parseIntent(header.intent);
-    await logs.append(header, header);
-    return { header: {} };
-  });
-  server.handle('intents.settle', ['client', 'node'], SETTLE, async ({ header, peer }) => {
-    const { settled, ...id } = header;
-    checkOwner(logs.ownerOf(id), peer);
-    logs.settle(id, settled);
-    return { header: {} };
+    return { header: server.invite(connection, (socket) => logs.attach(header, socket)) };
   });
   server.handle('intents.take', ['node'], TAKE, async ({ header: { from, ...id } }) => ({
     header: await logs.take(id, from),

@@ -1,3 +1,4 @@
+import { appendTo } from '@holdfast/intent-log/testing/writers';
 import {
   encode,
   type InodeNumber,
@@ -28,7 +29,7 @@ it('tells of no loss when a deposed leader asks for logs that its successor has 
   await dead.execute({ op: 'keep-intents', peers, epoch: 1 }, ROOT_VOLUME);
   const steps = [{ timeNs: 1n, operation: { op: 'set-attributes', ino: FILE, size: 5 } }];
   const intent = encode({ volume: VOLUME, sequence: 100, steps, nextInode: FILE + 1 });
-  for (const log of logs) await log.append(id, { index: 1, settled: 1, intent });
+  for (const log of logs) await appendTo(log, id, { index: 1, settled: 1, intent });
   // The leader is cut off just as it asks, and its questions arrive late.
   const late = Promise.withResolvers<void>();
   const asked = logs.map((log) =>

@@ -1,6 +1,8 @@
 import { join } from 'node:path';
-import { IntentLogs, type StateMachine } from '@holdfast/consensus';
+import type { StateMachine } from '@holdfast/consensus';
 import { ConsensusCluster, type TestPeer } from '@holdfast/consensus/testing/cluster';
+import { IntentLogs } from '@holdfast/intent-log';
+import { type IntentSink, openIntentLog } from '@holdfast/intent-log/stream';
 import {
   type ChunkId,
   type Command,
@@ -71,7 +73,10 @@ export async function start(
       compaction: { everyEntries: o.everyEntries ?? 8192, tailEntries: 10, silentMs: 0 },
     },
     async openMachine(directory, shard, peer) {
-      const logs = new IntentLogs(peer.wal);
+      const logs = await IntentLogs.open({
+        directory: join(directory, 'intents'),
+        reserveBytes: 0,
+      });
       intents.set(peer.number, logs);
       const volumes = await VolumeShards.open(join(directory, 'volumes'), {
         host: peer.driver,
@@ -104,6 +109,7 @@ export async function start(
     async killMachines({ number }) {
       await wires.get(number)!.server.close();
       await shards.get(number)!.abandon();
+      await intents.get(number)!.close();
     },
   });
   world = { cluster, wires, deleted, clients: [], shards, intents, damages };
@@ -199,6 +205,11 @@ export class VolumeSession {
       () => 'ok',
       (error: HoldfastError) => error.code,
     );
+  }
+
+  /** Begins an intent log on a peer, as a mount does. */
+  async openLog(number: PeerNumber, epoch: number): Promise<IntentSink> {
+    return openIntentLog(await this.#client({ number }), { shard: SHARD, session: this.id, epoch });
   }
 
   /** Calls the leader until it answers, or refuses. */

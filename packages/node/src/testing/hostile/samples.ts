@@ -1,6 +1,5 @@
 /** Messages that are well-formed: of a method without one, nothing but refusals is seen. */
 import { LoadMeter } from '@holdfast/history/reports/load-meter';
-import { encode } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
 
 const SESSION = 'f'.repeat(16);
@@ -118,8 +117,6 @@ const OF_STORES: readonly Sample[] = [
 export function wireSamples(volume: number): readonly Sample[] {
   const command = { v: 1, session: SESSION, sequence: 1, answeredBelow: 0, timeNs: 1n, volume };
   const log = { shard: 1, session: SESSION, epoch: 1 };
-  const steps = [{ timeNs: 1n, operation: { op: 'unlink', ...PLACE } }];
-  const intent = { volume, sequence: 1, steps, nextInode: 2 };
   const reports = [{ job: { kind: 'backup', volume: 1 }, due: AT, progress: counted }];
   const on = (method: string, header: object, body?: Uint8Array): Sample =>
     body === undefined ? { method, header } : { method, header, body };
@@ -130,9 +127,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     ...VIEWS.map((view) => on('meta.view', { shard: 1, session: SESSION, volume, view })),
     on('meta.keepalive', { shard: 1, session: SESSION, hasSuccessor: false }),
     on('meta.answer', { shard: 1, session: SESSION, question: QUESTION, isUsed: true }),
-    on('intents.begin', log),
-    on('intents.append', { ...log, index: 1, settled: 1, intent: encode(intent) }),
-    on('intents.settle', { ...log, settled: 1 }),
+    on('intents.open', log),
     on('chunk.write', { chunk: CHUNK, epoch: 1, copies: 1 }, new Uint8Array(10)),
     on('chunk.forwarded', { chunk: CHUNK, to: 2 }),
     on('chunk.read', { chunk: CHUNK, offset: 0, length: 10 }),
