@@ -28,6 +28,8 @@ const VALUES: Readonly<Record<PolicyKey, string>> = {
   access: 'single',
   consistency: 'close-to-open',
   class: 'hdd',
+  iops: '5000',
+  bytesPerSecond: '100M',
   trashMs: '30d',
   archiveAfterMs: 'none',
   uid: '999',

@@ -125,10 +125,11 @@ async function leaveUnsent(root: string): Promise<void> {
     const synced = await makeFile(fileSystem, top, 'synced', LARGE);
     const lock = { family: 'posix', type: 'write', start: 0, end: 9, owner: '1', pid: 1 } as const;
     await fileSystem.setLock(synced, lock, { wait: false }, CALLER);
-    for (const text of ['once', 'twice', 'thrice']) {
-      await fileSystem.write(synced, 0, Buffer.from(text), WRITE, CALLER);
+    await eventually('an intent log has the change', async () => {
+      await fileSystem.write(synced, 0, Buffer.from('synced'), WRITE, CALLER);
       await fileSystem.sync(synced, { dataOnly: true }, CALLER);
-    }
+      return client.hasUnsent(number);
+    });
     await makeFile(fileSystem, top, 'unsent', LARGE);
     const hasUnsent = client.hasUnsent(number);
     await client.abandon();

@@ -86,6 +86,8 @@ export interface ChunkRules {
   readonly admit: (write: ChunkWrite) => void;
   /** Told of chunks that the cluster has given up, before they are deleted. */
   readonly givenUp: (chunks: readonly ChunkId[]) => void;
+  /** See BulkGate.isYielding. Writers are told, and send less at a time. */
+  readonly isYielding?: () => boolean;
 }
 
 /** Where a caller of `chunk.digest` got to the last time. */
@@ -240,7 +242,11 @@ function serveWrites(
       const hasAmpleSpace = await store.grantReservation(claim?.holder);
       const second = Math.floor(Date.now() / 1000);
       void forwarding?.then((isDone) => isDone && RECEIVED_BODIES.release(body));
-      return { header: { hasAmpleSpace, second }, isDoneWithBody: forwarding === undefined };
+      const yielding = rules.isYielding?.() === true && { isYielding: true };
+      return {
+        header: { hasAmpleSpace, second, ...yielding },
+        isDoneWithBody: forwarding === undefined,
+      };
     },
   );
   server.handle('chunk.forwarded', ['node', 'client'], FORWARDED, async ({ header }) => ({

@@ -20,7 +20,7 @@ import {
   placementOf,
   takesData,
 } from '@holdfast/protocol';
-import { BoundedWait } from '@holdfast/waiting';
+import { BoundedWait, BulkGate } from '@holdfast/waiting';
 import type { ChunkCluster } from './cluster.ts';
 import { type CopyCalls, Forwarding } from './forwarding.ts';
 import { OverduePeers } from './overdue-peers.ts';
@@ -30,6 +30,9 @@ import { areZonesEnough, type WriteQuorum, writeQuorum } from './write-quorum.ts
 const PARTITION_TRIES = 32;
 /** Spreads consecutive chunks over the partitions (odd, so that every partition has its turn). */
 const PARTITION_STRIDE = 7_919;
+
+/** Bytes from which a chunk gives way to synced writes. A smaller one is likely to be part of one. */
+const BULK_BYTES_MIN = 512 * 1024;
 
 /** A writer that tells programs of bytes before they are stored. Peers that say they have much free space set some aside for it. */
 export interface ReservationHolder {
@@ -59,6 +62,8 @@ interface CheckedBytes {
 interface StoredAnswer {
   readonly hasAmpleSpace?: boolean;
   readonly second?: number;
+  /** Synced writes to that peer are slow at present. */
+  readonly isYielding?: boolean;
 }
 
 /** Options of {@link ChunkWriter.store}. */
@@ -69,6 +74,8 @@ export interface StoringOptions {
   readonly chunk?: ChunkId;
   /** Programs were told of the bytes: they may take all the space that is set aside for the {@link ReservationHolder}. */
   readonly usesReservation?: boolean;
+  /** The bytes are those of small writes, whose programs soon have to wait for them. They pass bulk transfers. */
+  readonly isUrgent?: boolean;
   readonly signal?: AbortSignal | undefined;
   /**
    * Called when all peers have answered that they have the bytes, which may be after the end of the call: the
@@ -88,6 +95,8 @@ interface Place extends WriteQuorum {
 
 /** Stores chunks on all their replicas at once; enough durable copies make a write. */
 export class ChunkWriter {
+  /** Large chunks go through it. Tell it of slow syncs on this host. */
+  readonly bulk = new BulkGate();
   readonly #cluster: ChunkCluster;
   readonly #nowMs: () => number;
   readonly #reservationHolder: ReservationHolder | undefined;
@@ -144,10 +153,10 @@ export class ChunkWriter {
   async store(
     bytes: Uint8Array,
     policy: CopyPolicy,
-    { chunk, usesReservation = false, signal, onTaken, checksums }: StoringOptions = {},
+    { chunk, usesReservation = false, isUrgent, signal, onTaken, checksums }: StoringOptions = {},
   ): Promise<ChunkId> {
     await this.#cluster.ready(signal);
-    await this.#waitForSpace(bytes.length);
+    const isBulk = isUrgent !== true && bytes.length >= BULK_BYTES_MIN;
     const checked = { body: bytes, checksums: checksums ?? blockChecksums(bytes) };
     const wait = new BoundedWait(this.#cluster.operationWaitMs, signal);
     const full = new Set<PeerNumber>();
@@ -162,13 +171,14 @@ export class ChunkWriter {
           ? this.#place(map, policy, full, { isLastResort, isAfterOutage })
           : this.#placeOfWanted(map, policy, wanted);
       if (noSpace !== undefined && place.peers.some((peer) => full.has(peer))) throw noSpace;
+      const taken = hasFailed ? undefined : onTaken;
+      const send = async (): Promise<void> => {
+        while (this.#lacksSpace(bytes.length))
+          await new Promise<void>((go) => this.#waiting.push(go));
+        await this.#send(place, { checked, usesReservation }, full, taken);
+      };
       try {
-        await this.#send(
-          place,
-          { checked, usesReservation },
-          full,
-          hasFailed ? undefined : onTaken,
-        );
+        await (isBulk ? this.bulk.run(send) : send());
         return place.chunk;
       } catch (error) {
         hasFailed = true;
@@ -422,7 +432,8 @@ export class ChunkWriter {
     return (await connection.call<StoredAnswer>(method, header, options)).header;
   }
 
-  #stored(peer: PeerNumber, { hasAmpleSpace, second = 0 }: StoredAnswer): void {
+  #stored(peer: PeerNumber, { hasAmpleSpace, second = 0, isYielding }: StoredAnswer): void {
+    if (isYielding === true) this.bulk.slowed();
     // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind gives way to the peers'.
     if (this.#reservationHolder !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
       this.fenced(Math.floor(second));
@@ -430,10 +441,8 @@ export class ChunkWriter {
     else this.#ampleAtMs.delete(peer);
   }
 
-  async #waitForSpace(bytes: number): Promise<void> {
-    while (this.#unfinishedBytes > 0 && this.#unfinishedBytes + bytes > LIMITS.unfinishedBytesMax) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    }
+  #lacksSpace(bytes: number): boolean {
+    return this.#unfinishedBytes > 0 && this.#unfinishedBytes + bytes > LIMITS.unfinishedBytesMax;
   }
 
   #finished(bytes: number): void {

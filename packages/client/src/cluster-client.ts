@@ -331,6 +331,7 @@ export class ClusterClient {
         isForBulkOnly: journalDirectory === undefined,
         intents: {
           open: (peer, id) => openLogOn(cluster, peer, id),
+          onSlow: () => writer.bulk.slowed(),
           votersOf: (shard) => this.#votersOf(shard),
         },
         level: () => cluster.level,

@@ -230,7 +230,13 @@ function namespaceOf(
       server().dropName(list, name).catch(failed);
     },
   });
-  return { fileSystem, hasImage: (volume: VolumeNumber) => blocks.images.has(volume) };
+  const { volumes } = client;
+  return {
+    fileSystem,
+    hasImage: (volume: VolumeNumber) => blocks.images.has(volume),
+    limitsOf: (volume: VolumeNumber) =>
+      volumes.recentPolicy(volume) ?? volumes.knownByNumber(volume)?.policy,
+  };
 }
 
 /**

@@ -11,7 +11,7 @@ import type { SideSocket } from '@holdfast/wire/side-socket';
 import koffi from 'koffi';
 import { IntentDirectory } from './disk.ts';
 import type { TakenIntent } from './store.ts';
-import { IntentThread, type ThreadOptions } from './thread.ts';
+import { IntentThread, type ThreadListener, type ThreadOptions } from './thread.ts';
 
 /** fcntl(2) */
 const F_DUPFD_CLOEXEC = 1030;
@@ -28,13 +28,11 @@ export interface KeptLogs {
 }
 
 /** What {@link IntentLogs} works with. */
-export interface IntentLogsOptions extends ThreadOptions {
+export interface IntentLogsOptions extends ThreadOptions, ThreadListener {
   /** Those that builds below feature level 3 have left in the write-ahead log. */
   readonly earlier?: KeptLogs;
   /** Whether the peer went back in time, so that its logs may lack their ends. */
   readonly isOutdated?: () => boolean;
-  /** Told when logs cannot be written or read. Mounts then commit what they sync. */
-  readonly onFailure?: (error: unknown) => void;
 }
 
 /** A peer that no mount has ever synced to starts no thread. */
@@ -45,9 +43,9 @@ export class IntentLogs implements KeptLogs {
   #nextSocket = 0;
 
   private constructor(options: IntentLogsOptions) {
-    const { directory, reserveBytes, onFailure = () => {} } = options;
+    const { directory, reserveBytes } = options;
     this.#options = options;
-    this.#thread = new IntentThread({ directory, reserveBytes }, onFailure);
+    this.#thread = new IntentThread({ directory, reserveBytes }, options);
   }
 
   /** Finds the logs in a directory, which need not exist yet. Throws DISK_FAILED. */

@@ -1,6 +1,7 @@
 /** Serves the sockets of the intent logs. It runs on their thread. */
 import type { Socket } from 'node:net';
 import type { IntentLogId } from '@holdfast/protocol';
+import { SlowSyncs } from '@holdfast/waiting/slow-syncs';
 import { acceptSideSocket } from '@holdfast/wire/side-socket';
 import { FrameCutter } from './frame-cutter.ts';
 import type { IntentStore } from './store.ts';
@@ -22,10 +23,14 @@ export interface HandedSocket {
 export class IntentReceiver {
   readonly #store: IntentStore;
   readonly #sockets = new Map<number, Socket>();
+  readonly #onSlow: () => void;
+  readonly #flushes = new SlowSyncs();
   #isFlushDue = false;
 
-  constructor(store: IntentStore) {
+  /** `onSlow`: a flush has taken much longer than usual. */
+  constructor(store: IntentStore, onSlow: () => void) {
     this.#store = store;
+    this.#onSlow = onSlow;
   }
 
   /** Lets a socket write to a log. Closes it, and throws, if IntentStore.attach refuses. */
@@ -58,6 +63,7 @@ export class IntentReceiver {
 
   readonly #flush = (): void => {
     this.#isFlushDue = false;
-    this.#store.flush();
+    const startMs = performance.now();
+    if (this.#store.flush() && this.#flushes.took(performance.now() - startMs)) this.#onSlow();
   };
 }

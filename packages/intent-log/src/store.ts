@@ -164,10 +164,10 @@ export class IntentStore {
     if (!log.isSealed) this.#queued.add(log, frame);
   }
 
-  /** Makes what has arrived durable, and tells its writers. */
-  flush(): void {
+  /** Makes what has arrived durable, and tells its writers. Returns false if nothing has arrived. */
+  flush(): boolean {
     const queued = this.#queued;
-    if (queued.end === 0) return;
+    if (queued.end === 0) return false;
     try {
       if (!this.#segments.hasSpace(inBlocks(queued.end))) this.#roll();
       this.#write(queued);
@@ -179,6 +179,7 @@ export class IntentStore {
       queued.records.length = 0;
       queued.end = 0;
     }
+    return true;
   }
 
   #roll(): void {

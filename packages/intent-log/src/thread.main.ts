@@ -14,7 +14,7 @@ const store = new IntentStore({
   reserveBytes,
   onFailure: (error) => tell({ failure: toWireError(error) }),
 });
-const receiver = new IntentReceiver(store);
+const receiver = new IntentReceiver(store, () => tell('slow'));
 
 const CALLS: ThreadCalls = {
   sessions: () => store.sessions,

@@ -41,20 +41,29 @@ export interface ThreadCall {
 /** A message from it. */
 export type ThreadMessage =
   | { readonly call: number; readonly result?: unknown; readonly error?: WireError }
-  | { readonly failure: WireError };
+  | { readonly failure: WireError }
+  | 'slow';
+
+/** What the thread tells unasked. */
+export interface ThreadListener {
+  /** Logs cannot be written or read. Mounts then commit what they sync. */
+  readonly onFailure?: (error: unknown) => void;
+  /** A flush has taken much longer than usual. */
+  readonly onSlow?: () => void;
+}
 
 /** The thread runs from the first call on. If it dies, the next call starts another, which finds the logs on the disk. */
 export class IntentThread {
   readonly #options: ThreadOptions;
-  readonly #onFailure: (error: unknown) => void;
+  readonly #listener: ThreadListener;
   readonly #calls = new Map<number, PromiseWithResolvers<unknown>>();
   #worker: Worker | undefined;
   #nextCall = 0;
   #isClosed = false;
 
-  constructor(options: ThreadOptions, onFailure: (error: unknown) => void) {
+  constructor(options: ThreadOptions, listener: ThreadListener) {
     this.#options = options;
-    this.#onFailure = onFailure;
+    this.#listener = listener;
   }
 
   /** Throws the errors of the call, SHUTTING_DOWN, and DISK_FAILED if the thread dies. */
@@ -78,7 +87,7 @@ export class IntentThread {
       .on('error', (cause) => {
         const message = `the intent logs have failed: ${describeFailure(cause)}`;
         reason = new HoldfastError('DISK_FAILED', message, { cause });
-        this.#onFailure(reason);
+        this.#listener.onFailure?.(reason);
       })
       .on('exit', () => {
         this.#worker = undefined;
@@ -88,14 +97,14 @@ export class IntentThread {
   }
 
   #heard(message: ThreadMessage): void {
-    if ('failure' in message) {
-      this.#onFailure(fromWireError(message.failure));
-      return;
+    if (message === 'slow') this.#listener.onSlow?.();
+    else if ('failure' in message) this.#listener.onFailure?.(fromWireError(message.failure));
+    else {
+      const answer = this.#calls.get(message.call);
+      this.#calls.delete(message.call);
+      if (message.error === undefined) answer?.resolve(message.result);
+      else answer?.reject(fromWireError(message.error));
     }
-    const answer = this.#calls.get(message.call);
-    this.#calls.delete(message.call);
-    if (message.error === undefined) answer?.resolve(message.result);
-    else answer?.reject(fromWireError(message.error));
   }
 
   /** Ends the thread at once. It has nothing to save. */

@@ -33,6 +33,7 @@ import {
   RPC,
   RpcServer,
 } from '@holdfast/rpc';
+import { BulkGate } from '@holdfast/waiting';
 import { WireServer } from '@holdfast/wire';
 import { nothing } from '@holdfast/wire/shape';
 import { Registry as MetricsRegistry } from 'prom-client';
@@ -126,6 +127,8 @@ export interface Core extends CoreInput {
   /** The system shard on this peer, if it is a member or has been one. */
   readonly systemShard: () => SystemShard | undefined;
   readonly stateGuard: StateGuard;
+  /** Repair and moves between disks go through it, and writers of chunks hear when it yields. */
+  readonly bulk: BulkGate;
 }
 
 /** The IP address that a peer listens on. */
@@ -184,7 +187,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
 
 type Network = Pick<
   Core,
-  'ports' | 'map' | 'incarnation' | 'generations' | 'book' | 'peers' | 'rpc' | 'wire'
+  'ports' | 'map' | 'incarnation' | 'generations' | 'book' | 'peers' | 'rpc' | 'wire' | 'bulk'
 >;
 
 /** Who the other peers are, and the connections to and from them. */
@@ -221,7 +224,7 @@ async function openNetwork(input: CoreInput): Promise<Network> {
     port: ports.wire,
     onProblem: (event, fields) => log.info({ event, ...fields }),
   });
-  return { ports, map, incarnation, generations, book, peers, rpc, wire };
+  return { ports, map, incarnation, generations, book, peers, rpc, wire, bulk: new BulkGate() };
 }
 
 /** Looks through the metadata on this peer's disk, and compares it with that of others, until the peer stops. */
@@ -317,6 +320,7 @@ async function openVolumeShards(
     leadership,
     incarnation,
     generations,
+    bulk,
   }: Consensus & Network & Pick<Core, 'registry' | 'metrics' | 'stateGuard'>,
   caller: Omit<ShardCallerOptions, 'here'>,
 ): Promise<VolumeShards> {
@@ -334,7 +338,7 @@ async function openVolumeShards(
   teardown.add('intent logs of others', () => intentPeers.close());
   const path = join(config.dataDirectory, DATA_NAMES.state, 'volumes');
   const holder: { look?: QueryShard; ask?: AskReplica } = {};
-  const intents = await openIntentLogs({ config, teardown, log }, { wal, generations });
+  const intents = await openIntentLogs({ config, teardown, log }, { wal, generations, bulk });
   const shards = await VolumeShards.open(path, {
     host,
     incarnation,
@@ -371,7 +375,7 @@ async function openVolumeShards(
 
 async function openIntentLogs(
   { config, teardown, log }: Pick<CoreInput, 'config' | 'teardown' | 'log'>,
-  { wal, generations }: Pick<Consensus & Network, 'wal' | 'generations'>,
+  { wal, generations, bulk }: Pick<Consensus & Network, 'wal' | 'generations' | 'bulk'>,
 ): Promise<IntentLogs> {
   const intents = await IntentLogs.open({
     directory: intentsPath(config.dataDirectory),
@@ -379,6 +383,7 @@ async function openIntentLogs(
     earlier: new EarlierIntents(wal),
     isOutdated: () => generations.isBarred,
     onFailure: (error) => log.warn({ event: 'intents.failed', error }),
+    onSlow: () => bulk.slowed(),
   });
   teardown.add('intent logs', () => intents.close());
   return intents;

@@ -1,4 +1,5 @@
 /** Puts together the chunk store, its service and repair. */
+
 import { join } from 'node:path';
 import { DiskSet, serveChunks } from '@holdfast/chunk-store';
 import {
@@ -26,6 +27,7 @@ import {
   serveFsck,
 } from '@holdfast/repair';
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
+import type { BulkGate } from '@holdfast/waiting';
 import type { WireServer } from '@holdfast/wire';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import { KnownBucket, type KnownBucketParts } from './bucket/known-bucket.ts';
@@ -65,6 +67,7 @@ export interface ChunkParts {
   readonly book: AddressBook;
   readonly registry: Pick<Registry, 'execute' | 'view' | 'refreshMap'>;
   readonly wire: WireServer;
+  readonly bulk: BulkGate;
   readonly runInShard: RunInShard;
   readonly queryShard: QueryShard;
   readonly askReplica: AskReplica;
@@ -114,7 +117,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   serveChunks(
     wire,
     store,
-    chunkRules(self, () => map.current),
+    { ...chunkRules(self, () => map.current), isYielding: () => parts.bulk.isYielding },
     { fetch: (chunk) => bucket.fetch(chunk), send: peers.sendChunk },
   );
   const review = freedChunkReview.review.bind(freedChunkReview);
@@ -124,6 +127,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     directory,
     map: () => map.current,
     call: peers.call,
+    bulk: parts.bulk,
     report: ({ epoch, partitions }) =>
       registry.execute({ op: 'partitions-synced', peer: self, epoch: epoch as Epoch, partitions }),
     review,
@@ -272,6 +276,7 @@ function openDisks(
     owner: { clusterId: parts.identity.clusterId, peer: self },
     registry: metrics,
     ...(config.capacityBytes === 0 ? {} : { capacityBytes: config.capacityBytes }),
+    bulk: parts.bulk,
     warmAfterMs: config.warmAfterMs,
     compressAfterMs: config.compressAfterMs,
     isAllowed: () => levelOf(map.current) >= 2,

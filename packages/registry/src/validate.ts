@@ -79,6 +79,8 @@ const policy = fieldsOf<VolumePolicy>({
   access: option('access'),
   consistency: FIELD_CHECKS.since(2, option('consistency')),
   class: FIELD_CHECKS.since(2, option('class')),
+  iops: FIELD_CHECKS.since(3, option('iops')),
+  bytesPerSecond: FIELD_CHECKS.since(3, option('bytesPerSecond')),
   trashMs: option('trashMs'),
   archiveAfterMs: FIELD_CHECKS.since(2, option('archiveAfterMs')),
   uid: option('uid'),

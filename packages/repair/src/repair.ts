@@ -10,7 +10,7 @@ import {
   type PeerRecord,
   partitionOf,
 } from '@holdfast/protocol';
-import { type Log, pause } from '@holdfast/waiting';
+import { BulkGate, type Log, pause } from '@holdfast/waiting';
 import type { Registry } from 'prom-client';
 import { CatchUp } from './anti-entropy/catch-up.ts';
 import { type Difference, lasting, ReplicaComparison } from './anti-entropy/comparison.ts';
@@ -35,6 +35,8 @@ export interface RepairOptions {
   /** The newest map; undefined before there is one. */
   readonly map: () => ClusterMap | undefined;
   readonly call: PeerCall;
+  /** Makes copies give way to synced writes. */
+  readonly bulk?: BulkGate;
   /** Reports to the registry that this peer holds these partitions fully ('partitions-synced'). */
   readonly report: (settled: Settled) => Promise<unknown>;
   readonly review: Review;
@@ -69,12 +71,12 @@ export class Repair {
   constructor(options: RepairOptions) {
     this.#options = options;
     this.#limits = { ...REPAIR_DEFAULTS, ...options.limits };
-    const { store, call, log, self, map, review } = options;
+    const { store, call, log, self, map, review, bulk = new BulkGate() } = options;
     const limits = this.#limits;
     const { signal } = this.#stop;
     const metrics = new RepairMetrics(options.registry, () => this.status());
     const peers = new PeerDigests(call);
-    const transfer = new ChunkTransfer({ store, call, peers, metrics, limits, signal });
+    const transfer = new ChunkTransfer({ store, call, peers, metrics, limits, signal, bulk });
     const comparison = new ReplicaComparison(store.digests, this.#settlement);
     this.#replacing = new SlicedWork(limits.sliceMs, limits.chunksInFlight, signal);
     this.#copying = new SlicedWork(limits.sliceMs, REPAIR_LIMITS.partitionsInFlight, signal);

@@ -1,7 +1,7 @@
 /** Copies single chunks between peers, throttled to leave bandwidth for clients. */
 import { type ListedChunk, type PeerStore, stubIn, type Verified } from '@holdfast/chunk-store';
 import { type ChunkId, type ChunkStub, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
-import { pause, RateLimiter, Semaphore } from '@holdfast/waiting';
+import { type BulkGate, pause, RateLimiter, Semaphore } from '@holdfast/waiting';
 import type { PeerDigests } from './anti-entropy/peer-digests.ts';
 import { REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import type { RepairMetrics, RepairReason } from './metrics.ts';
@@ -34,6 +34,7 @@ export interface TransferParts {
   readonly metrics: RepairMetrics;
   readonly limits: RepairLimits;
   readonly signal: AbortSignal;
+  readonly bulk: BulkGate;
 }
 
 /** Copies chunks between this peer's store and others, within repair's limits. */
@@ -174,11 +175,11 @@ export class ChunkTransfer {
   }
 
   #within(length: number, action: () => Promise<TransferOutcome>): Promise<TransferOutcome> {
-    const { signal } = this.#parts;
+    const { signal, bulk } = this.#parts;
     const paced = async (): Promise<TransferOutcome> => {
       const delayMs = this.#pace.reserve(length, performance.now());
       if (delayMs > 0) await pause(delayMs, signal);
-      return signal.aborted ? 'failed' : action();
+      return bulk.run(async () => (signal.aborted ? 'failed' : action()));
     };
     return this.#budget.run(paced, { bytes: length });
   }

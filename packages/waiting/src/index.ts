@@ -1,4 +1,5 @@
 export { BoundedWait } from './bounded-wait.ts';
+export { BulkGate } from './bulk-gate.ts';
 export { Deadlines } from './deadlines.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { forEachOf, mapInParallel } from './in-parallel.ts';

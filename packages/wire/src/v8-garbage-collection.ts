@@ -68,9 +68,7 @@ export function garbagePercent(usedBytes: number): number {
 function leaveSpaceForGarbage(): void {
   const adjust = (): void => {
     const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
-    const percent = garbagePercent(heap + external);
-    setFlagsFromString(`--heap-growing-percent=${percent}`);
-    setFlagsFromString(`--external-memory-max-growing-factor=${1 + percent / 100}`);
+    setFlagsFromString(`--heap-growing-percent=${garbagePercent(heap + external)}`);
   };
   adjust();
   new PerformanceObserver((list) => {

@@ -6,6 +6,7 @@ import { basename } from 'node:path';
 import { HoldfastError, IMAGE_BLOCK_BYTES } from '@holdfast/protocol';
 import { ioctl, tryProgram } from '../system-calls.ts';
 import { limitDirtyPages } from './dirty-limit.ts';
+import { limitQueue } from './queue-limit.ts';
 
 const LOOP_CONFIGURE = 0x4c0a;
 const LOOP_CTL_GET_FREE = 0x4c82;
@@ -53,6 +54,7 @@ export class LoopDevice {
       result = await ioctl(handle.fd, LOOP_CONFIGURE, config);
       if (result === 0) {
         await limitDirtyPages(device);
+        await limitQueue(device);
         return new LoopDevice(path, device, handle);
       }
       await handle.close();

@@ -1,6 +1,6 @@
 /** Moves copies between the disks of a peer, in the background. No read waits for it. */
 import { type ChunkId, describeFailure, HoldfastError } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { type BulkGate, pause } from '@holdfast/waiting';
 import type { CopyPlaces } from '../disks/copy-places.ts';
 import type { Disk } from '../disks/disk.ts';
 import type { Disks } from '../disks/disks.ts';
@@ -14,6 +14,8 @@ import { Tiering, type TieringOptions } from './tiering.ts';
 export interface MoverOptions
   extends TieringOptions,
     Pick<ChunkStoreOptions, 'moveBytesPerSecond'> {
+  /** Makes moves give way to synced writes. */
+  readonly bulk?: BulkGate;
   /** Told of work that has failed, and will be tried again. */
   readonly onMoveError?: (error: unknown) => void;
 }
@@ -37,7 +39,7 @@ export class Mover {
     this.#places = places;
     this.#options = options;
     const { moveBytesPerSecond = CHUNK_STORE_LIMITS.moveBytesPerSecond } = options;
-    this.#pace = new Pace(moveBytesPerSecond, this.#stop.signal);
+    this.#pace = new Pace(moveBytesPerSecond, this.#stop.signal, options.bulk);
     this.tiering = new Tiering(disks, places, this.#pace, options);
     this.#unchecked = new Set(disks.all.slice(1));
   }

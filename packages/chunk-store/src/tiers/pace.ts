@@ -1,4 +1,4 @@
-import { pause } from '@holdfast/waiting';
+import { BulkGate, pause } from '@holdfast/waiting';
 import { TIER_LIMITS } from './limits.ts';
 
 /** Keeps moves to a rate, so that others get the disks too. */
@@ -6,8 +6,10 @@ export class Pace {
   /** Ends all work after the moves under way. */
   readonly signal: AbortSignal;
   readonly #bytesPerSecond: number;
+  readonly #bulk: BulkGate;
 
-  constructor(bytesPerSecond: number, signal: AbortSignal) {
+  constructor(bytesPerSecond: number, signal: AbortSignal, bulk = new BulkGate()) {
+    this.#bulk = bulk;
     this.#bytesPerSecond = bytesPerSecond;
     this.signal = signal;
   }
@@ -17,7 +19,9 @@ export class Pace {
     const { chunksInFlight } = TIER_LIMITS;
     for (let at = 0; at < items.length && !this.signal.aborted; at += chunksInFlight) {
       const beganMs = performance.now();
-      const moves = items.slice(at, at + chunksInFlight).map(work);
+      const moves = items
+        .slice(at, at + chunksInFlight)
+        .map((item) => this.#bulk.run(() => work(item)));
       await Promise.allSettled(moves);
       const bytes = (await Promise.all(moves)).reduce((sum, one) => sum + one, 0);
       await pause(

@@ -13,6 +13,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { SlowSyncs } from '@holdfast/waiting/slow-syncs';
 import type { Session } from '../session/session.ts';
 import { leaveRefusal } from '../write-back/outcomes.ts';
 import { SlowVoters } from './slow-voters.ts';
@@ -32,6 +33,8 @@ export interface IntentLogOptions {
   readonly settle: () => Promise<void>;
   /** Starts to send a volume's changes, which keep the peers from freeing the later entries of other volumes. */
   readonly hurry: (volume: VolumeNumber) => void;
+  /** An entry has taken much longer than usual. */
+  readonly onSlow?: (() => void) | undefined;
   /** Returns an epoch that none of the session's logs has had. */
   readonly newEpoch: () => number;
 }
@@ -84,6 +87,7 @@ export class IntentLog {
    * changes.
    */
   #beforeFailure: ReadonlySet<number> = new Set();
+  readonly #syncs = new SlowSyncs();
   readonly #slow = new SlowVoters(() => performance.now());
 
   constructor(options: IntentLogOptions) {
@@ -209,9 +213,9 @@ export class IntentLog {
     }
   }
 
-  #appendOn(peer: PeerNumber, sink: IntentSink, frame: Buffer): Promise<boolean> {
-    const startMs = performance.now();
-    return sink.append(frame).then(
+  /** Tells SlowVoters how an append has ended, and resolves with its answer. */
+  #took(peer: PeerNumber, append: Promise<void>, startMs: number): Promise<boolean> {
+    return append.then(
       () => this.#slow.took(peer, performance.now() - startMs),
       (error: unknown) => this.#failed(peer, error),
     );
@@ -244,9 +248,13 @@ export class IntentLog {
     log.next += 1;
     log.unsettled.set(index, { volume, sequence, bytesBefore: log.bytes });
     log.bytes += frame.length;
+    const startMs = performance.now();
     try {
-      const appends = log.sinks.map(([peer, sink]) => this.#appendOn(peer, sink, frame));
+      const appends = log.sinks.map(([peer, sink]) =>
+        this.#took(peer, sink.append(frame), startMs),
+      );
       const endsRound = await Promise.all(appends);
+      if (this.#syncs.took(performance.now() - startMs)) this.#options.onSlow?.();
       if (log !== this.#open) return false;
       this.#makeSpace(log);
       if (endsRound.includes(true)) this.#leaveSlowPeers(log);

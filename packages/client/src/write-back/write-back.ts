@@ -29,7 +29,7 @@ export interface WriteBackOptions
     'session' | 'log' | 'isForBulkOnly' | 'mayPack' | 'runBytesMin' | 'level' | 'nowNs'
   > {
   /** How to open an intent log on a peer, and a shard's voters. Omit for no intent logs. */
-  readonly intents?: Pick<IntentLogOptions, 'open'> & {
+  readonly intents?: Pick<IntentLogOptions, 'open' | 'onSlow'> & {
     readonly votersOf: (shard: ShardId) => readonly PeerNumber[];
   };
   /** The written contents of files. */
@@ -99,6 +99,7 @@ export class WriteBack {
       shard,
       session,
       open: intents.open,
+      onSlow: intents.onSlow,
       voters: () => intents.votersOf(shard),
       settle: async () => {
         await Promise.all(this.#volumesOf(shard).map((changes) => changes.sync()));

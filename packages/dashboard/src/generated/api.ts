@@ -1493,6 +1493,10 @@ export interface paths {
                              * @enum {string}
                              */
                             class?: "auto" | "ssd" | "hdd";
+                            /** @description the most reads and writes a second on each host; 0: none */
+                            iops?: number;
+                            /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                            bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
                             /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
@@ -1712,6 +1716,10 @@ export interface paths {
                              * @enum {string}
                              */
                             class?: "auto" | "ssd" | "hdd";
+                            /** @description the most reads and writes a second on each host; 0: none */
+                            iops?: number;
+                            /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                            bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
                             /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
@@ -5040,6 +5048,10 @@ export interface components {
                  * @enum {string}
                  */
                 class?: "auto" | "ssd" | "hdd";
+                /** @description the most reads and writes a second on each host; 0: none */
+                iops?: number;
+                /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
                 /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
@@ -5143,6 +5155,10 @@ export interface components {
                      * @enum {string}
                      */
                     class?: "auto" | "ssd" | "hdd";
+                    /** @description the most reads and writes a second on each host; 0: none */
+                    iops?: number;
+                    /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                    bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
                     /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
@@ -6077,6 +6093,10 @@ export interface components {
                  * @enum {string}
                  */
                 class?: "auto" | "ssd" | "hdd";
+                /** @description the most reads and writes a second on each host; 0: none */
+                iops?: number;
+                /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
                 /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
@@ -6180,6 +6200,10 @@ export interface components {
                      * @enum {string}
                      */
                     class?: "auto" | "ssd" | "hdd";
+                    /** @description the most reads and writes a second on each host; 0: none */
+                    iops?: number;
+                    /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                    bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
                     /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */

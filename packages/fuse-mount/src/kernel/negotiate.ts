@@ -16,7 +16,7 @@ import { INIT_FLAG } from './flags.ts';
 import type { InitRequest } from './requests.ts';
 
 const INIT_REPLY_BYTES = 64;
-/** Requests without a waiting caller that the kernel sends before one of them is answered. */
+/** Requests without a waiting caller that the kernel sends before one of them is answered. All volumes share them. */
 export const MAX_BACKGROUND = 64;
 const CONGESTION_THRESHOLD = 48;
 const TIME_GRANULARITY_NS = 1;

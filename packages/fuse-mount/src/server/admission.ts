@@ -157,7 +157,7 @@ function isLockTry({ body }: Admitted): boolean {
 }
 
 /** Whether the kernel may have locked pages for a request: it fills them, writes them back, or writes through them. */
-function isForPageCache({ body }: Pick<Admitted, 'body'>): boolean {
+export function isForPageCache({ body }: Pick<Admitted, 'body'>): boolean {
   // The kernel holds a file's write-backs up while its size is being set.
   if (body.op === 'setattr') return body.size !== undefined;
   if (body.op === 'read') return body.isForCache;

@@ -24,6 +24,7 @@ import type {
 } from '../kernel/requests.ts';
 import { MOUNT_LIMITS } from '../limits.ts';
 import { Admission, type Admitted } from './admission.ts';
+import { IoLimits, type LimitsOf } from './io-limits.ts';
 import { PendingRequest } from './pending-request.ts';
 
 /** The kernel holds some write-backs back until others are answered. The limit is for programs that never cease to store. */
@@ -62,6 +63,7 @@ export class Dispatcher implements ChannelListener {
   readonly #onEnd: (error: HoldfastError | undefined) => void;
   readonly #inFlight = new Map<number, PendingRequest>();
   readonly #admission = new Admission((admitted) => this.#start(admitted));
+  readonly #limits: IoLimits;
   readonly #payloads = new BodyBuffers();
   readonly #copyOf = (bytes: Uint8Array): Uint8Array => this.#payloads.copyOf(bytes);
   readonly #busyWait = new BusyWait({
@@ -82,6 +84,7 @@ export class Dispatcher implements ChannelListener {
     readonly fences?: VolumeFences | undefined;
     /** See MountServerOptions. */
     readonly hasImage?: ((volume: VolumeNumber) => boolean) | undefined;
+    readonly limitsOf?: LimitsOf | undefined;
     /** The layout of requests, once INIT has agreed on it. Called for each request. */
     readonly dialect: () => Dialect | undefined;
     /** Decides on INIT; throws to refuse the connection. */
@@ -99,6 +102,10 @@ export class Dispatcher implements ChannelListener {
     this.#observer = options.observer;
     this.#fences = options.fences;
     this.#hasImage = options.hasImage;
+    this.#limits = new IoLimits(options.limitsOf ?? (() => undefined), (admitted) => {
+      // Otherwise the next daemon gets it again.
+      if (!this.#channel.isClosed) this.#admission.admit(admitted);
+    });
     this.#dialect = options.dialect;
     this.#onInit = options.onInit;
     this.#onRead = options.onRead;
@@ -189,6 +196,7 @@ export class Dispatcher implements ChannelListener {
   }
 
   onEnd(error: HoldfastError | undefined): void {
+    this.#limits.clear();
     this.#admission.clear();
     for (const request of this.#inFlight.values()) request.interrupt();
     this.#onEnd(error);
@@ -250,7 +258,8 @@ export class Dispatcher implements ChannelListener {
 
   #letIn(admitted: Admitted): void {
     if (isLockWait(admitted.body)) this.#startLockWait(admitted.request, admitted.body);
-    else this.#admission.admit(admitted);
+    else this.#limits.admit(admitted);
+    if (this.#channel.isNotifying) this.#limits.unlockPages();
   }
 
   /**
@@ -258,6 +267,7 @@ export class Dispatcher implements ChannelListener {
    * request.
    */
   onNotifying(): void {
+    this.#limits.unlockPages();
     if (this.#onIdle === undefined) this.#channel.resume();
   }
 
@@ -379,7 +389,7 @@ export class Dispatcher implements ChannelListener {
       return;
     }
     request.interrupt();
-    if (this.#admission.withdraw(request)) {
+    if (this.#limits.withdraw(request) || this.#admission.withdraw(request)) {
       this.#answerError(request, new HoldfastError('EINTR'));
     }
   }

@@ -66,6 +66,7 @@ import {
   Watermark,
 } from '../restart/restart.ts';
 import { Dispatcher, type MountObserver } from './dispatcher.ts';
+import type { LimitsOf } from './io-limits.ts';
 import { PendingRequest } from './pending-request.ts';
 
 const NOTIFYING_POLL_MS = 10;
@@ -90,6 +91,8 @@ export interface MountServerOptions {
   readonly fences?: VolumeFences | undefined;
   /** Whether a volume is a block volume. I/O on its files waits instead of failing, for as long as the session lives. */
   readonly hasImage?: (volume: VolumeNumber) => boolean;
+  /** Default: no volume is limited. */
+  readonly limitsOf?: LimitsOf;
   /** How the device is watched; for tests. */
   readonly readiness?: typeof watch;
   /** INIT flags (INIT_FLAG) treated as if the kernel did not offer them. */
@@ -218,6 +221,7 @@ export class MountServer {
       observer: options.observer,
       fences: options.fences,
       hasImage: options.hasImage,
+      limitsOf: options.limitsOf,
       dialect: () => this.#dialect,
       onInit: (body, header) => this.#init(body, header),
       onRead: ({ requestId, isResent }, oldest) => {

@@ -98,6 +98,9 @@ export class InlineMover {
     if (!this.#isLeading) return;
     const volume = treeShownBy(this.#options.state, command.volume);
     this.#crowding.applied({ ...command, volume }, answer);
+    if (command.operation.op !== 'write-extents') return;
+    const bytes = command.operation.extents.reduce((sum, { length }) => sum + length, 0);
+    this.#repacker.wrote(volume, bytes);
   }
 
   /** A command was refused here: when a region with too many pieces was why, that is looked at at once. */

@@ -33,6 +33,9 @@ export const INLINE_LIMITS = {
   failedMs: 10_000,
   /** A chunk is repacked when less than this share of it is used: so at most one byte is copied for two that are freed. */
   sparseShare: 1 / 3,
+  /** The same while a volume's chunks take more than `bloatedTimes` what is used of them. So it never stays above twice that. */
+  bloatedShare: 1 / 2,
+  bloatedTimes: 1.7,
   /** The same for a chunk that a snapshot keeps, and the share that present files show. It is lower, since the copy frees nothing yet. */
   pinnedShare: 1 / 10,
   /**
@@ -41,7 +44,7 @@ export const INLINE_LIMITS = {
    */
   referencesPerChunk: 4_096,
   /** Age up to which a chunk is not repacked: the rest of it may soon be overwritten too. */
-  youngSeconds: 60,
+  youngSeconds: 3,
   /** Unused bytes in such chunks from which on a volume is repacked. */
   wastedBytesMin: 4 * 2 ** 20,
   /** Chunks that one search of a volume remembers (twice as many if it has snapshots), and bytes that are copied after it. */
@@ -50,6 +53,8 @@ export const INLINE_LIMITS = {
   /** Milliseconds between two searches of a volume: at least, and for each record that the last one read. */
   repackMs: 60_000,
   restMsPerRecord: 5,
+  /** A volume is searched earlier when this share of its bytes was written since: waste grows with writes, not with time. */
+  writtenShare: 1 / 8,
   /** Milliseconds of a pause within a search, and between two volumes. */
   lookPauseMs: 20,
 } as const;

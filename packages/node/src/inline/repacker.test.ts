@@ -147,6 +147,15 @@ describe('chunks that are worth repacking', () => {
     expect(await chosen({ repackedBytesMax: 1 })).toEqual([chunks[2]]);
   });
 
+  it('are those of which less than half is used, while the volume wastes much', async () => {
+    const ino = world.file('a');
+    const chunk = world.writeChunk(ino, 0, Buffer.alloc(20));
+    world.writeChunk(ino, 0, Buffer.alloc(12));
+    expect(await chosen()).toEqual([]);
+    world.writeChunk(ino, 0, Buffer.alloc(6));
+    expect(await chosen()).toEqual([chunk]);
+  });
+
   it('are none while they are young, or waste little', async () => {
     overwritten('a', 2);
     expect(await chosen({ youngSeconds: 101 })).toEqual([]);

@@ -24,6 +24,12 @@ interface Job {
   readonly signal: AbortSignal;
 }
 
+/** A tree is left alone after a search, until a time or until so many bytes were written to it. */
+interface Rest {
+  untilMs: number;
+  leftBytes: number;
+}
+
 /**
  * Pages that a database writes together share a chunk, and one that is never written again would keep all of it.
  * The repacker goes by the shard's state alone, so a new leader finds what the old one has left.
@@ -33,8 +39,7 @@ export class Repacker {
   readonly #limits: InlineLimits;
   readonly #pace: RateLimiter;
   readonly #rounds = new Rounds((signal) => this.#round(signal));
-  /** Trees that rest after a search, and until when. */
-  readonly #restsUntilMs = new Map<VolumeNumber, number>();
+  readonly #rests = new Map<VolumeNumber, Rest>();
   /** Records that were looked at in the present tree. */
   #records = 0;
 
@@ -53,9 +58,19 @@ export class Repacker {
     return this.#rounds.stop();
   }
 
+  /** Bytes were written to a tree. */
+  wrote(tree: VolumeNumber, bytes: number): void {
+    const rest = this.#rests.getOrInsert(tree, {
+      untilMs: 0,
+      leftBytes: this.#limits.wastedBytesMin,
+    });
+    rest.leftBytes -= bytes;
+    if (rest.leftBytes <= 0) this.#rounds.wake();
+  }
+
   async #round(signal: AbortSignal): Promise<number> {
     const { state, now, metrics, shard } = this.#options;
-    const { repackMs, intervalMs, restMsPerRecord, lookPauseMs } = this.#limits;
+    const { repackMs, intervalMs, restMsPerRecord, lookPauseMs, wastedBytesMin } = this.#limits;
     let failures = 0;
     // Nothing is lost: bytes are in their old chunk, or in the new one.
     const failed = (error: unknown): undefined => {
@@ -64,32 +79,38 @@ export class Repacker {
       // In an outage each tree fails for the same reason.
       if (++failures === 1) this.#options.onError?.(shard, error);
     };
-    for (const [tree, ms] of this.#restsUntilMs) if (ms <= now()) this.#restsUntilMs.delete(tree);
+    for (const [tree, { untilMs, leftBytes }] of this.#rests)
+      if (untilMs <= now() || leftBytes <= 0) this.#rests.delete(tree);
     let restMs = repackMs;
     let tree = await treeAfter(state, 0 as VolumeNumber).catch(failed);
     while (tree !== undefined && !signal.aborted) {
-      if (!this.#restsUntilMs.has(tree)) {
+      if (!this.#rests.has(tree)) {
+        // What is written during the search counts towards the next one.
+        const rest = { untilMs: Number.POSITIVE_INFINITY, leftBytes: wastedBytesMin };
+        this.#rests.set(tree, rest);
         this.#records = 0;
-        const hasMore = await this.#repack(tree, signal).catch(failed);
+        const hasMore = await this.#repack(tree, rest, signal).catch(failed);
         if (hasMore === true) restMs = intervalMs;
-        else
-          this.#restsUntilMs.set(tree, now() + Math.max(repackMs, this.#records * restMsPerRecord));
+        rest.untilMs = hasMore ? 0 : now() + Math.max(repackMs, this.#records * restMsPerRecord);
+        await pause(lookPauseMs, signal);
       }
-      await pause(lookPauseMs, signal);
       tree = await treeAfter(state, tree).catch(failed);
     }
     return restMs;
   }
 
   /** Resolves to whether it copied so much that more may be waiting. */
-  async #repack(tree: VolumeNumber, signal: AbortSignal): Promise<boolean> {
+  async #repack(tree: VolumeNumber, rest: Rest, signal: AbortSignal): Promise<boolean> {
     const { state, nowNs, metrics } = this.#options;
     const limits = this.#limits;
     const isClosed = () => pinnedUpTo(state, tree) === Number.POSITIVE_INFINITY;
     if (isClosed()) return false;
     const second = Number(nowNs() / 1_000_000_000n);
     const slowly = <T>(records: AsyncIterable<T> | Iterable<T>) => this.#slowly(records, signal);
-    const sparse = await sparseChunks({ state, tree, limits, second, slowly });
+    const onCounted = (liveBytes: number): void => {
+      rest.leftBytes += liveBytes * limits.writtenShare;
+    };
+    const sparse = await sparseChunks({ state, tree, limits, second, slowly, onCounted });
     if (sparse.size === 0) return false;
     const how = { limits, signal, pace: this.#pace, movedBytes: metrics.repackedBytes };
     const packer = new Packer(this.#options, how);

@@ -17,6 +17,8 @@ export interface SparseSearch {
   readonly limits: InlineLimits;
   /** Seconds since the epoch. */
   readonly second: number;
+  /** Told how many bytes of the tree's chunks are used. */
+  readonly onCounted?: (liveBytes: number) => void;
   /** Hands records on, slowly enough for clients not to notice. */
   readonly slowly: <T>(records: AsyncIterable<T> | Iterable<T>) => AsyncIterable<T>;
 }
@@ -25,9 +27,9 @@ export interface SparseSearch {
 export async function sparseChunks(search: SparseSearch): Promise<Set<ChunkId>> {
   const { wastedBytesMin, repackedBytesMax } = search.limits;
   const chosen = new Set<ChunkId>();
-  const { sparse, sample } = await candidates(search);
+  const { sparse, sample, share } = await candidates(search);
   if (sample.length === 0 && wastedBy(sparse) < wastedBytesMin) return chosen;
-  const worthwhile = await worthCopying([...sparse, ...sample], search);
+  const worthwhile = await worthCopying([...sparse, ...sample], share, search);
   if (wastedBy(worthwhile) < wastedBytesMin) return chosen;
   worthwhile.sort((a, b) => a.liveBytes / a.length - b.liveBytes / b.length);
   let bytes = 0;
@@ -39,35 +41,49 @@ export async function sparseChunks(search: SparseSearch): Promise<Set<ChunkId>> 
   return chosen;
 }
 
+interface Candidates {
+  readonly sparse: readonly ChunkUse[];
+  readonly sample: readonly ChunkUse[];
+  /** A chunk is sparse when less than this is used. */
+  readonly share: number;
+}
+
 /**
  * The chunks with few live bytes. Snapshots count among these bytes, so in a tree that has some, any other chunk may
  * be worth copying too. Of such a tree it also takes a random sample: each chunk gets its turn, whoever leads.
  */
-async function candidates(search: SparseSearch): Promise<Record<'sparse' | 'sample', ChunkUse[]>> {
+async function candidates(search: SparseSearch): Promise<Candidates> {
   const { state, tree, limits, second, slowly } = search;
   const hasPins = pinnedUpTo(state, tree) > 0;
   const sparse: ChunkUse[] = [];
   const sample: ChunkUse[] = [];
   let seen = 0;
+  const all = { length: 0, liveBytes: 0 };
   for await (const use of slowly(chunkUses(state, tree))) {
     const isYoung = Math.abs(second - madeAtOf(use.chunk)) < limits.youngSeconds;
+    if (use.liveBytes > 0) all.length += use.length;
+    all.liveBytes += use.liveBytes;
     if (use.liveBytes === 0 || isYoung) continue;
     if (hasPins) {
       // Reservoir sampling (Vitter 1985, algorithm R).
       const place = ++seen <= limits.sparseChunksMax ? seen - 1 : Math.floor(Math.random() * seen);
       if (place < limits.sparseChunksMax) sample[place] = use;
     }
-    if (use.liveBytes < use.length * limits.sparseShare) sparse.push(use);
+    if (use.liveBytes < use.length * limits.bloatedShare) sparse.push(use);
     // The newer half stays: snapshots keep old chunks, which would take the place of all others each time.
     if (sparse.length >= limits.sparseChunksMax)
       sparse.sort((a, b) => madeAtOf(b.chunk) - madeAtOf(a.chunk)).splice(sparse.length / 2);
   }
-  return { sparse, sample };
+  search.onCounted?.(all.liveBytes);
+  const isBloated = all.length > all.liveBytes * limits.bloatedTimes;
+  const share = isBloated ? limits.bloatedShare : limits.sparseShare;
+  return { sparse: sparse.filter((use) => use.liveBytes < use.length * share), sample, share };
 }
 
 /** Those of which the present files show little enough. In the result, only these bytes count as live. */
 async function worthCopying(
   uses: readonly ChunkUse[],
+  sparseShare: number,
   { state, tree, limits, slowly }: SparseSearch,
 ): Promise<ChunkUse[]> {
   const tallies = new Map(
@@ -83,12 +99,12 @@ async function worthCopying(
   }
   const sparse = tallies
     .entries()
-    .filter(([, { length, shown }]) => shown > 0 && shown < length * limits.sparseShare);
+    .filter(([, { length, shown }]) => shown > 0 && shown < length * sparseShare);
   const found: ChunkUse[] = [];
   for await (const [chunk, { length, shown, unpinned }] of slowly(sparse)) {
     // Read again: more may have been overwritten during the look.
     const liveBytes = liveBytesOf(state, tree, chunk);
-    const share = liveBytes > unpinned ? limits.pinnedShare : limits.sparseShare;
+    const share = liveBytes > unpinned ? limits.pinnedShare : sparseShare;
     if (liveBytes > 0 && shown < length * share)
       found.push({ chunk, length, liveBytes: Math.min(shown, liveBytes) });
   }

@@ -157,6 +157,30 @@ export const POLICY_FIELDS = {
     absent: 'auto',
     usually: 'auto',
   },
+  /** Reads and writes a second on each host. Absent: no limit. Since feature level 3. */
+  iops: {
+    option: 'iops',
+    aliases: ['max_iops'],
+    kind: 'count',
+    value: 'count',
+    help: 'the most reads and writes a second on each host',
+    range: [10, 10_000_000],
+    absent: 0,
+    none: 'none',
+    usually: 'none',
+  },
+  /** Bytes that are read and written in a second on each host. Absent: no limit. Since feature level 3. */
+  bytesPerSecond: {
+    option: 'bandwidth',
+    aliases: [],
+    kind: 'size',
+    value: 'size',
+    help: 'the most bytes read and written in a second on each host, such as 50M',
+    range: [2 ** 20, 2 ** 40],
+    absent: 0,
+    none: 'none',
+    usually: 'none',
+  },
   /** Milliseconds for which the volume can be brought back after its removal; 0: not at all. Absent: a week. */
   trashMs: {
     option: 'trash',

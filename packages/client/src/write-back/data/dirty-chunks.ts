@@ -275,7 +275,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   /** Makes acknowledged bytes durable as one chunk. */
   async store(bytes: Uint8Array, volume: VolumeNumber): Promise<ChunkId> {
     const { writer, policyOf } = this.#options;
-    return writer.store(bytes, await policyOf(volume), { usesReservation: true });
+    return writer.store(bytes, await policyOf(volume), { usesReservation: true, isUrgent: true });
   }
 
   /** Drops the chunks of an operation that the shard has applied, or never will. */
