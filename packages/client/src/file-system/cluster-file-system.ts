@@ -76,6 +76,8 @@ export class ClusterFileSystem implements FileSystem {
       volumes.records,
       (record, context) => volumes.of(record).metadata.root(record.name, context),
       options.listAccess,
+      // Asking for a volume of one host would make that host leave it.
+      (record) => record.policy.access !== 'single' && volumes.use(record),
     );
   }
 

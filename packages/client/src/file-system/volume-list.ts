@@ -17,6 +17,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { Volumes } from '../admin/volumes.ts';
+import { NextVolumes } from '../prefetch/next-volumes.ts';
 
 /** Reads the attributes of a volume's root. Throws ENOENT or ESTALE if it is gone or renamed. */
 export type QueryRoot = (volume: VolumeRecord, context: RequestContext) => Promise<NodeAnswer>;
@@ -42,8 +43,17 @@ export class VolumeList {
   readonly #volumes: Volumes;
   readonly #queryRoot: QueryRoot;
   readonly #access: ListAccess;
+  readonly #prefetch: (volume: VolumeRecord) => unknown;
+  readonly #next = new NextVolumes();
 
-  constructor(volumes: Volumes, queryRoot: QueryRoot, access = FOR_EVERYBODY) {
+  /** `prefetch` begins to get a volume's read delegation. */
+  constructor(
+    volumes: Volumes,
+    queryRoot: QueryRoot,
+    access = FOR_EVERYBODY,
+    prefetch: (volume: VolumeRecord) => unknown = () => {},
+  ) {
+    this.#prefetch = prefetch;
     this.#volumes = volumes;
     this.#access = access;
     this.#queryRoot = queryRoot;
@@ -72,6 +82,7 @@ export class VolumeList {
   /** The root directory of the named volume; ENOENT. */
   async lookup(name: string, context: RequestContext): Promise<NodeAnswer> {
     const volume = await this.#volumes.byName(fileNameToText(name), context.signal);
+    for (const next of this.#next.after(volume)) this.#prefetch(next);
     try {
       return await this.#queryRoot(volume, context);
     } catch (error) {
@@ -92,6 +103,7 @@ export class VolumeList {
     context: RequestContext,
   ): Promise<{ entries: ListedEntry[]; end: boolean }> {
     const all = [...(await this.#volumes.list(context.signal))].sort((a, b) => a.number - b.number);
+    if (cookie === 0) this.#next.listed(all);
     const rest = all.filter((volume) => volume.number > cookie);
     // Reading a volume's root waits for the host with its write delegation, and one such host must
     // not stall the listing.

@@ -90,7 +90,8 @@ export function keeperArguments(
     mount.path,
     mount.stateDirectory,
     process.execPath,
-    '--disable-sigusr1', // for both, see bin/holdfast
+    '--disable-sigusr1', // see bin/holdfast
+    // V8 keeps as much old space free as it has young space, so with more it goes through the whole heap more often.
     '--max-semi-space-size=8',
     '--disable-warning=ExperimentalWarning',
     DAEMON,
