@@ -125,11 +125,11 @@ async function leaveUnsent(root: string): Promise<void> {
     const synced = await makeFile(fileSystem, top, 'synced', LARGE);
     const lock = { family: 'posix', type: 'write', start: 0, end: 9, owner: '1', pid: 1 } as const;
     await fileSystem.setLock(synced, lock, { wait: false }, CALLER);
-    await eventually('an intent log has the change', async () => {
+    // The first syncs commit, until the peers have opened an intent log.
+    do {
       await fileSystem.write(synced, 0, Buffer.from('synced'), WRITE, CALLER);
       await fileSystem.sync(synced, { dataOnly: true }, CALLER);
-      return client.hasUnsent(number);
-    });
+    } while (!client.hasUnsent(number));
     await makeFile(fileSystem, top, 'unsent', LARGE);
     const hasUnsent = client.hasUnsent(number);
     await client.abandon();

@@ -20,7 +20,7 @@ async function begin(way: string) {
   const logs = await IntentLogs.open(options);
   const authority = new TestAuthority(PEER.clusterId);
   const tls = authority.issue('node', '1');
-  const isRevoked = vi.fn(() => false);
+  const isRevoked = vi.fn<() => boolean>(() => false);
   const server = new WireServer({ ...PEER, tls, host: '127.0.0.1', port: 0, isRevoked });
   const anyId = (header: unknown) => header as IntentLogId;
   server.handle('intents.open', ['node'], anyId, async ({ header, connection }) => {

@@ -262,7 +262,7 @@ it('has all that was acknowledged and is not settled, whenever the power is cut'
         const found = taken(id);
         for (let index = settled; index <= acknowledged; index++) expect(found).toContain(index);
         // Only the entries of the torn write can leave a gap.
-        if (acknowledged === sent) expect(found.filter((index) => index < 0)).toEqual([]);
+        expect(acknowledged < sent || found.every((index) => index >= 0)).toBe(true);
       }
     }
   });

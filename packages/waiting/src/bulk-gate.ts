@@ -61,9 +61,9 @@ export class BulkGate {
       this.#running += 1;
       this.#waiting.shift()?.();
     }
-    if (this.#waiting.length === 0) return;
+    if (this.#waiting.length === 0 || this.#timer !== undefined) return;
     // The running tasks may be waiting for a peer that hangs.
-    this.#timer ??= setTimeout(() => {
+    this.#timer = setTimeout(() => {
       this.#timer = undefined;
       this.#admit();
     }, GROWTH_MS).unref();
