@@ -105,12 +105,12 @@ importers:
 
   packages/archive:
     dependencies:
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../file-tree
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/tree':
-        specifier: workspace:*
-        version: link:../tree
       '@napi-rs/lzma':
         specifier: 1.5.3
         version: 1.5.3
@@ -148,9 +148,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       koffi:
         specifier: 'catalog:'
         version: 3.5.1
@@ -160,21 +160,21 @@ importers:
 
   packages/backup:
     dependencies:
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../file-tree
       '@holdfast/object-store':
         specifier: workspace:*
         version: link:../object-store
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
-      '@holdfast/tree':
-        specifier: workspace:*
-        version: link:../tree
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../waiting
       '@noble/ciphers':
         specifier: 2.5.0
         version: 2.5.0
@@ -200,9 +200,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -231,9 +231,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -267,6 +267,9 @@ importers:
       '@holdfast/encryption':
         specifier: workspace:*
         version: link:../encryption
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../file-tree
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
@@ -288,9 +291,6 @@ importers:
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
-      '@holdfast/tree':
-        specifier: workspace:*
-        version: link:../tree
       '@holdfast/volume-driver':
         specifier: workspace:*
         version: link:../volume-driver
@@ -324,9 +324,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -386,27 +386,24 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../file-tree
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/tree':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../tree
-      '@holdfast/volume-driver':
-        specifier: workspace:*
-        version: link:../volume-driver
+        version: link:../runtime
       '@holdfast/volume-jobs':
         specifier: workspace:*
         version: link:../volume-jobs
       '@holdfast/volume-options':
         specifier: workspace:*
         version: link:../volume-options
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../waiting
 
   packages/dashboard:
     devDependencies:
@@ -473,6 +470,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../file-tree
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history
@@ -485,15 +485,12 @@ importers:
       '@holdfast/rpc':
         specifier: workspace:*
         version: link:../rpc
-      '@holdfast/tree':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../tree
+        version: link:../runtime
       '@holdfast/volume-jobs':
         specifier: workspace:*
         version: link:../volume-jobs
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../waiting
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -538,6 +535,18 @@ importers:
         specifier: 'catalog:'
         version: 4.7.3
 
+  packages/file-tree:
+    dependencies:
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      koffi:
+        specifier: 'catalog:'
+        version: 3.5.1
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.12
+
   packages/fuse-mount:
     dependencies:
       '@holdfast/client':
@@ -552,9 +561,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -576,9 +585,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       zod:
         specifier: 'catalog:'
         version: 4.7.3
@@ -603,15 +612,15 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@holdfast/volume-driver':
         specifier: workspace:*
         version: link:../volume-driver
       '@holdfast/volume-jobs':
         specifier: workspace:*
         version: link:../volume-jobs
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../waiting
       zod:
         specifier: 'catalog:'
         version: 4.7.3
@@ -624,9 +633,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -703,6 +712,9 @@ importers:
       '@holdfast/rpc':
         specifier: workspace:*
         version: link:../rpc
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
@@ -712,9 +724,6 @@ importers:
       '@holdfast/volume-options':
         specifier: workspace:*
         version: link:../volume-options
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../waiting
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -785,9 +794,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       aws4fetch:
         specifier: 1.0.20
         version: 1.0.20
@@ -848,9 +857,9 @@ importers:
       '@holdfast/registry':
         specifier: workspace:*
         version: link:../registry
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -895,6 +904,16 @@ importers:
         specifier: 'catalog:'
         version: 4.7.3
 
+  packages/runtime:
+    dependencies:
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+
   packages/schedule:
     dependencies:
       '@holdfast/protocol':
@@ -907,6 +926,15 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1
+
+  packages/send-stream:
+    dependencies:
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../file-tree
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
 
   packages/state-store:
     dependencies:
@@ -925,9 +953,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       level:
         specifier: 'catalog:'
         version: 10.0.0
@@ -935,27 +963,6 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1
-
-  packages/transfer:
-    dependencies:
-      '@holdfast/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-      '@holdfast/tree':
-        specifier: workspace:*
-        version: link:../tree
-
-  packages/tree:
-    dependencies:
-      '@holdfast/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-      koffi:
-        specifier: 'catalog:'
-        version: 3.5.1
-      lru-cache:
-        specifier: 'catalog:'
-        version: 11.6.12
 
   packages/volume-driver:
     dependencies:
@@ -965,6 +972,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
@@ -974,12 +984,12 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@holdfast/volume-options':
         specifier: workspace:*
         version: link:../volume-options
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../waiting
       fastify:
         specifier: 'catalog:'
         version: 5.12.10
@@ -1011,27 +1021,27 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../file-tree
       '@holdfast/object-store':
         specifier: workspace:*
         version: link:../object-store
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
-      '@holdfast/transfer':
+      '@holdfast/send-stream':
         specifier: workspace:*
-        version: link:../transfer
-      '@holdfast/tree':
-        specifier: workspace:*
-        version: link:../tree
+        version: link:../send-stream
       '@holdfast/volume-options':
         specifier: workspace:*
         version: link:../volume-options
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../waiting
 
   packages/volume-options:
     dependencies:
@@ -1045,16 +1055,6 @@ importers:
         specifier: 'catalog:'
         version: 1.0.16
 
-  packages/waiting:
-    dependencies:
-      '@holdfast/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-    devDependencies:
-      fast-check:
-        specifier: 'catalog:'
-        version: 5.0.1
-
   packages/wire:
     dependencies:
       '@holdfast/memory':
@@ -1063,9 +1063,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      '@holdfast/waiting':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../waiting
+        version: link:../runtime
       zod:
         specifier: 'catalog:'
         version: 4.7.3
@@ -1091,6 +1091,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../packages/client
+      '@holdfast/file-tree':
+        specifier: workspace:*
+        version: link:../packages/file-tree
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../packages/fuse-mount
@@ -1112,15 +1115,12 @@ importers:
       '@holdfast/raft':
         specifier: workspace:*
         version: link:../packages/raft
-      '@holdfast/transfer':
+      '@holdfast/runtime':
         specifier: workspace:*
-        version: link:../packages/transfer
-      '@holdfast/tree':
+        version: link:../packages/runtime
+      '@holdfast/send-stream':
         specifier: workspace:*
-        version: link:../packages/tree
-      '@holdfast/waiting':
-        specifier: workspace:*
-        version: link:../packages/waiting
+        version: link:../packages/send-stream
       axe-core:
         specifier: 4.14.2
         version: 4.14.2

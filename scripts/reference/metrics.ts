@@ -14,6 +14,7 @@ const LABELS: Readonly<Record<string, string>> = {
   code: 'a [reason of the status](../troubleshooting.md#status-reasons), such as `peer.down`',
   severity: '`warning`, `error`',
   reason: 'why a chunk was copied',
+  worker: 'name of a background worker, such as `trash` or `repair`',
   result: 'what became of a command',
   op: 'operation of the kernel, such as `read`, `write`, `fsync`',
   volume: 'name of a volume; 1,000 at most, those first that are late or near a quota',

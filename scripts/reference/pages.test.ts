@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { REASON_CODES } from '../../packages/node/src/status/reason.ts';
 import { API_TYPES, apiTypes } from './api-types.ts';
 import { PAGES } from './pages.ts';
 
@@ -41,10 +42,7 @@ describe('the reference', () => {
     expect(metrics.length).toBeGreaterThan(5);
     const page = (await PAGES['metrics.md']?.()) ?? '';
     expect(metrics.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
-    const status = readFileSync(`${ROOT}packages/node/src/status/status.ts`, 'utf8');
-    const health = status.slice(0, status.indexOf('export function notReady'));
-    const reasons = [...health.matchAll(/code: '([a-z.]+)'/g)].map(([, code]) => code);
-    expect(reasons.length).toBeGreaterThan(4);
-    expect(reasons.filter((code) => !guide.includes(`\`${code}\``))).toEqual([]);
+    const explained = guide.slice(guide.indexOf('## Status reasons'));
+    expect(REASON_CODES.filter((code) => !explained.includes(`\`${code}\``))).toEqual([]);
   });
 });

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type ArchiveFormat, exportTree, importFile, importTree } from '@holdfast/archive';
-import { HoldfastError, type NodeReference, type VolumeNumber } from '@holdfast/protocol';
 import {
   DirectorySink,
   DirectorySource,
@@ -13,7 +12,8 @@ import {
   type TreeSource,
   VolumeSink,
   VolumeSource,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
+import { HoldfastError, type NodeReference, type VolumeNumber } from '@holdfast/protocol';
 import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';

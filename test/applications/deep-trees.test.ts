@@ -4,8 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exportTree, importTree } from '@holdfast/archive';
+import {
+  copyEntry,
+  DirectorySink,
+  type SinkEntry,
+  VolumeSink,
+  VolumeSource,
+} from '@holdfast/file-tree';
 import type { NodeReference, VolumeNumber } from '@holdfast/protocol';
-import { copyEntry, DirectorySink, type SinkEntry, VolumeSink, VolumeSource } from '@holdfast/tree';
 import { expect, it, onTestFinished } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 

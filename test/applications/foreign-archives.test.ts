@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { exportTree, type ImportOptions, importFile, importTree } from '@holdfast/archive';
-import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
+import { DirectorySink, DirectorySource, DrySink } from '@holdfast/file-tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seeTree } from '../trees/whole-tree.ts';
 

@@ -16,6 +16,7 @@ import {
   restore,
   verify,
 } from '@holdfast/backup';
+import { DirectorySink, DirectorySource } from '@holdfast/file-tree';
 import {
   AzureStore,
   DirectoryStore,
@@ -23,7 +24,6 @@ import {
   S3Store,
   type Store,
 } from '@holdfast/object-store';
-import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startTestAzure } from '../azure/server.ts';
 import { startTunnel } from '../azure/tunnel.ts';

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import { ClusterClient } from '@holdfast/client';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySource } from '@holdfast/file-tree';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MountRoot } from '../../packages/attachment/src/mount-root.ts';
 import { exportVolume } from '../../packages/volume-jobs/src/archive-volume.ts';

@@ -12,8 +12,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectorySource } from '@holdfast/file-tree';
 import type { VolumeRecord } from '@holdfast/protocol';
-import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';

@@ -7,7 +7,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { mountAt } from '../../packages/attachment/src/mount-table.ts';
-import type { RatedReason } from '../../packages/node/src/status/volume-reasons.ts';
+import type { RatedReason } from '../../packages/node/src/status/reason.ts';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { AttachingHost } from './attaching-host.ts';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySource } from '@holdfast/file-tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { startTestS3, type TestS3 } from '../s3/server.ts';

@@ -4,9 +4,9 @@ import { link, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promise
 import { join } from 'node:path';
 import { backup, initRepository, type Repository } from '@holdfast/backup';
 import { ClusterClient } from '@holdfast/client';
+import { DirectorySource } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
-import { DirectorySource } from '@holdfast/tree';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { Session } from '../../packages/client/src/session/session.ts';
 import {

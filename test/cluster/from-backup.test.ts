@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { ClusterClient } from '@holdfast/client';
+import { DirectorySource } from '@holdfast/file-tree';
 import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
-import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { StageFiles } from '../../packages/tree/src/stage-files.ts';
+import { StageFiles } from '../../packages/file-tree/src/stage-files.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import { LAUNCHER } from '../demo/launcher.ts';
 import {

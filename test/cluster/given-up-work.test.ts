@@ -6,7 +6,7 @@ import { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Session } from '../../packages/client/src/session/session.ts';
-import { copyTree, DirectorySource, type TreeSink } from '../../packages/tree/src/index.ts';
+import { copyTree, DirectorySource, type TreeSink } from '../../packages/file-tree/src/index.ts';
 import { fillOrGoOn, fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
 import { restoreOver } from '../../packages/volume-jobs/src/restore/restore-over.ts';

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rmdir, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySink } from '@holdfast/tree';
+import { DirectorySink } from '@holdfast/file-tree';
 import { expect, it, onTestFinished } from 'vitest';
 
 it('replaces a file by a link where inode numbers have more than 53 bits', async () => {

@@ -61,11 +61,12 @@ async function linesLeft(directory: string, damaged: readonly string[] = []): Pr
 async function untilSomeAreOn(
   survivors: readonly LocalPeer[],
   { acknowledged }: ReturnType<typeof startWriter>,
+  volume = 'v',
 ): Promise<number> {
   await until('some lines', () => acknowledged() >= 100);
   const safe = acknowledged();
   // A snapshot brings all lines into the log.
-  await cluster.peer(0).holdfast('snapshot', 'create', 'v');
+  await cluster.peer(0).holdfast('snapshot', 'create', volume);
   const commits = async (peer: LocalPeer) => (await peer.status()).shards.map((one) => one.commit);
   const all = await Promise.all(cluster.peers.map(commits));
   await until('survivors that have them', async () =>
@@ -194,8 +195,10 @@ it('makes a cluster of two hosts of five, though it is killed at each step', LON
   const names = Array.from({ length: 150 }, (_, at) => `/f${at}`);
   const data = randomBytes(40_000);
   for (const name of names) await writeFile(volume + name, data, { flush: true });
-  const writer = startWriter(join(volume, 'w'));
-  const safe = await untilSomeAreOn(survivors, writer);
+  // Lines are moved into chunks meanwhile, and with three copies those could be among the tenth.
+  await left.holdfast('volume', 'create', 'five', '--replicas', '5');
+  const writer = startWriter(join(left.mountPath, 'five', 'w'));
+  const safe = await untilSomeAreOn(survivors, writer, 'five');
   await kill(...lost);
 
   const steps = [
@@ -219,7 +222,7 @@ it('makes a cluster of two hosts of five, though it is killed at each step', LON
   const damaged = check.volumes.flatMap(({ damagedFiles }) => damagedFiles.map(({ path }) => path));
   expect(damaged.length).toBeGreaterThan(0);
   const other = join(alsoLeft.mountPath, 'v');
-  expect(await linesLeft(join(other, 'w'), damaged)).toBeGreaterThanOrEqual(safe);
+  expect(await linesLeft(join(other, '../five/w'), damaged)).toBeGreaterThanOrEqual(safe);
   for (const name of names)
     expect(await stateOf(other + name, data)).toBe(damaged.includes(name) ? 'EIO' : 'whole');
   await writeFile(join(volume, 'after'), data, { flush: true });

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySource } from '@holdfast/file-tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';

@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backup, initRepository, type RestoreCounts } from '@holdfast/backup';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySource } from '@holdfast/file-tree';
 import { expect, it, onTestFinished } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { restoreToDirectory } from '../../packages/volume-jobs/src/backup/backup-volume.ts';

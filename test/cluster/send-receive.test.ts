@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySource } from '@holdfast/file-tree';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { MountRoot } from '../../packages/attachment/src/mount-root.ts';
 import { LAUNCHER } from '../demo/launcher.ts';

@@ -107,7 +107,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
       read: async () => ({ bytes: BYTES }),
       archiving: {
         async *due() {
-          yield [{ chunk: CHUNK, length: BYTES.length, chore: 'archive' }];
+          yield [{ chunk: CHUNK, length: BYTES.length, task: 'archive' }];
         },
         dropBytes: async (chunk: ChunkId) => void dropped.push(chunk),
       },

@@ -2,13 +2,6 @@ import { chmod, link, lstat, mkdir, mkdtemp, readdir, rm, writeFile } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  type FileSystem,
-  HoldfastError,
-  type NodeReference,
-  type RequestContext,
-  type VolumeNumber,
-} from '@holdfast/protocol';
-import {
   type CopyCounts,
   type CopyPlace,
   copyEntry,
@@ -18,7 +11,14 @@ import {
   type TreeSource,
   VolumeCopyPlace,
   VolumeSource,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
+import {
+  type FileSystem,
+  HoldfastError,
+  type NodeReference,
+  type RequestContext,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';

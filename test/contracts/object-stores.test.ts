@@ -11,7 +11,7 @@ import {
   S3Store,
   type Store,
 } from '@holdfast/object-store';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { lacksConda } from '../../scripts/conda-programs.ts';
 import { startTestAzure } from '../azure/server.ts';

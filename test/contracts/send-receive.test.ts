@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectorySource, VolumeSink } from '@holdfast/file-tree';
 import type { HoldfastError, NodeReference } from '@holdfast/protocol';
 import {
   applyStream,
@@ -12,8 +13,7 @@ import {
   fullFrames,
   noCounts,
   type StreamPosition,
-} from '@holdfast/transfer';
-import { DirectorySource, VolumeSink } from '@holdfast/tree';
+} from '@holdfast/send-stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CONTEXT, ROOT } from '../../packages/client/src/snapshots/test-world.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backup, forget, initRepository, prune, type Repository, restore } from '@holdfast/backup';
-import { DirectorySink, DirectorySource } from '@holdfast/tree';
+import { DirectorySink, DirectorySource } from '@holdfast/file-tree';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   openAt,

@@ -1,7 +1,6 @@
 import { mkdir, mkdtemp, readFile, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { FileSystem, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import {
   DirectorySink,
   DirectorySource,
@@ -10,7 +9,8 @@ import {
   type TreeSource,
   VolumeSink,
   VolumeSource,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
+import type { FileSystem, NodeReference, VolumeNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';

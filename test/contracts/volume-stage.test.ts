@@ -1,3 +1,4 @@
+import { type SinkEntry, VolumeSource, VolumeStage } from '@holdfast/file-tree';
 import {
   type FileSystem,
   HoldfastError,
@@ -5,7 +6,6 @@ import {
   type RequestContext,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type SinkEntry, VolumeSource, VolumeStage } from '@holdfast/tree';
 import { describe, expect, it, vi } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 import { seeTree } from '../trees/whole-tree.ts';

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { exportTree } from '@holdfast/archive';
 import { backup, initRepository } from '@holdfast/backup';
+import { type SourceEntry, VolumeSource, WalkListings } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
 import { HoldfastError, ROOT_INODE, type VolumeNumber } from '@holdfast/protocol';
-import { fullFrames } from '@holdfast/transfer';
-import { type SourceEntry, VolumeSource, WalkListings } from '@holdfast/tree';
+import { fullFrames } from '@holdfast/send-stream';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 

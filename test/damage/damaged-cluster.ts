@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySource } from '@holdfast/file-tree';
 import { type LocalCluster, type LocalPeer, until } from '../demo/local-cluster.ts';
 import { seeded } from '../posix/support/random-use.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';

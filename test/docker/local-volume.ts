@@ -1,6 +1,6 @@
 /** Runs on a host of the lab: `make DIRECTORY` fills it with all that a file system may hold, `differ A B` compares two. */
 import { isDeepStrictEqual } from 'node:util';
-import { DirectorySource } from '@holdfast/tree';
+import { DirectorySource } from '@holdfast/file-tree';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { seeTree } from '../trees/whole-tree.ts';
 

@@ -12,7 +12,7 @@ import {
   Ext4Source,
   type SourceEntry,
   type TreeSource,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 
 /** Each form that ext4 has for names, extents, links, devices, times and attributes. */

@@ -1,5 +1,6 @@
 /** Volumes that send and receive streams, over the state machine in memory. */
 import { Snapshots } from '@holdfast/client';
+import { VolumeSource } from '@holdfast/file-tree';
 import type { NodeReference, VolumeRecord } from '@holdfast/protocol';
 import {
   applyStream,
@@ -10,8 +11,7 @@ import {
   makeHold,
   type SnapshotPair,
   type StreamHeader,
-} from '@holdfast/transfer';
-import { VolumeSource } from '@holdfast/tree';
+} from '@holdfast/send-stream';
 import { expect } from 'vitest';
 import {
   CONTEXT,

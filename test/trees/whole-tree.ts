@@ -1,5 +1,11 @@
 /** Whole trees in memory, for tests: to compare them, and to carry them from a source to a sink. */
-import type { SinkDirectory, SinkEntry, SourceEntry, TreeSink, TreeSource } from '@holdfast/tree';
+import type {
+  SinkDirectory,
+  SinkEntry,
+  SourceEntry,
+  TreeSink,
+  TreeSource,
+} from '@holdfast/file-tree';
 
 /** What a comparison shows of one entry. Identities of hard links are the first path of the file. */
 export interface Seen {

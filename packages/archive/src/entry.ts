@@ -1,5 +1,5 @@
 /** An entry of an archive: a file, directory or link, whatever the format. */
-import type { SinkEntry } from '@holdfast/tree';
+import type { SinkEntry } from '@holdfast/file-tree';
 
 /** Told of what is left out, changed while it was read, or cannot be kept. */
 export type ArchiveWarning = (path: string, text: string) => void;

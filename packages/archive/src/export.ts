@@ -1,5 +1,5 @@
 /** Writes a tree into an archive. */
-import type { TreeSource } from '@holdfast/tree';
+import type { TreeSource } from '@holdfast/file-tree';
 import { compressed } from './compression.ts';
 import type { ArchiveWarning } from './entry.ts';
 import { type ArchiveFormat, compressionOf } from './format.ts';

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32, deflateRawSync, gzipSync, zstdCompressSync } from 'node:zlib';
-import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
+import { DirectorySink, DirectorySource, DrySink } from '@holdfast/file-tree';
 import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type ImportOptions, importTree } from './import.ts';

@@ -2,8 +2,8 @@
 import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { TreeSink } from '@holdfast/file-tree';
 import { HoldfastError } from '@holdfast/protocol';
-import type { TreeSink } from '@holdfast/tree';
 import { ByteReader } from './byte-reader.ts';
 import { decompressed } from './compression.ts';
 import type { ArchivedEntry, ArchiveWarning } from './entry.ts';

@@ -1,6 +1,7 @@
 /** Checks the paths in an archive, which may come from anybody. */
+
+import { isSafeName } from '@holdfast/file-tree';
 import { HoldfastError, LIMITS, nameText } from '@holdfast/protocol';
-import { isSafeName } from '@holdfast/tree';
 import { ARCHIVE_LIMITS } from './limits.ts';
 
 /** A name for people, whatever bytes it has; long ones are cut. */

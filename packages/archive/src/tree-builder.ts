@@ -1,6 +1,7 @@
 /** Builds a tree in a sink from entries in any order, as archives hold them. */
+
+import type { SinkDirectory, SinkEntry, SinkFile } from '@holdfast/file-tree';
 import { HoldfastError } from '@holdfast/protocol';
-import type { SinkDirectory, SinkEntry, SinkFile } from '@holdfast/tree';
 import type { ArchivedEntry, ArchivedPiece } from './entry.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 import { safeNames, shown } from './safe-path.ts';

@@ -1,12 +1,13 @@
 /** Walks a tree in the order that archives have: a directory before its content, names by their bytes. */
-import { HoldfastError } from '@holdfast/protocol';
+
 import {
   type SourceEntry,
   type SourceFile,
   type TreeSource,
   WalkListings,
   type Xattr,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
+import { HoldfastError } from '@holdfast/protocol';
 import type { ArchiveWarning } from './entry.ts';
 import { ARCHIVE_LIMITS } from './limits.ts';
 

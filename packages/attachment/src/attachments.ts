@@ -11,7 +11,7 @@ import {
   isRefusal,
   type MountEntry,
 } from '@holdfast/protocol';
-import { interruptible, type Log } from '@holdfast/waiting';
+import { interruptible, type Log } from '@holdfast/runtime';
 import type { AttachedVolume, UsesInCluster } from './cluster-uses.ts';
 import { thaw } from './image/freeze.ts';
 import { imagePath, mountImage, unmountImage } from './image/image.ts';

@@ -1,5 +1,5 @@
 /** Runs the calls for one volume one after the other. */
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 
 /** Milliseconds for which work waits for the work before it; the engine gives up after 60,000. */
 const TURN_MS = 30_000;

@@ -13,7 +13,7 @@ import {
   STAGE_PREFIX,
   stageAdvice,
 } from '@holdfast/protocol';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { hasCopyMark, setCopyMark } from './copy-mark.ts';
 import { syncFileSystem } from './system-calls.ts';
 

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { checkVolumeName, HoldfastError, newerFormat, type VolumeNumber } from '@holdfast/protocol';
-import { BoundedWait } from '@holdfast/waiting';
+import { BoundedWait } from '@holdfast/runtime';
 import { z } from 'zod';
 import { tryLocalLock } from './system-calls.ts';
 

@@ -2,7 +2,7 @@
 import { lstatSync } from 'node:fs';
 import type { VolumeFences } from '@holdfast/fuse-mount/fences';
 import type { MountEntry, VolumeNumber } from '@holdfast/protocol';
-import { type Log, Rounds, withDeadline } from '@holdfast/waiting';
+import { type Log, Rounds, withDeadline } from '@holdfast/runtime';
 import type { UsesInCluster } from './cluster-uses.ts';
 import { volumesInMountNamespaces } from './container-mounts.ts';
 import { namesOfFenced } from './fenced-volumes.ts';

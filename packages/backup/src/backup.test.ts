@@ -17,8 +17,13 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import {
+  ChangedSource,
+  DirectorySink,
+  DirectorySource,
+  type TreeSource,
+} from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
-import { ChangedSource, DirectorySink, DirectorySource, type TreeSource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type BackupOptions, type BackupResult, backup } from './backup.ts';
 import { type BackupSnapshot, type SnapshotFacts, snapshotDocument } from './format/snapshot.ts';

@@ -1,8 +1,8 @@
 /** Backs up a source tree: writes its data into packs and indexes, and then one snapshot file. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type SourceEntry, type TreeSource, WalkListings, type Xattr } from '@holdfast/file-tree';
 import { HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
-import { type SourceEntry, type TreeSource, WalkListings, type Xattr } from '@holdfast/tree';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { Chunker, gearTable } from './format/chunker.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
 import { type BackupSnapshot, type SnapshotFacts, snapshotDocument } from './format/snapshot.ts';

@@ -1,7 +1,7 @@
 /** Writes the content of restored files: what differs from what is there, and holes for zeros. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { ByteRange, SinkFile } from '@holdfast/file-tree';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange, SinkFile } from '@holdfast/tree';
 import { type StorageId, storageIdOf } from './format/ids.ts';
 import type { TreeNode } from './format/tree.ts';
 import { BACKUP_LIMITS } from './limits.ts';

@@ -1,8 +1,8 @@
 import { mkdir, mkdtemp, open, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectorySink, DirectorySource } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
-import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type BackupOptions, backup } from './backup.ts';
 import { BACKUP_LIMITS } from './limits.ts';

@@ -11,8 +11,8 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectorySink, DirectorySource, DrySink } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
-import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { backup } from './backup.ts';
 import { initRepository, type Repository } from './repository/repository.ts';

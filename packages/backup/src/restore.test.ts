@@ -13,8 +13,8 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectorySink, DirectorySource, DrySink } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
-import { DirectorySink, DirectorySource, DrySink } from '@holdfast/tree';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { backup } from './backup.ts';
 import type { BackupSnapshot } from './format/snapshot.ts';

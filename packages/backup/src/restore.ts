@@ -1,7 +1,8 @@
 /** Restores a snapshot, or a path of one, into a sink. */
+
+import { isSafeName, type Present, type SinkDirectory, type TreeSink } from '@holdfast/file-tree';
 import { HoldfastError, nameText } from '@holdfast/protocol';
-import { isSafeName, type Present, type SinkDirectory, type TreeSink } from '@holdfast/tree';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { FileFiller } from './file-filler.ts';
 import { type StorageId, storageIdOf } from './format/ids.ts';
 import type { BackupSnapshot } from './format/snapshot.ts';

@@ -1,7 +1,7 @@
 /** Gives space back: copies the live records of a segment to the end of the log, then deletes the segment. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { NoteDamage } from './damaged-chunks.ts';
 import type { FreeSpace } from './free-space.ts';

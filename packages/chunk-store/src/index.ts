@@ -20,5 +20,5 @@ export type { ReservationLimits } from './space-reservations.ts';
 export { type StoppedDisk, StoppedStore, type StoppedStoreOptions } from './stopped-store.ts';
 export { ChunkStore, type ListedChunk } from './store.ts';
 export { stubIn } from './stubs.ts';
-export type { ArchiveChore } from './tiers/archiving.ts';
+export type { ArchiveTask } from './tiers/archiving.ts';
 export type { TierPolicy } from './tiers/heat.ts';

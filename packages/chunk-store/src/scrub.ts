@@ -1,6 +1,6 @@
 /** Reads everything that is stored, slowly, and reports chunks that have rotted. */
 import type { ChunkId } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import type { ChunkIndex, ChunkPlace } from './chunk-index.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { recordSize } from './record.ts';

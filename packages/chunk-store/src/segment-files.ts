@@ -6,7 +6,7 @@ import { ignoreMissing } from '@holdfast/durable';
 import { DirectWriter } from '@holdfast/durable/direct-writer';
 import { dropCachedPages } from '@holdfast/durable/page-cache';
 import { preallocate } from '@holdfast/durable/preallocate';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 
 const NAME = /^segment-(\d{8})$/;

@@ -8,7 +8,7 @@ import { crc32, zstdCompress, zstdDecompressSync } from 'node:zlib';
 import { readFully } from '@holdfast/durable';
 import { matches, readChecked } from '@holdfast/durable/checksummed-blocks';
 import { LIMITS } from '@holdfast/protocol';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { RECORD_ALIGNMENT, type RecordForm, recordBytes, storedLength } from './record.ts';
 
 const BLOCK_BYTES = LIMITS.checksumBlockBytes;

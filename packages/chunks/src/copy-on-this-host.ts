@@ -5,7 +5,7 @@ import { type MemoryFor, readChecked } from '@holdfast/durable/checksummed-block
 import { readCached } from '@holdfast/durable/page-cache';
 import { budgeted } from '@holdfast/memory/budget';
 import { type ChunkId, type CopyOnDisk, LIMITS } from '@holdfast/protocol';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { LRUCache } from 'lru-cache';
 import { CheckedPages } from './checked-pages.ts';
 import type { ChunkConnection } from './cluster.ts';

@@ -1,7 +1,7 @@
 /** Reads a chunk from its nearest replica, and asks the next one when that is slow or has a bad copy. */
 import type { MemoryFor } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { BoundedWait } from '@holdfast/waiting';
+import { BoundedWait } from '@holdfast/runtime';
 import type { ChunkCluster, ChunkConnection } from './cluster.ts';
 import { CopyOnThisHost, type Range } from './copy-on-this-host.ts';
 import { PeerLoad, readOrder } from './replicas.ts';

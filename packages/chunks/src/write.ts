@@ -20,7 +20,7 @@ import {
   placementOf,
   takesData,
 } from '@holdfast/protocol';
-import { BoundedWait, BulkGate } from '@holdfast/waiting';
+import { BoundedWait, BulkGate } from '@holdfast/runtime';
 import type { ChunkCluster } from './cluster.ts';
 import { type CopyCalls, Forwarding } from './forwarding.ts';
 import { OverduePeers } from './overdue-peers.ts';

@@ -25,7 +25,7 @@ import {
   takesData,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { keepTrying } from '@holdfast/waiting';
+import { keepTrying } from '@holdfast/runtime';
 import { BackupRuns } from './admin/backup-jobs.ts';
 import { Repositories } from './admin/repositories.ts';
 import { Snapshots } from './admin/snapshots.ts';

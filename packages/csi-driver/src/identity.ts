@@ -1,5 +1,5 @@
 /** Tells an orchestrator what the driver is: the Identity service, and the kubelet's registration. */
-import type { Log } from '@holdfast/waiting';
+import type { Log } from '@holdfast/runtime';
 import type { CallAnswers } from './protocol/serve.ts';
 import { DRIVER_NAME } from './protocol/services.ts';
 

@@ -6,7 +6,7 @@ import { EventOutbox } from '@holdfast/history/events/outbox';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
-import type { Log } from '@holdfast/waiting';
+import type { Log } from '@holdfast/runtime';
 import { watchCopies } from './controller/abandoned-copies.ts';
 import { type CallAdmin, ClusterVolumes } from './controller/cluster-volumes.ts';
 import { controllerAnswers } from './controller/controller.ts';

@@ -9,7 +9,7 @@ import type { Listening } from '@holdfast/node/http/api';
 import { adminDocument } from '@holdfast/node/http/server';
 import { createLog } from '@holdfast/node/log';
 import { TestCluster } from '@holdfast/node/testing/peers';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { requestLink, requestSessions } from './control.ts';
 import type { LiveMessage } from './live/live-state.ts';

@@ -1,7 +1,7 @@
 /** Reads the files of snapshots. It never looks at a volume's present, since that would recall the delegation of its writer. */
 import type { ClusterClient } from '@holdfast/client';
+import { isSafeName } from '@holdfast/file-tree';
 import { HoldfastError, nameText } from '@holdfast/protocol';
-import { isSafeName } from '@holdfast/tree';
 import { openSnapshotFiles, type SnapshotFiles } from '@holdfast/volume-jobs/block/snapshot-source';
 import { presentOf, snapshotRoot } from '@holdfast/volume-jobs/snapshot-hold';
 

@@ -21,7 +21,7 @@ import {
   sharedMemoryText,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/waiting';
+import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/runtime';
 import pino from 'pino';
 import { withBlockVolumes } from './block-volumes/block-volumes.ts';
 import { answeringImageCommands } from './block-volumes/image-commands.ts';

@@ -2,7 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import { type Log, Semaphore } from '@holdfast/waiting';
+import { type Log, Semaphore } from '@holdfast/runtime';
 import type { ClusterEvent, ReportedEvent } from './events/event.ts';
 import { EventStore } from './events/event-store.ts';
 import { isClientEvent } from './events/log-events.ts';

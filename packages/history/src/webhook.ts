@@ -1,6 +1,6 @@
 /** Posts events to the cluster's webhook. Its URL is a secret: no error and no log line has more of it than the origin. */
 import { HoldfastError } from '@holdfast/protocol';
-import { pause, Rounds } from '@holdfast/waiting';
+import { pause, Rounds } from '@holdfast/runtime';
 import type { ReportedEvent } from './events/event.ts';
 
 /** Milliseconds that the receiver has to answer. */

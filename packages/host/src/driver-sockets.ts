@@ -2,7 +2,7 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { claimSocket } from '@holdfast/volume-driver/claim-socket';
+import { claimSocket } from '@holdfast/runtime/claim-socket';
 import type { WatchedDriver } from '@holdfast/volume-driver/driver-watch';
 import { DriverFront } from '@holdfast/volume-driver/front';
 import { CreateCheck } from '@holdfast/volume-driver/front/create-check';

@@ -1,6 +1,6 @@
 /** Notices that a host has joined again while `holdfast run` is up. Its parts read their identity only when they start. */
 import type { ClientIdentity } from '@holdfast/client';
-import { Rounds } from '@holdfast/waiting';
+import { Rounds } from '@holdfast/runtime';
 
 /** Milliseconds between two looks. The old certificate is revoked at the join, and programs wait from then on. */
 const LOOK_MS = 1_000;

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { logOutput, Rounds } from '@holdfast/waiting';
+import { logOutput, Rounds } from '@holdfast/runtime';
 import { isAtWork } from './at-work.ts';
 import { PartHealth } from './part-health.ts';
 import { readPartLog } from './part-log.ts';

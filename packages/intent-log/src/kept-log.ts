@@ -21,6 +21,8 @@ export class KeptLog {
   readonly number: number;
   /** Nothing is added any more. */
   isSealed = false;
+  /** A segment has lost its end, and with it perhaps the last entries. */
+  isCut = false;
   /** Position of the next entry. */
   next = 1;
   /** The shard has all entries below this position. */
@@ -105,5 +107,6 @@ export class KeptLog {
       if (entry.index !== index) return;
       index += 1;
     }
+    if (this.isCut && index >= from) yield [index, undefined];
   }
 }

@@ -1,7 +1,7 @@
 /** Serves the sockets of the intent logs. It runs on their thread. */
 import type { Socket } from 'node:net';
 import type { IntentLogId } from '@holdfast/protocol';
-import { SlowSyncs } from '@holdfast/waiting/slow-syncs';
+import { SlowSyncs } from '@holdfast/runtime/slow-syncs';
 import { acceptSideSocket } from '@holdfast/wire/side-socket';
 import { FrameCutter } from './frame-cutter.ts';
 import type { IntentStore } from './store.ts';

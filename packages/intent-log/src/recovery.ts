@@ -10,6 +10,8 @@ export interface RecoveredLogs {
   readonly logs: readonly KeptLog[];
   /** Above the number in any record. */
   readonly nextNumber: number;
+  /** Segments that have lost their end. Each is made at its full size, so that is damage. */
+  readonly cut: ReadonlySet<string>;
 }
 
 interface Found extends EntryPlace {
@@ -20,8 +22,10 @@ interface Found extends EntryPlace {
 export function recoverLogs(disk: IntentDisk, segmentBytes: number): RecoveredLogs {
   const logs = new Map<number, KeptLog>();
   const records = new Map<number, Found[]>();
+  const cut = new Set<string>();
   for (const segment of disk.list()) {
     const bytes = disk.read(segment, 0, segmentBytes);
+    if (bytes.length < segmentBytes) cut.add(segment);
     for (const { at, log, frame } of recordsIn(bytes, Buffer.from(segment, 'hex'))) {
       const place = { segment, at: at + RECORD_HEAD_BYTES, bytes: frame.length };
       const found = { ...place, ...positionOf(frame) };
@@ -33,11 +37,13 @@ export function recoverLogs(disk: IntentDisk, segmentBytes: number): RecoveredLo
     const all = (records.get(number) ?? []).sort(
       (one, other) => one.index - other.index || one.settled - other.settled,
     );
+    log.isCut = cut.size > 0;
     const settled = all.reduce((most, one) => Math.max(most, one.settled), 1);
     for (const found of all)
       if (found.index === 0 || found.index >= settled) log.written(found, settled);
   }
   return {
+    cut,
     logs: [...logs.values()].sort((one, other) => one.number - other.number),
     nextNumber: records.keys().reduce((most, number) => Math.max(most, number), 0) + 1,
   };

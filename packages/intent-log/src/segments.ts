@@ -15,6 +15,8 @@ export interface SegmentsOptions {
   readonly segmentBytes: number;
   /** Bytes of the disk that a new segment must leave free. */
   readonly reserveBytes: number;
+  /** Segments that have lost their end. They are never written again. */
+  readonly cut: ReadonlySet<string>;
 }
 
 /** Appends blocks to one segment at a time. */
@@ -39,11 +41,16 @@ export class Segments {
     return end + bytes <= this.#options.segmentBytes;
   }
 
-  /** Goes on in a segment that is not `needed`. Throws OVERLOADED if none is left and none can be made, and the disk's errors. */
-  roll(needed: ReadonlySet<string>): void {
+  /**
+   * Goes on in a segment that is not `needed`. `keepsCut`: the next start must still see that a segment has lost its end.
+   * Throws OVERLOADED if none is left and none can be made, and the disk's errors.
+   */
+  roll(needed: ReadonlySet<string>, { keepsCut }: { readonly keepsCut: boolean }): void {
     this.#current = undefined;
-    const [name = this.#create(), ...spare] = this.#names.difference(needed);
-    for (const one of spare.slice(SPARE_SEGMENTS_MAX)) {
+    const free = this.#names.difference(needed);
+    const [name = this.#create(), ...spare] = free.difference(this.#options.cut);
+    const cut = keepsCut ? [] : free.intersection(this.#options.cut);
+    for (const one of [...spare.slice(SPARE_SEGMENTS_MAX), ...cut]) {
       this.#options.disk.remove(one);
       this.#names.delete(one);
     }

@@ -145,6 +145,22 @@ describe('an intent log', () => {
     expect(taken()).toEqual(expected);
   });
 
+  it('ends with a damaged entry when a segment has lost its end, as long as the log is there', () => {
+    new Writer().add(4);
+    for (const [name, segment] of disk.segments)
+      disk.segments.set(name, segment.subarray(0, segment.indexOf(intentOf(3))));
+    restart();
+    new Writer(OTHER).add();
+    expect([taken(), taken(OTHER)]).toEqual([[1, 2, -3], [1]]);
+    restart();
+    expect(taken()).toEqual([1, 2, -3]);
+    for (const { shard, session } of [ID, OTHER]) store.ended(shard, session);
+    const later = { ...ID, session: 'later' as IntentLogId['session'] };
+    new Writer(later).add();
+    restart();
+    expect(taken(later)).toEqual([1]);
+  });
+
   it('ends when the disk fails, and the next one is written elsewhere', () => {
     const writer = new Writer().add();
     disk.tear = () => false;

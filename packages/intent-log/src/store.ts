@@ -88,9 +88,9 @@ export class IntentStore {
   constructor(options: IntentStoreOptions) {
     const { disk, reserveBytes = 0, segmentBytes = SEGMENT_BYTES } = options;
     this.#options = options;
-    this.#segments = new Segments({ disk, reserveBytes, segmentBytes });
     this.#queued = new Block(recordBytes(Math.min(FRAME_BYTES_MAX, segmentBytes / 4)));
-    const { logs, nextNumber } = recoverLogs(disk, segmentBytes);
+    const { logs, nextNumber, cut } = recoverLogs(disk, segmentBytes);
+    this.#segments = new Segments({ disk, reserveBytes, segmentBytes, cut });
     this.#nextNumber = nextNumber;
     for (const log of logs) {
       this.#add(log);
@@ -184,7 +184,8 @@ export class IntentStore {
 
   #roll(): void {
     const logs = [...this.#all()];
-    this.#segments.roll(new Set(logs.values().flatMap((log) => log.segments())));
+    const needed = new Set(logs.values().flatMap((log) => log.segments()));
+    this.#segments.roll(needed, { keepsCut: logs.some(({ isCut }) => isCut) });
     if (logs.length === 0) return;
     const headings = logs.map((log) => [log, log.heading] as const);
     const block = new Block(headings.reduce((sum, [, { length }]) => sum + recordBytes(length), 0));

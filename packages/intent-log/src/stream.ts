@@ -1,7 +1,7 @@
 /** The mount's end of an intent log on one peer. */
 import type { Socket } from 'node:net';
 import { encodeAfter, HoldfastError, type Intent, type IntentLogId } from '@holdfast/protocol';
-import { Deadlines } from '@holdfast/waiting';
+import { Deadlines } from '@holdfast/runtime';
 import { type Invitation, readInPlace, type WireClient } from '@holdfast/wire';
 import { FRAME_HEAD_BYTES, type FramePosition, frameOf, sealFrame } from './frame.ts';
 

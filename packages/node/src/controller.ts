@@ -6,7 +6,7 @@
 import type { ShardHost } from '@holdfast/consensus';
 import { type ClusterMap, HoldfastError, levelOf, SYSTEM_SHARD } from '@holdfast/protocol';
 import { nextShardChange } from '@holdfast/registry';
-import { pause } from '@holdfast/waiting';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import { type AddedShardParts, openAddedShard } from './leaders/added-shard.ts';
 import type { Leadership } from './leaders/leadership.ts';
 import type { ShardGroups } from './leaders/shard-groups.ts';
@@ -32,13 +32,13 @@ export interface ControllerOptions extends AddedShardParts {
   readonly leadership: Leadership;
   readonly volumes: VolumeLifecycle;
   readonly log: Log;
+  readonly workers: Workers;
 }
 
 /** Runs on every peer; decides only where the system shard is led. */
 export class Controller {
   readonly #options: ControllerOptions;
-  readonly #stop = new AbortController();
-  #running: Promise<void> | undefined;
+  readonly #rounds: Rounds;
   /** Finishes volumes. No round waits for it: a shard without a majority answers after 30 s. */
   #finishing: Promise<void> | undefined;
   /** Opens an added shard, likewise. */
@@ -50,21 +50,16 @@ export class Controller {
 
   constructor(options: ControllerOptions) {
     this.#options = options;
+    let round = 0;
+    // No backoff: each round also judges the peers.
+    this.#rounds = options.workers.add('controller', ROUND_MS, async (_, failed) => {
+      await this.#round(++round).catch(failed);
+      return ROUND_MS;
+    });
   }
 
   start(): void {
-    this.#running = this.#run();
-  }
-
-  async #run(): Promise<void> {
-    for (let round = 1; !this.#stop.signal.aborted; round++) {
-      try {
-        await this.#round(round);
-      } catch (error) {
-        this.#note(error);
-      }
-      await pause(ROUND_MS, this.#stop.signal);
-    }
+    this.#rounds.start();
   }
 
   /** Lost leadership or quorum: the next round, or the next leader, does it again. */
@@ -136,8 +131,7 @@ export class Controller {
   }
 
   async close(): Promise<void> {
-    this.#stop.abort();
-    await this.#running;
+    await this.#rounds.stop();
     await this.#finishing;
     await this.#opening;
   }

@@ -33,7 +33,7 @@ import {
   RPC,
   RpcServer,
 } from '@holdfast/rpc';
-import { BulkGate } from '@holdfast/waiting';
+import { BulkGate, type Workers } from '@holdfast/runtime';
 import { WireServer } from '@holdfast/wire';
 import { nothing } from '@holdfast/wire/shape';
 import { Registry as MetricsRegistry } from 'prom-client';
@@ -47,7 +47,7 @@ import {
   replicaAsker,
   type ShardCallerOptions,
   type ShardCalls,
-  shardLooker,
+  shardQuerier,
   shardRunner,
 } from './leaders/shard-calls.ts';
 import { ShardGroups, type ShardParts } from './leaders/shard-groups.ts';
@@ -80,6 +80,7 @@ export interface CoreInput {
   readonly identity: PeerIdentityFiles;
   readonly settings: PeerSettings;
   readonly log: Log;
+  readonly workers: Workers;
   /** The events and the load of this peer, until they are reported. */
   readonly outbox: EventOutbox;
   readonly meter: LoadMeter;
@@ -117,8 +118,8 @@ export interface Core extends CoreInput {
   /** What the cluster itself does in volume shards, wherever they are led. */
   readonly runInShard: RunInShard;
   readonly queryShard: QueryShard;
-  /** See VolumeShards.glance. */
-  readonly glance: QueryShard;
+  /** See VolumeShards.queryStale. */
+  readonly queryStale: QueryShard;
   readonly askReplica: AskReplica;
   readonly replicaState: VolumeShards['replicaState'];
   readonly intentPeers: VolumeShards['intentPeers'];
@@ -280,13 +281,13 @@ function ownWork(
   | 'shardCalls'
   | 'runInShard'
   | 'queryShard'
-  | 'glance'
+  | 'queryStale'
   | 'askReplica'
 > {
   const shardCalls = callsOf(shards);
   const options = { ...caller, here: shardCalls };
   const run = shardRunner(options);
-  const look = shardLooker(options);
+  const look = shardQuerier(options);
   const freezes = new FreezeRequests();
   const whileFrozen = freezer(options, { registry, freezes }, ({ name }) =>
     log.warn({ event: 'snapshot.not-frozen', volume: name }),
@@ -294,7 +295,7 @@ function ownWork(
   const snapshots = new VolumeSnapshots({ registry, run, look, whileFrozen });
   const volumes = new VolumeLifecycle({ registry, run, snapshots });
   const askReplica = replicaAsker(options);
-  const glance = shards.glance.bind(shards);
+  const queryStale = shards.queryStale.bind(shards);
   return {
     volumes,
     snapshots,
@@ -302,13 +303,13 @@ function ownWork(
     shardCalls,
     runInShard: run,
     queryShard: look,
-    glance,
+    queryStale,
     askReplica,
   };
 }
 
 async function openVolumeShards(
-  { config, identity, teardown, log, onFatal }: CoreInput,
+  { config, identity, teardown, log, workers, onFatal }: CoreInput,
   {
     map,
     book,
@@ -341,6 +342,7 @@ async function openVolumeShards(
   const intents = await openIntentLogs({ config, teardown, log }, { wal, generations, bulk });
   const shards = await VolumeShards.open(path, {
     host,
+    workers,
     incarnation,
     beforeCommand: generations.beforeCommand,
     onFatal,
@@ -364,10 +366,10 @@ async function openVolumeShards(
     inline,
   });
   const calls = { ...caller, here: callsOf(shards) };
-  holder.look = shardLooker(calls);
+  holder.look = shardQuerier(calls);
   holder.ask = replicaAsker(calls);
   teardown.add('volume shards', () => shards.close());
-  const logCollector = new IntentLogCollector(intents, holder.look);
+  const logCollector = new IntentLogCollector(intents, holder.look, workers);
   logCollector.start();
   teardown.add('intent log collector', () => logCollector.close());
   return shards;

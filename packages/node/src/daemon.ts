@@ -18,7 +18,7 @@ import {
 import { ChunkPeers, chunkPeersOf, type FsckParts, fsck } from '@holdfast/repair';
 import { isOwnAddress, multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
 import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
-import { sharingRuns, withDeadline } from '@holdfast/waiting';
+import { sharingRuns, Workers, withDeadline } from '@holdfast/runtime';
 import { localSocketOf, type TlsMaterial } from '@holdfast/wire';
 import { notingChanges } from './api/calls/call-events.ts';
 import { serveMembership } from './api/calls/membership-service.ts';
@@ -73,10 +73,11 @@ import { observeSpace } from './space/metrics.ts';
 import { SpaceSurvey } from './space/space-survey.ts';
 import { AbsentDataWatch } from './status/absent-data-watch.ts';
 import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
+import { clusterStatus, peerSpaces } from './status/gather.ts';
 import { HealthMetrics, type HealthMetricsParts } from './status/health-metrics.ts';
 import type { HostPart } from './status/host-parts.ts';
 import { LeftVolumesWatch } from './status/left-volumes-watch.ts';
-import { observePeer } from './status/metrics.ts';
+import { observePeer, observeWorkers } from './status/metrics.ts';
 import {
   answerHere,
   type ConditionSource,
@@ -84,8 +85,9 @@ import {
   volumeCountHere,
 } from './status/peer-answer.ts';
 import { whoMisses } from './status/reachability.ts';
+import { notReady } from './status/readiness.ts';
 import { RepairMeter } from './status/repair-meter.ts';
-import { type ClusterStatus, clusterStatus, notReady, peerSpaces } from './status/status.ts';
+import type { ClusterStatus } from './status/status.ts';
 import { serveFreezes } from './volumes/freezes.ts';
 
 /** Milliseconds between looks at our own certificate. */
@@ -147,7 +149,8 @@ export async function startPeer(
     ]);
     await keepCopy(config.dataDirectory, log);
     await setOldMetadataAside(config.dataDirectory, identity.number, log);
-    const input = { config, identity, settings, log, teardown, stopping, onFatal };
+    const workers = new Workers(log);
+    const input = { config, identity, settings, log, workers, teardown, stopping, onFatal };
     const core = await buildCore({ ...input, outbox, meter: new LoadMeter() });
     serveTwinSearch(core);
     const survivor = new Survivor(core);
@@ -276,6 +279,7 @@ async function serve(
   const guard = new PastGuard(core);
   const source = {
     hostParts,
+    failingWorkers: () => core.workers.failing(),
     conflicts: () => guard.reasons(),
     repair: () => repair.status(),
     repairMeter: new RepairMeter(),
@@ -360,6 +364,7 @@ function observe(
   const { heartbeat, status, space, source } = o;
   startAll(core.teardown, { health: new HealthMetrics({ ...core, status, space }) });
   observeSpace(core.metrics, source.space);
+  observeWorkers(core.metrics, core.workers);
   observePeer(core.metrics, {
     map: () => core.map.current,
     shards: () => shardStatuses(core),
@@ -603,10 +608,14 @@ function keepCertificate(core: Core, renewAdmin: (tls: TlsMaterial) => void): vo
     transport.reconnect();
     log.info({ event: 'certificate.renewed' });
   };
-  const tick = (): void => {
-    look().catch((error: unknown) => log.warn({ event: 'certificate.unrenewed', error }));
-  };
-  const timer = setInterval(tick, RENEWAL_LOOK_MS);
-  tick();
-  core.teardown.add('renewal', () => clearInterval(timer));
+  const renewal = core.workers.add('certificate', RENEWAL_LOOK_MS, async (_, failed) => {
+    await look().catch((error: unknown) => {
+      log.warn({ event: 'certificate.unrenewed', error });
+      failed(error);
+    });
+    return RENEWAL_LOOK_MS;
+  });
+  renewal.start();
+  // A renewal may wait for a quorum, and the peer has to stop without one.
+  core.teardown.add('renewal', () => void renewal.stop());
 }

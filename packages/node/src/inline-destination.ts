@@ -1,5 +1,7 @@
 /** Connects the mover of small writes with the cluster's chunks. */
+
 import { ChunkReader, ChunkWriter } from '@holdfast/chunks';
+import { volumesWithTrash } from '@holdfast/protocol';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import { InlineMetrics } from './inline/metrics.ts';
 import type { InlineDestination } from './inline/options.ts';
@@ -24,10 +26,7 @@ export function openInlineDestination(parts: InlineParts): InlineDestination {
   const cluster = new PeerCluster(peers);
   teardown.add('inline chunks', () => cluster.close());
   const policies = new VolumePolicies({
-    list: async () => [
-      ...(await registry.view({ view: 'volumes' })).volumes,
-      ...(await registry.view({ view: 'trash' })).volumes,
-    ],
+    list: () => volumesWithTrash((view) => registry.view({ view })),
     nowMs: () => performance.now(),
   });
   const writer = new ChunkWriter(cluster);

@@ -5,6 +5,7 @@ import { ConsensusMetrics } from '@holdfast/consensus';
 import type { PeerNumber } from '@holdfast/protocol';
 import { RegistryState } from '@holdfast/registry';
 import { OrphanMetrics, RepairMetrics } from '@holdfast/repair';
+import { Workers } from '@holdfast/runtime';
 import { type Metric, Registry } from 'prom-client';
 import { InlineMetrics } from './inline/metrics.ts';
 import { BackupJobMetrics } from './jobs/backup-job-metrics.ts';
@@ -15,7 +16,7 @@ import { createLog } from './process/log.ts';
 import { StateGuard } from './shards/integrity/state-guard.ts';
 import { observeSpace } from './space/metrics.ts';
 import { HealthMetrics } from './status/health-metrics.ts';
-import { observePeer } from './status/metrics.ts';
+import { observePeer, observeWorkers } from './status/metrics.ts';
 
 /** A metric as it is registered. */
 export interface MetricFacts {
@@ -29,6 +30,7 @@ export interface MetricFacts {
 export function peerMetricFacts(): readonly MetricFacts[] {
   const registry = new Registry();
   const none = (): number => 0;
+  observeWorkers(registry, new Workers());
   observePeer(registry, {
     map: () => undefined,
     shards: () => [],
@@ -75,7 +77,7 @@ export function peerMetricFacts(): readonly MetricFacts[] {
     status: never,
     space: { withUsage: never },
     metrics: registry,
-    log: createLog('silent'),
+    workers: new Workers(),
   });
   new BackupJobMetrics(registry, { volumes: () => [], repositories: () => [] });
   return metricFacts(registry).filter(({ name }) => name.startsWith('holdfast_'));

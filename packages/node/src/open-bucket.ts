@@ -12,7 +12,7 @@ import {
 } from '@holdfast/protocol';
 import type { ChunkPeers, Orphans } from '@holdfast/repair';
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
-import { type Log, pause, Rounds } from '@holdfast/waiting';
+import { type Log, pause, type Rounds, type Workers } from '@holdfast/runtime';
 import type { WireServer } from '@holdfast/wire';
 import { Archiver } from './bucket/archiver.ts';
 import { serveBucket } from './bucket/bucket-calls.ts';
@@ -37,6 +37,7 @@ export interface BucketWorkParts {
   readonly config: { readonly orphanAgeMs: number; readonly dataDirectory: string };
   readonly wire: WireServer;
   readonly log: Log;
+  readonly workers: Workers;
   readonly known: KnownBucket;
   readonly store: DiskSet;
   readonly orphans: Pick<Orphans, 'among'>;
@@ -74,7 +75,7 @@ function running(map: ClusterMap | undefined): PeerNumber[] {
   return (map?.peers ?? []).filter(({ state }) => state === 'up').map(({ number }) => number);
 }
 
-function archiveInRounds({ self, map, log, known, store, call }: BucketWorkParts): {
+function archiveInRounds({ self, map, log, workers, known, store, call }: BucketWorkParts): {
   readonly rounds: Rounds;
   readonly pauseArchiving: () => Promise<void>;
 } {
@@ -85,7 +86,7 @@ function archiveInRounds({ self, map, log, known, store, call }: BucketWorkParts
     const placed = map.current && placementOf(map.current, partitionOf(chunk)).replicas;
     return (placed ?? []).filter((peer) => up.includes(peer));
   };
-  const rounds = new Rounds(async (signal) => {
+  const rounds = workers.add('archiving', PASS_REST.ms, async (signal, failed) => {
     const { current: bucket, failure } = known;
     if (bucket === undefined) return PASS_REST.ms;
     const isPaused = paused?.bucket === bucket && performance.now() < paused.untilMs;
@@ -105,6 +106,7 @@ function archiveInRounds({ self, map, log, known, store, call }: BucketWorkParts
       return Math.max(PASS_REST.ms, PASS_REST.factor * (await pass));
     } catch (error) {
       known.doubt(error);
+      if (!stop.aborted) failed(error);
       return PASS_REST.ms;
     }
   });
@@ -124,7 +126,7 @@ function sweepInRounds(parts: BucketWorkParts): {
   readonly rounds: readonly Rounds[];
   readonly keptObjects: () => number;
 } {
-  const { self, map, config, log, known, orphans } = parts;
+  const { self, map, config, log, workers, known, orphans } = parts;
   const isSweeper = (): boolean => running(map.current)[0] === self;
   let [kept, hasRenewed] = [0, false];
   const isAlone = async (bucket: ChunkBucket): Promise<boolean> => {
@@ -133,35 +135,25 @@ function sweepInRounds(parts: BucketWorkParts): {
       throw new HoldfastError('UNREACHABLE', 'not all peers say whether they hold the bucket');
     return isHeld && (await bucket.marksBesides(markOf(map.current))).length === 0;
   };
-  const holding = new Rounds(async () => {
+  const holding = workers.add('bucket-hold', HOLD.retryMs, async () => {
     const bucket = known.current;
     if (bucket === undefined || (hasRenewed && !isSweeper())) return HOLD.retryMs;
-    try {
-      if (await isAlone(bucket)) kept = 0;
-      hasRenewed = true;
-      return Math.min(HOLD.renewMs, config.orphanAgeMs);
-    } catch (error) {
-      log.debug({ event: 'bucket.unknown', error });
-      return HOLD.retryMs;
-    }
+    if (await isAlone(bucket)) kept = 0;
+    hasRenewed = true;
+    return Math.min(HOLD.renewMs, config.orphanAgeMs);
   });
   const sweep = new BucketSweep({ orphansAmong: (chunks) => orphans.among(chunks), isAlone });
   const retryMs = Math.min(config.orphanAgeMs, SWEEP_RETRY_MS);
-  const sweeping = new Rounds(async (signal) => {
+  const sweeping = workers.add('bucket-sweep', 0, async (signal) => {
     await pause(retryMs, signal);
     const bucket = known.current;
     if (signal.aborted || bucket === undefined || !isSweeper() || levelOf(map.current) < 3)
       return 0;
-    try {
-      const swept = await sweep.run(bucket);
-      kept = swept.kept;
-      if (swept.deleted > 0) log.info({ event: 'bucket.swept', objects: swept.deleted });
-      if (kept > 0) log.warn({ event: 'bucket.unclaimed', objects: kept });
-      return config.orphanAgeMs - retryMs;
-    } catch (error) {
-      if (!signal.aborted) log.warn({ event: 'bucket.unswept', error });
-      return 0;
-    }
+    const swept = await sweep.run(bucket);
+    kept = swept.kept;
+    if (swept.deleted > 0) log.info({ event: 'bucket.swept', objects: swept.deleted });
+    if (kept > 0) log.warn({ event: 'bucket.unclaimed', objects: kept });
+    return config.orphanAgeMs - retryMs;
   });
   const keptObjects = (): number => (isSweeper() && known.current !== undefined ? kept : 0);
   return { rounds: [holding, sweeping], keptObjects };

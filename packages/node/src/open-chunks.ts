@@ -27,7 +27,7 @@ import {
   serveFsck,
 } from '@holdfast/repair';
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
-import type { BulkGate } from '@holdfast/waiting';
+import type { BulkGate, Workers } from '@holdfast/runtime';
 import type { WireServer } from '@holdfast/wire';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import { KnownBucket, type KnownBucketParts } from './bucket/known-bucket.ts';
@@ -73,6 +73,7 @@ export interface ChunkParts {
   readonly askReplica: AskReplica;
   readonly metrics: MetricsRegistry;
   readonly log: Log;
+  readonly workers: Workers;
   readonly teardown: Teardown;
   /** Something happened after which the process must not go on. */
   readonly onFatal: (error: unknown) => void;
@@ -133,6 +134,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     review,
     registry: metrics,
     log,
+    workers: parts.workers,
     limits: { intervalMs: config.repairIntervalMs, bytesPerSecond: config.repairBytesPerSecond },
   });
   holder.repair = repair;
@@ -173,7 +175,7 @@ function logDisk(log: Log, disk: Pick<DiskReport, 'path' | 'problem'> & { state:
 }
 
 function followCopies(parts: ChunkParts, store: DiskSet, repair: Repair): ChangedCopies {
-  const { self, map, config, registry, log } = parts;
+  const { self, map, config, registry, log, workers } = parts;
   return new ChangedCopies({
     self,
     map: () => map.current,
@@ -184,6 +186,7 @@ function followCopies(parts: ChunkParts, store: DiskSet, repair: Repair): Change
     transfer: repair.transfer,
     handOver: (partitions) => repair.handOver(partitions),
     log,
+    workers,
     intervalMs: config.repairIntervalMs,
     nowMs: () => performance.now(),
   });
@@ -256,11 +259,12 @@ function searchOrphans(parts: ChunkParts, store: DiskSet): Orphans {
     steadyMs: () => performance.now(),
     clocksOf: async (shard) => {
       const words = await askReplicas(parts.askReplica, { shard, chunks: [], freed: [] }, 'all');
-      return words.flatMap(({ peer, second }) => (second === undefined ? [] : { peer, second }));
+      return words.map(({ peer, second }) => ({ peer, second }));
     },
     ageMs: config.orphanAgeMs,
     registry: metrics,
     log,
+    workers: parts.workers,
   });
 }
 
@@ -293,6 +297,6 @@ function openDisks(
       logDisk(log, disk);
       wakeRepair();
     },
-    onMoveError: (error) => log.debug({ event: 'chunks.unmoved', error }),
+    workers: parts.workers,
   });
 }

@@ -1,6 +1,6 @@
 /** Limits how fast a store sends and fetches, so that backups leave space for other traffic. */
 
-import { RateLimiter } from '@holdfast/waiting';
+import { RateLimiter } from '@holdfast/runtime';
 import type { ObjectRange, PutOptions, Store, StoredObject } from './store.ts';
 
 /** Bytes per second; absent: no limit. */

@@ -77,3 +77,4 @@ export {
 } from './volumes/volume-names.ts';
 export * from './volumes/volume-policy.ts';
 export * from './volumes/volume-rights.ts';
+export * from './volumes/with-trash.ts';

@@ -10,7 +10,14 @@ import {
   type PeerRecord,
   partitionOf,
 } from '@holdfast/protocol';
-import { BulkGate, type Log, pause } from '@holdfast/waiting';
+import {
+  BulkGate,
+  type Log,
+  type OnFailure,
+  pause,
+  type Rounds,
+  type Workers,
+} from '@holdfast/runtime';
 import type { Registry } from 'prom-client';
 import { CatchUp } from './anti-entropy/catch-up.ts';
 import { type Difference, lasting, ReplicaComparison } from './anti-entropy/comparison.ts';
@@ -42,6 +49,7 @@ export interface RepairOptions {
   readonly review: Review;
   readonly registry: Registry;
   readonly log: Log;
+  readonly workers: Workers;
   readonly limits?: Partial<RepairLimits>;
 }
 
@@ -62,17 +70,18 @@ export class Repair {
   /** Differences that a second comparison confirmed, as `partition/peer`. */
   #confirmed = new Set<string>();
   #holdings: Holdings | undefined;
-  #running: Promise<void> = Promise.resolve();
+  readonly #rounds: Rounds;
+  #notes: DamageNotes | undefined;
   #reporting: Promise<void> | undefined;
   /** Whether a round could not report, since the last report was still on its way. */
   #isReportWaiting = false;
-  #wake = new AbortController();
 
   constructor(options: RepairOptions) {
     this.#options = options;
     this.#limits = { ...REPAIR_DEFAULTS, ...options.limits };
     const { store, call, log, self, map, review, bulk = new BulkGate() } = options;
     const limits = this.#limits;
+    this.#rounds = options.workers.add('repair', limits.intervalMs, this.#pacedRound.bind(this));
     const { signal } = this.#stop;
     const metrics = new RepairMetrics(options.registry, () => this.status());
     const peers = new PeerDigests(call);
@@ -109,7 +118,7 @@ export class Repair {
 
   /** Begins the rounds. */
   start(): void {
-    this.#running = this.#run();
+    this.#rounds.start();
   }
 
   /** Call when there is a newer map. */
@@ -134,7 +143,7 @@ export class Repair {
 
   /** Starts the next round soon, for instance because a chunk was found damaged. */
   wake(): void {
-    this.#wake.abort();
+    this.#rounds.wake();
   }
 
   /** What is still to be repaired, as far as it is known. */
@@ -152,39 +161,32 @@ export class Repair {
   /** Stops after the work in progress. */
   async close(): Promise<void> {
     this.#stop.abort();
-    this.wake();
-    await this.#running;
+    await this.#rounds.stop();
     await this.#reporting;
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#stop;
-    const notes = new DamageNotes(this.#options.store, this.#options.directory);
-    await notes.check(signal);
-    while (!signal.aborted) {
-      // A map that arrives from here on triggers the next round.
-      this.#wake = new AbortController();
-      const restMs = await this.#roundOrRest();
-      await notes.update();
-      const { gapMs } = REPAIR_LIMITS;
-      await pause(Math.min(restMs, gapMs), signal);
-      if (restMs > gapMs) await pause(restMs - gapMs, AbortSignal.any([signal, this.#wake.signal]));
+  /** However often it is woken, a gap stays between two rounds. */
+  async #pacedRound(signal: AbortSignal, failed: OnFailure): Promise<number> {
+    if (this.#notes === undefined) {
+      this.#notes = new DamageNotes(this.#options.store, this.#options.directory);
+      await this.#notes.check(signal);
     }
+    const restMs = await this.#round().catch((error: unknown) => {
+      failed(error);
+      return signal.aborted ? 0 : this.#restAfterFailure(error);
+    });
+    await this.#notes.update();
+    const gapMs = Math.min(restMs, REPAIR_LIMITS.gapMs);
+    await pause(gapMs, signal);
+    return restMs - gapMs;
   }
 
-  /** Runs a round, and returns the milliseconds until the next. */
-  async #roundOrRest(): Promise<number> {
-    const { log } = this.#options;
-    try {
-      return await this.#round();
-    } catch (error) {
-      if (this.#stop.signal.aborted) return 0;
-      const code = codeOf(error);
-      // A full or broken disk needs an operator. Repair resumes when there is free space again.
-      const isDisk = code === 'ENOSPC' || code === 'DISK_FAILED';
-      log[isDisk ? 'warn' : 'error']({ event: 'repair.failed', error });
-      return isDisk ? REPAIR_LIMITS.fullMs : this.#limits.intervalMs;
-    }
+  #restAfterFailure(error: unknown): number {
+    const code = codeOf(error);
+    // A full or broken disk needs an operator. Repair resumes when there is free space again.
+    const isDisk = code === 'ENOSPC' || code === 'DISK_FAILED';
+    this.#options.log[isDisk ? 'warn' : 'error']({ event: 'repair.failed', error });
+    return isDisk ? REPAIR_LIMITS.fullMs : this.#limits.intervalMs;
   }
 
   async #round(): Promise<number> {

@@ -1,5 +1,5 @@
 /** One kind of repair work, done for a limited time in each round. */
-import { forEachOf } from '@holdfast/waiting';
+import { forEachOf } from '@holdfast/runtime';
 
 /**
  * Items that fail each time, or that writers keep bringing back, can fill a whole slice of time. So every second slice

@@ -1,7 +1,7 @@
 /** Copies single chunks between peers, throttled to leave bandwidth for clients. */
 import { type ListedChunk, type PeerStore, stubIn, type Verified } from '@holdfast/chunk-store';
 import { type ChunkId, type ChunkStub, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
-import { type BulkGate, pause, RateLimiter, Semaphore } from '@holdfast/waiting';
+import { type BulkGate, pause, RateLimiter, Semaphore } from '@holdfast/runtime';
 import type { PeerDigests } from './anti-entropy/peer-digests.ts';
 import { REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import type { RepairMetrics, RepairReason } from './metrics.ts';

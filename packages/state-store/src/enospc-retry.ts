@@ -1,7 +1,7 @@
 /** Holds writes of metadata back while the disk is full. */
 import { diskReserve } from '@holdfast/durable';
 import { HoldfastError } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 
 /**
  * The free bytes below which no state is written. LevelDB accepts no more writes after one has hit

@@ -1,6 +1,6 @@
 /** Remembers the volumes, so that Docker gets an answer while the cluster cannot be reached. */
 import { HoldfastError } from '@holdfast/protocol';
-import { interruptible, Rounds } from '@holdfast/waiting';
+import { interruptible, Rounds } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';

@@ -2,7 +2,7 @@
 import { dataDirectoriesOf } from '@holdfast/attachment/data-directories';
 import type { MountRoot } from '@holdfast/attachment/mount-root';
 import type { Database } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
 

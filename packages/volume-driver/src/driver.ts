@@ -10,7 +10,7 @@ import {
   LIMITS,
   parseBackupSource,
 } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { Catalogue } from './catalogue.ts';
 import { DatabaseSearch } from './databases.ts';

@@ -2,7 +2,7 @@
 import { type IncomingMessage, request } from 'node:http';
 import { pipeline, Readable } from 'node:stream';
 import { type ErrorCode, HoldfastError } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 
 /** Where the engine answers, unless it is told otherwise. */
 export const ENGINE_SOCKET = '/run/docker.sock';

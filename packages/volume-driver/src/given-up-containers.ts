@@ -1,6 +1,6 @@
 /** Starts containers that the engine gave up because this driver, or its cluster, was not there yet. */
 import { codeOf, HoldfastError } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import { z } from 'zod';
 import { isDriver } from './engine.ts';
 import type { EngineApi } from './engine-api.ts';

@@ -13,7 +13,7 @@ import { randomUUID } from 'node:crypto';
 import { COPY_MARK } from '@holdfast/attachment/copy-mark';
 import type { MountRoot } from '@holdfast/attachment/mount-root';
 import { codeOf, HoldfastError, type PopulateClaim } from '@holdfast/protocol';
-import { pause, withDeadline } from '@holdfast/waiting';
+import { pause, withDeadline } from '@holdfast/runtime';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { EngineClient } from './engine.ts';
 import type { DriverLog } from './log.ts';

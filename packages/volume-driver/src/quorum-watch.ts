@@ -1,6 +1,6 @@
 /** Knows whether the cluster has a quorum before Docker asks, so that Docker need not wait until that is found out. */
 import { HoldfastError } from '@holdfast/protocol';
-import { pause, Rounds, withDeadline } from '@holdfast/waiting';
+import { pause, Rounds, withDeadline } from '@holdfast/runtime';
 import type { VolumeBackend } from './backend.ts';
 
 /** Milliseconds between two looks at the peers: while there is a quorum, and while there is none. */

@@ -3,7 +3,7 @@ import type { Attachments } from '@holdfast/attachment';
 import { volumesInMountNamespaces } from '@holdfast/attachment/container-mounts';
 import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import type { MountRoot } from '@holdfast/attachment/mount-root';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import type { VolumeBackend } from './backend.ts';
 import type { EngineClient, EngineView } from './engine.ts';
 import type { DriverLog } from './log.ts';

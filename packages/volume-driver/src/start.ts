@@ -7,11 +7,11 @@ import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
 import { Reporter, type ReportRoute } from '@holdfast/history/reports/reporter';
 import { HoldfastError, levelOf } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { Workers, withDeadline } from '@holdfast/runtime';
+import { claimSocket } from '@holdfast/runtime/claim-socket';
 import { leaveAbsenceNote } from './absence-note.ts';
 import type { VolumeBackend } from './backend.ts';
 import { Catalogue } from './catalogue.ts';
-import { claimSocket } from './claim-socket.ts';
 import { ContainerUses } from './container-uses.ts';
 import { PATIENCE_MS, VolumeDriver } from './driver.ts';
 import { EngineClient, introduceToEngines } from './engine.ts';
@@ -188,9 +188,12 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     attachments,
     new FencedContainers({ ...shared, engine: local?.engine }),
   );
-  const stranded = local ? [new StrandedContainers({ engine: local.engine, mountRoot, log })] : [];
+  const workers = new Workers(log);
+  const stranded = local
+    ? [new StrandedContainers({ engine: local.engine, mountRoot, log, workers })]
+    : [];
   server.addHook('onClose', async () => populating.close());
-  const names = local && new VolumeNames({ catalogue, localVolumes: local.localVolumes, log });
+  const names = local && new VolumeNames({ catalogue, localVolumes: local.localVolumes, workers });
   const reporters = options.reports
     ? [reporterOf(options.reports, outbox, { local, mounts, names })]
     : [];

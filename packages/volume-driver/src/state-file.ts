@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { parseSealedJson, sealedJson } from '@holdfast/durable/sealed-json';
 import { HoldfastError } from '@holdfast/protocol';
 import type { DriverLog } from './log.ts';
 
@@ -59,8 +59,7 @@ export class StateFile {
   /** Replaces the content; durable when it returns. DISK_FAILED when it cannot be written. */
   write(content: unknown): void {
     try {
-      const document = { version: this.#version, content };
-      replaceFile(this.#path, JSON.stringify({ ...document, checksum: checksumOf(document) }));
+      replaceFile(this.#path, sealedJson({ version: this.#version, content }));
     } catch (cause) {
       const code = (cause as NodeJS.ErrnoException).code ?? String(cause);
       throw new HoldfastError('DISK_FAILED', `cannot write ${this.#path}: ${code}`, { cause });
@@ -87,16 +86,10 @@ export function replaceFile(path: string, text: string): void {
   }
 }
 
-function checksumOf(document: object): number {
-  return crc32(JSON.stringify(document));
-}
-
+/** Undefined for a damaged text. */
 function parse(text: string): { version: number; content: unknown } | undefined {
   try {
-    const { checksum, ...document } = JSON.parse(text) as Record<string, unknown>;
-    const { version, content } = document;
-    // Earlier releases wrote none.
-    if (checksum !== undefined && checksum !== checksumOf(document)) return undefined;
+    const { version, content } = parseSealedJson(text) as Record<string, unknown>;
     return typeof version === 'number' ? { version, content } : undefined;
   } catch {
     return undefined;

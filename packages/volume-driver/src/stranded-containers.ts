@@ -2,7 +2,7 @@
 import { statfs } from 'node:fs/promises';
 import { type ContainerMount, mountsOfContainers } from '@holdfast/attachment/container-mounts';
 import type { MountRoot } from '@holdfast/attachment/mount-root';
-import { interruptible, Rounds } from '@holdfast/waiting';
+import { interruptible, type OnFailure, type Rounds, type Workers } from '@holdfast/runtime';
 import type { EngineClient } from './engine.ts';
 import type { DriverLog } from './log.ts';
 
@@ -15,16 +15,18 @@ export interface StrandedContainersParts {
   readonly engine: EngineClient;
   readonly mountRoot: MountRoot;
   readonly log: DriverLog;
+  readonly workers: Workers;
 }
 
 /** Kills only Swarm's tasks and containers with a restart policy. Others may have work in memory, and are named in the log. */
 export class StrandedContainers {
   readonly #parts: StrandedContainersParts;
-  readonly #rounds = new Rounds((signal) => this.#look(signal).catch(() => AGAIN_MS));
+  readonly #rounds: Rounds;
   readonly #ending = new Set<string>();
 
   constructor(parts: StrandedContainersParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('stranded-containers', AGAIN_MS, this.#look.bind(this));
   }
 
   start(): void {
@@ -36,7 +38,7 @@ export class StrandedContainers {
     await this.#rounds.stop();
   }
 
-  async #look(signal: AbortSignal): Promise<number> {
+  async #look(signal: AbortSignal, failed: OnFailure): Promise<number> {
     const own = await this.#parts.mountRoot.entry();
     if (own === undefined) return AGAIN_MS;
     let pauseMs = LOOK_MS;
@@ -48,7 +50,7 @@ export class StrandedContainers {
         done.add(mount.id);
         await this.#rescue(mount);
       } catch (error) {
-        this.#parts.log.debug({ event: 'container.not-rescued', reason: String(error) });
+        failed(error);
         pauseMs = AGAIN_MS;
       }
     }

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Workers } from '@holdfast/runtime';
 import { expect, it, onTestFinished } from 'vitest';
 import { EngineApi } from './engine-api.ts';
 import { LocalVolumes } from './local-volumes.ts';
-import { QuietLog } from './testing/quiet-log.ts';
 import { VolumeNames } from './volume-names.ts';
 
 it('finds local volumes with our names, and has each engine remember all other names once', async () => {
@@ -30,7 +30,7 @@ it('finds local volumes with our names, and has each engine remember all other n
     ['db', 'idle', 'web'].map((name) => [name, { name, createdAt: '', status: {}, inUseBy: [] }]),
   );
   const localVolumes = new LocalVolumes(new EngineApi(join(root, 'engine.sock')));
-  const names = new VolumeNames({ catalogue: { known }, localVolumes, log: new QuietLog() });
+  const names = new VolumeNames({ catalogue: { known }, localVolumes, workers: new Workers() });
   const look = async (): Promise<string[]> => {
     await names.look(new AbortController().signal);
     return asked.splice(0);

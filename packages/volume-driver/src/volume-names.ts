@@ -7,10 +7,9 @@
  */
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { HiddenVolume } from '@holdfast/history/reports/report';
-import { interruptible, Rounds } from '@holdfast/waiting';
+import { interruptible, type Rounds, type Workers } from '@holdfast/runtime';
 import type { Catalogue } from './catalogue.ts';
 import type { LocalVolumes } from './local-volumes.ts';
-import type { DriverLog } from './log.ts';
 
 /** Milliseconds between two looks. */
 const LOOK_MS = 5_000;
@@ -19,24 +18,22 @@ const LOOK_MS = 5_000;
 export interface VolumeNamesParts {
   readonly catalogue: Pick<Catalogue, 'known'>;
   readonly localVolumes: LocalVolumes;
-  readonly log: DriverLog;
+  readonly workers: Workers;
 }
 
 /** Asks the engine once about each volume of the cluster, and again and again for its local ones. */
 export class VolumeNames {
   readonly #parts: VolumeNamesParts;
-  readonly #rounds = new Rounds(async (signal) => {
-    await interruptible(this.look(signal), signal).catch((error: unknown) =>
-      this.#parts.log.debug({ event: 'names.unchecked', reason: String(error) }),
-    );
-    return LOOK_MS;
-  });
+  readonly #rounds: Rounds;
   /** The volumes that this engine was asked about: the time at which each was made, by its name. */
   #reserved = new Map<string, string>();
   #hidden: readonly HiddenVolume[] = [];
 
   constructor(parts: VolumeNamesParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('volume-names', LOOK_MS, (signal) =>
+      interruptible(this.look(signal), signal).then(() => LOOK_MS),
+    );
   }
 
   /** What the last look has found, as far as a report holds it. */

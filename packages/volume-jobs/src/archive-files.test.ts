@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { importFile } from '@holdfast/archive';
-import { DirectorySink } from '@holdfast/tree';
+import { DirectorySink } from '@holdfast/file-tree';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { checkReadable, outputOf, STANDARD_STREAM, writeArchive } from './archive-files.ts';
 

@@ -1,4 +1,4 @@
-import type { AttributeProblem } from '@holdfast/tree';
+import type { AttributeProblem } from '@holdfast/file-tree';
 
 /** Tells of attributes that could not be set as warnings about their entries. */
 export function attributeWarning(

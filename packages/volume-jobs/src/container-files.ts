@@ -46,7 +46,7 @@ export async function refuseContainerPath(path: string, instead: string): Promis
   // Devices and pipes pass their bytes on.
   if (there !== undefined && !there.isFile() && !there.isDirectory()) return;
   // Most commands do not wait for this to load.
-  const { mountOf, ownMounts } = await import('@holdfast/tree');
+  const { mountOf, ownMounts } = await import('@holdfast/file-tree');
   const real = await withoutLinks(path);
   if (!inside.ownMounts.includes(mountOf(real, await ownMounts())?.mountPoint ?? '/')) return;
   throw new HoldfastError(

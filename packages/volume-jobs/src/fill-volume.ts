@@ -4,6 +4,12 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
 import {
+  isBeingFilled,
+  type TreeSink,
+  type VolumeSinkOptions,
+  VolumeStage,
+} from '@holdfast/file-tree';
+import {
   type FileSystem,
   HoldfastError,
   type NodeReference,
@@ -13,7 +19,6 @@ import {
   type VolumeRecord,
   valueText,
 } from '@holdfast/protocol';
-import { isBeingFilled, type TreeSink, type VolumeSinkOptions, VolumeStage } from '@holdfast/tree';
 import { attributeWarning } from './attribute-warning.ts';
 import { type OnThisHost, writeStage } from './block/image-files.ts';
 import { nameUnlessRemoved, presentName } from './present-name.ts';

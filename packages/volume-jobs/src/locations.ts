@@ -1,8 +1,8 @@
 /** Finds out whether one path lies in another, whatever links and mounts they are reached through. */
 import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { isWithin, mountOf, ownMounts } from '@holdfast/file-tree';
 import { FILE_SYSTEM_TYPE, type MountEntry } from '@holdfast/protocol';
-import { isWithin, mountOf, ownMounts } from '@holdfast/tree';
 
 /** The address of the root of all volumes. Our mounts have a device number each, but show the same files. */
 export const CLUSTER_ADDRESS = FILE_SYSTEM_TYPE;

@@ -13,13 +13,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { backup, initRepository } from '@holdfast/backup';
+import { DirectorySource, syncFileSystem } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
-import { DirectorySource, syncFileSystem } from '@holdfast/tree';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { writeArchive } from './archive-files.ts';
 import { restoreToDirectory } from './backup/backup-volume.ts';
 
-vi.mock(import('@holdfast/tree'), async (original) => ({
+vi.mock(import('@holdfast/file-tree'), async (original) => ({
   ...(await original()),
   syncFileSystem: vi.fn<typeof syncFileSystem>(),
 }));

@@ -2,6 +2,7 @@
 import { compressed } from '@holdfast/archive';
 import { ownSurroundings } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
+import { VolumeSource } from '@holdfast/file-tree';
 import { limitStream } from '@holdfast/object-store';
 import {
   HoldfastError,
@@ -23,8 +24,7 @@ import {
   type StreamHeader,
   type StreamPosition,
   snapshotId,
-} from '@holdfast/transfer';
-import { VolumeSource } from '@holdfast/tree';
+} from '@holdfast/send-stream';
 import { writeArchive } from './archive-files.ts';
 import { presentName } from './present-name.ts';
 import { type SnapshotInUse, withSnapshot } from './snapshot-hold.ts';

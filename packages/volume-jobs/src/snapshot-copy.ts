@@ -3,15 +3,6 @@
 import { basename, dirname, resolve } from 'node:path';
 import type { ClusterClient } from '@holdfast/client';
 import {
-  type FileKind,
-  type FileSystem,
-  HoldfastError,
-  type NodeReference,
-  nameBytes,
-  parseWholeSnapshotName,
-  type VolumeNumber,
-} from '@holdfast/protocol';
-import {
   type AttributeProblem,
   type CopyCounts,
   type CopyPlace,
@@ -21,7 +12,16 @@ import {
   ownMounts,
   VolumeCopyPlace,
   withDirectory,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
+import {
+  type FileKind,
+  type FileSystem,
+  HoldfastError,
+  type NodeReference,
+  nameBytes,
+  parseWholeSnapshotName,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import { attributeWarning } from './attribute-warning.ts';
 import type { WorkReport } from './backup/backup-volume.ts';
 import {

@@ -90,3 +90,9 @@ describe('a policy that others wrote down', () => {
     expect(() => writtenPolicy({ snapshotKeep: '7' })).toThrow(/hourly=24/);
   });
 });
+
+it('takes a bandwidth with "/s", and names the range of one that is too small', () => {
+  expect(parseOption('bytesPerSecond', '10MB/s')).toBe(10 * 2 ** 20);
+  for (const text of ['512K', '1.5', '500000'])
+    expect(() => parseOption('bytesPerSecond', text)).toThrow('from 1 MiB to 1 TiB');
+});

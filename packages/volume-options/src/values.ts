@@ -1,5 +1,6 @@
 /** Reads the value of each option of a volume, as people or other programs wrote it. */
 import {
+  bytesText,
   HoldfastError,
   isRepositoryName,
   POLICY_KEYS,
@@ -34,8 +35,11 @@ export function parseOption(key: PolicyKey, text: string, name = policyField(key
   if (field.kind === 'period') return parsePeriod(text);
   const written = WRITTEN[field.kind];
   if (written !== undefined) return written(text);
-  const value = valueIn(field, text);
-  const forgotten = field.kind === 'size' ? forgottenUnit(text) : undefined;
+  const amount = key === 'bytesPerSecond' ? text.replace(/\/s$/i, '') : text;
+  const value = valueIn(field, amount);
+  const [least = 0] = field.range ?? [];
+  // Where so few bytes are refused, the range is the better advice.
+  const forgotten = field.kind === 'size' && least <= 1 ? forgottenUnit(text) : undefined;
   if (forgotten) throw new HoldfastError('BAD_REQUEST', `${name} '${text.trim()}' ${forgotten}`);
   const isRight = value !== undefined && value !== 0 && whyWrong(key, value) === undefined;
   if (isRight || (value === 0 && field.range?.[0] === 0)) return value;
@@ -54,6 +58,8 @@ function valueIn({ kind }: PolicyField, text: string): Value | undefined {
 }
 
 function wanted({ kind, choices = {}, range: [least, most] = [0, 0] }: PolicyField): string {
+  if (kind === 'size' && least > 1)
+    return `a number with a unit from ${bytesText(least)} to ${bytesText(most)}, for example 50M`;
   if (kind === 'size') return 'a number with K, M, G, T or P, for example 10G (= 10 GiB)';
   if (kind === 'mode') return 'octal digits, as 0755';
   if (kind === 'repository')

@@ -11,7 +11,7 @@ import {
   toWireError,
   type WireError,
 } from '@holdfast/protocol';
-import { Deadlines } from '@holdfast/waiting';
+import { Deadlines } from '@holdfast/runtime';
 import { RECEIVED_BODIES } from './body-buffers.ts';
 import { FRAME, type FrameHead } from './frame.ts';
 import { FrameReader } from './frame-reader.ts';

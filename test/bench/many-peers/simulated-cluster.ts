@@ -3,9 +3,10 @@
  * the status are the real code. Disks, Raft and the network are left out: a peer just reports its copies after a while.
  */
 import { Liveness } from '../../../packages/node/src/membership/liveness.ts';
+import { describeCluster } from '../../../packages/node/src/status/describe.ts';
 import type { ShardStatus } from '../../../packages/node/src/status/peer-answer.ts';
 import { mergeShards } from '../../../packages/node/src/status/shard-members.ts';
-import { type ClusterStatus, describeCluster } from '../../../packages/node/src/status/status.ts';
+import type { ClusterStatus } from '../../../packages/node/src/status/status.ts';
 import {
   type ClusterMap,
   decode,

@@ -1,7 +1,7 @@
 /** The way between hosts and the leader of a shard: calls take time, get lost, and find the next leader. */
 import type { IntentSink } from '@holdfast/intent-log/stream';
 import { HoldfastError, type IntentLogId, type PeerNumber, type ShardId } from '@holdfast/protocol';
-import { BoundedWait, followLeader } from '@holdfast/waiting';
+import { BoundedWait, followLeader } from '@holdfast/runtime';
 import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
 import type { VolumeService } from '../../../packages/node/src/shards/volume-service.ts';
 import type { Random } from '../../simulation/random.ts';

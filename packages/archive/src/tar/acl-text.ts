@@ -3,6 +3,8 @@
  * line, bsdtar puts commas between them, the entries of the mode first and the number of a user or group
  * behind its rights. Both write names where the host has them.
  */
+
+import type { Xattr } from '@holdfast/file-tree';
 import {
   ACL_XATTR,
   type AclEntry,
@@ -13,7 +15,6 @@ import {
   HoldfastError,
   permissionsOf,
 } from '@holdfast/protocol';
-import type { Xattr } from '@holdfast/tree';
 import type { HostIds } from '../host-ids.ts';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 

@@ -2,8 +2,9 @@
  * Reads tar archives as GNU tar, bsdtar, Python and the tars before them write them: v7, ustar, old
  * GNU (long names, binary numbers, sparse files), PAX with its sparse files.
  */
+
+import type { ByteRange, Xattr } from '@holdfast/file-tree';
 import { type FileKind, HoldfastError } from '@holdfast/protocol';
-import type { ByteRange, Xattr } from '@holdfast/tree';
 import type { ByteReader } from '../byte-reader.ts';
 import type { ArchivedEntry, ArchivedPiece, ArchiveWarning } from '../entry.ts';
 import { HostIds } from '../host-ids.ts';

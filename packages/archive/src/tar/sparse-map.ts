@@ -1,6 +1,7 @@
 /** Where the data of a sparse file lies, as GNU tar writes it: a list of stretches in ascending order. */
+
+import type { ByteRange } from '@holdfast/file-tree';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange } from '@holdfast/tree';
 import { ARCHIVE_LIMITS } from '../limits.ts';
 import { BLOCK, numberAt, paddingOf } from './header.ts';
 import { type PaxRecord, parsePaxNumber } from './pax.ts';

@@ -1,7 +1,7 @@
 /** Writes tar archives in PAX format, as GNU tar with --format=posix --xattrs --acls --sparse does. */
 import { isUtf8 } from 'node:buffer';
+import type { ByteRange, TreeSource } from '@holdfast/file-tree';
 import { type FileKind, HoldfastError } from '@holdfast/protocol';
-import type { ByteRange, TreeSource } from '@holdfast/tree';
 import type { ArchiveWarning } from '../entry.ts';
 import { contentOf, type Walked, type WriterReport, walk } from '../walk.ts';
 import { aclRecord } from './acl-text.ts';

@@ -2,7 +2,7 @@ import { chmod, lstat, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { DirectorySink, DirectorySource } from '@holdfast/tree';
+import { DirectorySink, DirectorySource } from '@holdfast/file-tree';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { exportTree } from '../export.ts';
 import { importTree } from '../import.ts';

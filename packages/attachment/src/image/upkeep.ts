@@ -11,7 +11,7 @@ import {
   type ImageReport,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type Log, Rounds } from '@holdfast/waiting';
+import { type Log, Rounds } from '@holdfast/runtime';
 import { ioctl, syncFileSystem } from '../system-calls.ts';
 import { FIFREEZE, FITHAW } from './freeze.ts';
 import { canGrowMounted, geometryOf, growMounted, hasRoomToGrow } from './grow.ts';

@@ -1,6 +1,6 @@
 /** Keeps a second database server of this host off the files of a first. See docs/decisions/0051-one-server.md. */
 import { dirname, join } from 'node:path';
-import { type Log, pause, Rounds } from '@holdfast/waiting';
+import { type Log, pause, Rounds } from '@holdfast/runtime';
 import { containerOf, processIds } from '../container-mounts.ts';
 import { dataDirectoriesOf } from '../data-directories.ts';
 import type { MountRoot } from '../mount-root.ts';

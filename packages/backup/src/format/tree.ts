@@ -1,7 +1,7 @@
 /** Trees: one directory as a JSON blob, its nodes sorted by name. */
 import { isUtf8 } from 'node:buffer';
+import type { TreeEntry, Xattr } from '@holdfast/file-tree';
 import { type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
-import type { TreeEntry, Xattr } from '@holdfast/tree';
 import { isStorageId, type StorageId } from './ids.ts';
 import { bytesOf, countOf, fieldsOf, fromJson, listOf, textOf, toJson, wideOf } from './json.ts';
 import { quoteName, unquoteName } from './quote.ts';

@@ -1,7 +1,7 @@
 /** Backups, prunes and repairs in a repository whose files vanish, rot and come back. */
 import { createHash } from 'node:crypto';
+import type { SourceEntry, TreeSource } from '@holdfast/file-tree';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
-import type { SourceEntry, TreeSource } from '@holdfast/tree';
 import * as fc from 'fast-check';
 import { assert, it } from 'vitest';
 import { backup } from '../backup.ts';

@@ -1,8 +1,8 @@
 import { chmod, link, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DirectorySink, DirectorySource } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
-import { DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup } from '../backup.ts';
 import { type IndexedPack, indexDocument } from '../format/index-file.ts';

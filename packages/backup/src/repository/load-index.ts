@@ -1,6 +1,6 @@
 /** Reads all indexes, and finds packs that none of them lists. */
 import { HoldfastError } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import { isStorageId, type StorageId } from '../format/ids.ts';
 import { type IndexedPack, indexDocument, packsOfIndex } from '../format/index-file.ts';
 import { decodePackHeader, HEADER_LENGTH_BYTES, headerLength } from '../format/pack.ts';

@@ -1,10 +1,10 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type ByteRange, DirectorySink, DirectorySource } from '@holdfast/file-tree';
 import type { Store } from '@holdfast/object-store';
 import { DirectoryStore } from '@holdfast/object-store';
 import { HoldfastError } from '@holdfast/protocol';
-import { type ByteRange, DirectorySink, DirectorySource } from '@holdfast/tree';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup } from '../backup.ts';
 import { HEADER_LENGTH_BYTES } from '../format/pack.ts';

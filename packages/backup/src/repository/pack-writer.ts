@@ -3,7 +3,7 @@
  * and only when {@link PackWriter.finish} has resolved may anything refer to the blobs.
  */
 import { HoldfastError } from '@holdfast/protocol';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { IV_BYTES } from '../format/cipher.ts';
 import { compress } from '../format/envelope.ts';
 import { type StorageId, storageIdOf } from '../format/ids.ts';

@@ -8,7 +8,7 @@
  */
 import { VERSIONS_ADVICE } from '@holdfast/object-store';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import type { StorageId } from '../format/ids.ts';
 import { type IndexedPack, indexDocument } from '../format/index-file.ts';
 import { type PackedBlob, packBytes } from '../format/pack.ts';

@@ -1,7 +1,8 @@
 /** Finds out which blobs the snapshots need. */
+
+import { isSafeName } from '@holdfast/file-tree';
 import { codeOf, nameText } from '@holdfast/protocol';
-import { isSafeName } from '@holdfast/tree';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot } from '../format/snapshot.ts';
 import type { TreeNode } from '../format/tree.ts';

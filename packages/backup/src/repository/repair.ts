@@ -11,7 +11,7 @@
  * reads everything, and sends what was lost if the volume still has it.
  */
 import { HoldfastError } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import { type StorageId, storageIdOf } from '../format/ids.ts';
 import { BlobIndex, type BlobPlace } from './blob-index.ts';
 import { openBlob } from './blob-reader.ts';

@@ -1,6 +1,6 @@
 /** Reads the snapshots of a repository. */
 import { HoldfastError } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import type { StorageId } from '../format/ids.ts';
 import { type BackupSnapshot, snapshotOf } from '../format/snapshot.ts';
 import { BACKUP_LIMITS } from '../limits.ts';

@@ -1,6 +1,6 @@
 /** Checks that everything in a repository is there and undamaged. */
 
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import { type StorageId, storageIdOf } from '../format/ids.ts';
 import { BACKUP_LIMITS } from '../limits.ts';
 import type { BlobIndex, BlobPlace } from './blob-index.ts';

@@ -4,7 +4,7 @@
  * that it relied on. While these are there, and none of their packs is lost, its trees need not be read.
  */
 import { codeOf } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import type { StorageId } from '../format/ids.ts';
 import type { BackupSnapshot, SnapshotFacts } from '../format/snapshot.ts';
 import { BACKUP_LIMITS } from '../limits.ts';

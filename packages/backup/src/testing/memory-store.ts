@@ -1,6 +1,6 @@
+import type { ByteRange } from '@holdfast/file-tree';
 import type { Store, StoredObject } from '@holdfast/object-store';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange } from '@holdfast/tree';
 
 /** A copy with one wrong bit; `at` wraps around. */
 export function flipped(bytes: Uint8Array, at: number): Uint8Array {

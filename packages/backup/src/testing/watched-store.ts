@@ -1,5 +1,5 @@
+import type { ByteRange } from '@holdfast/file-tree';
 import type { PutOptions, Store, StoredObject } from '@holdfast/object-store';
-import type { ByteRange } from '@holdfast/tree';
 
 /** Runs before a step of a store; what it throws, the step throws. */
 export interface StoreWatch {

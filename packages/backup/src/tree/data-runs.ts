@@ -1,5 +1,5 @@
 /** Finds the data in a blob. A backup does not say where holes were: they are zeros in it. */
-import type { ByteRange } from '@holdfast/tree';
+import type { ByteRange } from '@holdfast/file-tree';
 import { BACKUP_LIMITS } from '../limits.ts';
 
 /** One block of a file system. */

@@ -1,4 +1,4 @@
-import type { ByteRange, SourceFile } from '@holdfast/tree';
+import type { ByteRange, SourceFile } from '@holdfast/file-tree';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Chunker, gearTable } from '../format/chunker.ts';

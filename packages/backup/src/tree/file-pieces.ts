@@ -1,6 +1,7 @@
 /** Cuts a file into pieces: new bytes, zeros for holes, and pieces that the last backup has already. */
+
+import type { ByteRange, SourceFile } from '@holdfast/file-tree';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange, SourceFile } from '@holdfast/tree';
 import type { Chunker } from '../format/chunker.ts';
 import type { StorageId } from '../format/ids.ts';
 import { BACKUP_LIMITS } from '../limits.ts';

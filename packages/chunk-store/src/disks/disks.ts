@@ -9,7 +9,7 @@ import {
   HoldfastError,
   type PeerNumber,
 } from '@holdfast/protocol';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { PartitionDigests } from '../digests.ts';
 import { type ChunkFigures, ChunkMetrics } from '../metrics.ts';
 import { ChunkStore } from '../store.ts';

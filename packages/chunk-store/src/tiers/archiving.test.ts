@@ -19,10 +19,10 @@ const stubOf = ({ chunk }: SampleChunk) =>
   bench.set.read(chunk, 0, 1).then(() => undefined, stubIn);
 
 async function due(): Promise<Record<string, string>> {
-  const chores: Record<string, string> = {};
+  const tasks: Record<string, string> = {};
   for await (const page of bench.set.archiving.due(bench.second))
-    for (const { chunk, chore } of page) chores[chunk] = chore;
-  return chores;
+    for (const { chunk, task } of page) tasks[chunk] = task;
+  return tasks;
 }
 
 async function archived(count: number): Promise<SampleChunk[]> {

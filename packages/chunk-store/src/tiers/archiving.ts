@@ -7,18 +7,18 @@ import { lastUse } from './heat.ts';
 import { TIER_LIMITS } from './limits.ts';
 
 /** What is due for a copy of `length` bytes. */
-export interface ArchiveChore {
+export interface ArchiveTask {
   readonly chunk: ChunkId;
   readonly length: number;
-  readonly chore: 'archive' | 'bring-back';
+  readonly task: 'archive' | 'bring-back';
 }
 
 /** Undefined if the copy is as it should be, or nothing is known of its volume yet. `now`: seconds since the epoch. */
-function archiveChoreOf(
+function archiveTaskOf(
   chunk: ChunkId,
   { notes = {}, length, isStub }: Pick<ChunkPlace, 'notes' | 'length' | 'isStub'>,
   { now, hasSpace }: { readonly now: number; readonly hasSpace: boolean },
-): ArchiveChore['chore'] | undefined {
+): ArchiveTask['task'] | undefined {
   const { archiveAfterMs, readBefore = 0 } = notes;
   if (archiveAfterMs === undefined) return undefined;
   if (archiveAfterMs === 0) return isStub ? 'bring-back' : undefined;
@@ -42,7 +42,7 @@ export class Archiving {
   }
 
   /** Goes through all copies, and yields what is due for each page of an index. `now`: seconds since the epoch. */
-  async *due(now: number): AsyncGenerator<ArchiveChore[]> {
+  async *due(now: number): AsyncGenerator<ArchiveTask[]> {
     for (const disk of this.#disks.members) {
       for await (const page of disk.store.pages()) {
         const hasSpace = this.#disks.members.some(
@@ -51,12 +51,12 @@ export class Archiving {
         );
         let spareBytes = this.#spareBytes();
         yield page.flatMap(([chunk, place]) => {
-          const chore = archiveChoreOf(chunk, place, { now, hasSpace });
-          if (chore === 'bring-back') {
+          const task = archiveTaskOf(chunk, place, { now, hasSpace });
+          if (task === 'bring-back') {
             if (place.length > spareBytes) return [];
             spareBytes -= place.length;
           }
-          return chore === undefined ? [] : { chunk, length: place.length, chore };
+          return task === undefined ? [] : { chunk, length: place.length, task };
         });
         if (!this.#disks.members.includes(disk)) break;
       }

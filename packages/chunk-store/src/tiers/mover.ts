@@ -1,6 +1,6 @@
 /** Moves copies between the disks of a peer, in the background. No read waits for it. */
 import { type ChunkId, describeFailure, HoldfastError } from '@holdfast/protocol';
-import { type BulkGate, pause } from '@holdfast/waiting';
+import { type BulkGate, type OnFailure, type Rounds, Workers } from '@holdfast/runtime';
 import type { CopyPlaces } from '../disks/copy-places.ts';
 import type { Disk } from '../disks/disk.ts';
 import type { Disks } from '../disks/disks.ts';
@@ -16,8 +16,8 @@ export interface MoverOptions
     Pick<ChunkStoreOptions, 'moveBytesPerSecond'> {
   /** Makes moves give way to synced writes. */
   readonly bulk?: BulkGate;
-  /** Told of work that has failed, and will be tried again. */
-  readonly onMoveError?: (error: unknown) => void;
+  /** Default: failed moves are told to nobody. */
+  readonly workers?: Workers;
 }
 
 /** Works in rounds, at the rate of compaction. It keeps no record: after a restart it finds its work again. */
@@ -26,41 +26,41 @@ export class Mover {
   readonly #disks: Disks;
   readonly #pace: Pace;
   readonly #places: CopyPlaces;
-  readonly #options: MoverOptions;
   readonly #stop = new AbortController();
   /** Disks that were opened or have failed since the last round. */
   readonly #unchecked: Set<Disk>;
   readonly #obstacles = new WeakMap<Disk, string>();
-  #wake = new AbortController();
-  #running: Promise<void> = Promise.resolve();
+  readonly #rounds: Rounds;
 
   constructor(disks: Disks, places: CopyPlaces, options: MoverOptions) {
     this.#disks = disks;
     this.#places = places;
-    this.#options = options;
     const { moveBytesPerSecond = CHUNK_STORE_LIMITS.moveBytesPerSecond } = options;
     this.#pace = new Pace(moveBytesPerSecond, this.#stop.signal, options.bulk);
     this.tiering = new Tiering(disks, places, this.#pace, options);
     this.#unchecked = new Set(disks.all.slice(1));
+    const { workers = new Workers() } = options;
+    this.#rounds = workers.add('disk-moves', TIER_LIMITS.lookMs, (_, failed) =>
+      this.round(failed).then(() => TIER_LIMITS.lookMs),
+    );
   }
 
   /** Goes round until it is closed. */
   start(): void {
-    this.#running = this.#run();
+    this.#rounds.start();
   }
 
   /** Ends after the moves under way. */
   async close(): Promise<void> {
     this.#stop.abort();
-    this.#wake.abort();
-    await this.#running;
+    await this.#rounds.stop();
   }
 
   /** See Disks.onChange. */
   diskChanged(disk: Disk): void {
     this.#unchecked.add(disk);
     this.#obstacles.delete(disk);
-    this.#wake.abort();
+    this.#rounds.wake();
   }
 
   /** Why the last round has not emptied a disk that is draining, for people. */
@@ -68,37 +68,28 @@ export class Mover {
     return this.#obstacles.get(disk);
   }
 
-  async #run(): Promise<void> {
-    while (!this.#stop.signal.aborted) {
-      this.#wake = new AbortController();
-      await this.round();
-      await pause(TIER_LIMITS.lookMs, this.#wake.signal);
-    }
-  }
-
   /** Does what is due now. Never rejects. */
-  async round(): Promise<void> {
-    const { onMoveError = () => {} } = this.#options;
-    await this.#endMoves().catch(onMoveError);
+  async round(failed: OnFailure = () => {}): Promise<void> {
+    await this.#endMoves().catch(failed);
     const unchecked = [...this.#unchecked];
     this.#unchecked.clear();
     for (const disk of unchecked) {
       await this.#check(disk).catch((error: unknown) => {
         this.#unchecked.add(disk);
-        onMoveError(error);
+        failed(error);
       });
     }
     for (const disk of this.#disks.members.filter(({ settings }) => settings.isDraining)) {
       await this.#drain(disk).catch((error: unknown) => {
         this.#obstacles.set(disk, describeFailure(error));
-        onMoveError(error);
+        failed(error);
       });
     }
-    await this.tiering.balance().catch(onMoveError);
-    await this.tiering.survey().catch(onMoveError);
+    await this.tiering.balance().catch(failed);
+    await this.tiering.survey().catch(failed);
   }
 
-  /** Those whose departure could not be written. */
+  /** Finishes the moves whose old copy could not be deleted. */
   async #endMoves(): Promise<void> {
     for (const chunk of this.#places.doubled) {
       await this.#places.keepOne(chunk);

@@ -1,4 +1,4 @@
-import { BulkGate, pause } from '@holdfast/waiting';
+import { BulkGate, pause } from '@holdfast/runtime';
 import { TIER_LIMITS } from './limits.ts';
 
 /** Keeps moves to a rate, so that others get the disks too. */

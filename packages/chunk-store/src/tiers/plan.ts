@@ -13,9 +13,9 @@ export interface PlacedCopy {
 }
 
 /** What a copy needs by itself, whatever other copies there are. */
-export type Chore = 'up' | 'down' | 'compress' | 'decompress';
+export type TierTask = 'up' | 'down' | 'compress' | 'decompress';
 
-/** What {@link choreOf} goes by. */
+/** What {@link taskOf} goes by. */
 export interface Circumstances {
   readonly now: number;
   readonly compressAfterSeconds: number;
@@ -24,10 +24,10 @@ export interface Circumstances {
 }
 
 /** Undefined if the copy is as it should be. */
-export function choreOf(
+export function taskOf(
   { chunk, place: { notes = {}, packed, isStub }, on }: PlacedCopy,
   { now, compressAfterSeconds, isTiered }: Circumstances,
-): Chore | undefined {
+): TierTask | undefined {
   if (isStub) return undefined;
   const isCold = now - warmth(chunk, notes) >= compressAfterSeconds;
   const isHot = !isCold && now - (notes.readBefore ?? 0) <= TIER_LIMITS.hotSeconds;

@@ -1,6 +1,6 @@
 /** Keeps warm copies on SSDs and plain, and cold ones on HDDs and compressed. */
 import type { ChunkId, DiskClass, TierBytes } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import type { CopyPlaces } from '../disks/copy-places.ts';
 import { type OpenDisk, reportOf } from '../disks/disk.ts';
 import type { Disks } from '../disks/disks.ts';
@@ -10,12 +10,12 @@ import { TIER_LIMITS } from './limits.ts';
 import type { Pace } from './pace.ts';
 import {
   byWarmth,
-  type Chore,
-  choreOf,
   exchange,
   type Fill,
   isCrowded,
   type PlacedCopy,
+  type TierTask,
+  taskOf,
 } from './plan.ts';
 
 /** See TIER_LIMITS for the times. */
@@ -87,10 +87,10 @@ export class Tiering {
     if (!this.#options.isAllowed()) return;
     const due = [...this.#due].flatMap((chunk) => this.#copyOf(chunk) ?? []);
     this.#due.clear();
-    const chores = Map.groupBy(due, this.#choreNow());
-    await this.#pace.each(chores.get('down') ?? [], (copy) => this.#moveTo('hdd', copy));
-    if (this.isTiered) await this.#exchange(chores.get('up') ?? []);
-    await this.#pace.each(chores.get('decompress') ?? [], async ({ chunk, disk }) => {
+    const tasks = Map.groupBy(due, this.#taskNow());
+    await this.#pace.each(tasks.get('down') ?? [], (copy) => this.#moveTo('hdd', copy));
+    if (this.isTiered) await this.#exchange(tasks.get('up') ?? []);
+    await this.#pace.each(tasks.get('decompress') ?? [], async ({ chunk, disk }) => {
       const { usedBytes, roomBytes } = fillOf([disk]);
       const hasSpace = usedBytes < roomBytes * TIER_LIMITS.lowShare;
       return hasSpace ? this.#places.move(chunk, disk, disk, 'plain') : 0;
@@ -115,10 +115,10 @@ export class Tiering {
   }
 
   async #tend(copies: readonly DiskCopy[]): Promise<void> {
-    const chores = Map.groupBy(copies, this.#choreNow());
-    for (const [chore, some] of chores)
-      if (chore !== undefined && chore !== 'compress') this.#remember(some);
-    await this.#pace.each(chores.get('compress') ?? [], async ({ chunk, disk }) => {
+    const tasks = Map.groupBy(copies, this.#taskNow());
+    for (const [task, some] of tasks)
+      if (task !== undefined && task !== 'compress') this.#remember(some);
+    await this.#pace.each(tasks.get('compress') ?? [], async ({ chunk, disk }) => {
       // The old record takes its space until compaction comes, which is slower. What is passed over waits for the next survey.
       const { freeBytes, totalBytes } = disk.store.lastSpace;
       const mayGrow = !disk.settings.isDraining && freeBytes >= totalBytes * TIER_LIMITS.spareShare;
@@ -163,12 +163,12 @@ export class Tiering {
 
   async #note(chunks: readonly ChunkId[], change: (notes: CopyNotes) => CopyNotes): Promise<void> {
     if (!this.#options.isAllowed()) return;
-    const chore = this.#choreNow();
+    const task = this.#taskNow();
     for (const disk of this.#disks.members) {
       const on = disk.settings.class;
       const places = await disk.store.note(chunks, change);
       const copies = places.map(([chunk, place]) => ({ chunk, place, on }));
-      this.#remember(copies.filter((copy) => chore(copy) !== undefined));
+      this.#remember(copies.filter((copy) => task(copy) !== undefined));
     }
   }
 
@@ -176,11 +176,11 @@ export class Tiering {
     for (const { chunk } of copies) if (this.#due.size < TIER_LIMITS.dueMax) this.#due.add(chunk);
   }
 
-  #choreNow(): (copy: PlacedCopy) => Chore | undefined {
+  #taskNow(): (copy: PlacedCopy) => TierTask | undefined {
     const { nowMs, compressAfterMs } = this.#options;
     const [now, compressAfterSeconds] = [nowMs() / 1000, compressAfterMs / 1000];
     const { isTiered } = this;
-    return (copy) => choreOf(copy, { now, compressAfterSeconds, isTiered });
+    return (copy) => taskOf(copy, { now, compressAfterSeconds, isTiered });
   }
 
   #copyOf(chunk: ChunkId): DiskCopy | undefined {

@@ -90,7 +90,7 @@ export function addRestore(backup: Command): void {
     )
     .option(
       '--without-policy',
-      'use the defaults, not the quota, replicas and schedules that the volume had at the backup',
+      'use the defaults, not the limits, replicas and schedules that the volume had at the backup',
     )
     .addOption(
       policyOption('type', 'type of a new volume, file or block, instead of that at the backup'),

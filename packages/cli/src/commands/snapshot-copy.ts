@@ -1,7 +1,7 @@
+import type { CopyCounts } from '@holdfast/file-tree';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
-import type { CopyCounts } from '@holdfast/tree';
 import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';

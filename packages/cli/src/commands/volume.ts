@@ -126,8 +126,7 @@ function addInspect(volume: Command): void {
           ? (await admin<{ files: SharedMemoryUse[] }>('GET', `${path}/shared-memory`)).files
           : [];
       const activity = (await volumeActivities(admin))(name);
-      // A peer of an earlier build has no such route.
-      const tiers = await admin<VolumeTierBytes>('GET', `${path}/tiers`).catch(() => undefined);
+      const tiers = await admin<VolumeTierBytes>('GET', `${path}/tiers`);
       const all = {
         tiers,
         ...found,
@@ -155,8 +154,7 @@ function addInspect(volume: Command): void {
 }
 
 /** Where its bytes lie. `lacking`: the hosts without the class that it asks for. */
-function tierLines(tiers: VolumeTierBytes | undefined, lacking: readonly string[]): string[] {
-  if (tiers === undefined) return [];
+function tierLines(tiers: VolumeTierBytes, lacking: readonly string[]): string[] {
   const parts = [
     tiersText(tiers),
     ...(tiers.uncounted.length > 0 ? [`not counted yet: ${tiers.uncounted.join(', ')}`] : []),
@@ -209,7 +207,7 @@ function addCreate(volume: Command): void {
     )
     .option(
       '--without-policy',
-      'with --from-backup: use the defaults, not the quota, replicas and schedules that the volume had at the backup',
+      'with --from-backup: use the defaults, not the limits, replicas and schedules that the volume had at the backup',
     )
     .option(
       '--shard <number>',

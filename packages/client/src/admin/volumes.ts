@@ -21,7 +21,7 @@ import {
   type VolumePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import type { Cluster } from '../cluster/cluster.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Remembers where the bytes of files are stored. */
 import { budgeted } from '@holdfast/memory/budget';
 import { type Extent, type NodeReference, ownBytes, type VolumeNumber } from '@holdfast/protocol';
-import { unlessAborted } from '@holdfast/waiting';
+import { unlessAborted } from '@holdfast/runtime';
 import { LRUCache } from 'lru-cache';
 
 /**

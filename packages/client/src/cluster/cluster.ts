@@ -15,7 +15,7 @@ import {
   SYSTEM_SHARD,
   updatedMap,
 } from '@holdfast/protocol';
-import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/waiting';
+import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/runtime';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
 import type { ClientIdentity } from './identity.ts';
 import { KnownLeaders, type LeaderNotice } from './known-leaders.ts';

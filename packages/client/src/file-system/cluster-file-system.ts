@@ -24,7 +24,7 @@ import {
   type VolumeNumber,
   type XattrOptions,
 } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import { type Allocation, allocateInSteps, isOneStep } from '../free-space/fallocate.ts';
 import { type ClusterSpace, spaceOfCluster, spaceOfVolume } from '../free-space/statfs.ts';
 import type { OpenVolume } from '../volume/open-volume.ts';

@@ -9,7 +9,7 @@ import {
   type RequestContext,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import { GatheredOrphans } from './gathered-orphans.ts';
 
 /**

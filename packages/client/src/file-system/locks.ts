@@ -18,7 +18,7 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { pause, withDeadline } from '@holdfast/waiting';
+import { pause, withDeadline } from '@holdfast/runtime';
 import { LRUCache } from 'lru-cache';
 import type { Session } from '../session/session.ts';
 import { isOutage } from '../write-back/outcomes.ts';

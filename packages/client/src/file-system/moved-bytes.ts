@@ -3,7 +3,7 @@
  * clients, so the chunk that this host knows may be gone.
  */
 import { type Extent, HoldfastError } from '@holdfast/protocol';
-import { Deadlines } from '@holdfast/waiting';
+import { Deadlines } from '@holdfast/runtime';
 
 /**
  * Milliseconds after which a pending read is retried. It may be waiting for a chunk's last replica,

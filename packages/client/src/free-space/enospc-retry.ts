@@ -3,7 +3,7 @@
  * has released them, and large truncated ranges until the shard has deleted them.
  */
 import { HoldfastError, LIMITS, type RequestContext, type VolumeSpace } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 
 /**
  * Backoff in milliseconds between usage queries: 2.5 s in all. After that, the files must be open.

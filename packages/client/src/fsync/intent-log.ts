@@ -13,7 +13,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { SlowSyncs } from '@holdfast/waiting/slow-syncs';
+import { SlowSyncs } from '@holdfast/runtime/slow-syncs';
 import type { Session } from '../session/session.ts';
 import { leaveRefusal } from '../write-back/outcomes.ts';
 import { SlowVoters } from './slow-voters.ts';

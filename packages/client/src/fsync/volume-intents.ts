@@ -7,7 +7,7 @@ import {
   type Intent,
   type RequestContext,
 } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import type { ChangeLog } from '../write-back/journal/change-log.ts';
 import type { LoggedStep } from '../write-back/journal/log-records.ts';

@@ -1,6 +1,6 @@
 /** Sends a command to its shard, and retries while the shard is overloaded. */
 import { type Command, type CommandResult, HoldfastError, type ShardId } from '@holdfast/protocol';
-import { BoundedWait } from '@holdfast/waiting';
+import { BoundedWait } from '@holdfast/runtime';
 import type { CallOutcome, Cluster } from '../cluster/cluster.ts';
 import type { RequestNumbers } from './request-numbers.ts';
 

@@ -21,7 +21,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { keepTrying } from '@holdfast/waiting';
+import { keepTrying } from '@holdfast/runtime';
 import { type RequestJournal, SEQUENCES_PER_REQUEST } from './request-journal.ts';
 import { RequestNumbers } from './request-numbers.ts';
 import { type HeartbeatFlags, wasBegun } from './resuming.ts';

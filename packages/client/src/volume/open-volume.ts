@@ -11,7 +11,7 @@ import {
   type VolumeRecord,
   type VolumeSpace,
 } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import type { Volumes } from '../admin/volumes.ts';
 import type { Invalidations } from '../cache/invalidations.ts';
 import { type SharedCaches, VolumeMetadata } from '../cache/volume-metadata.ts';

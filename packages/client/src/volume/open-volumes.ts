@@ -18,7 +18,7 @@ import {
   type VolumeRecord,
   type WhyStale,
 } from '@holdfast/protocol';
-import { keepTrying } from '@holdfast/waiting';
+import { keepTrying } from '@holdfast/runtime';
 import type { Volumes } from '../admin/volumes.ts';
 import { DetailCache } from '../cache/detail-cache.ts';
 import { WINDOW_BYTES } from '../cache/extent-cache.ts';

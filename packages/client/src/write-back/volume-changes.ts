@@ -16,7 +16,7 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import { touchesAny } from '../delegation/awaited-locks.ts';
 import type { Delegation } from '../delegation/delegation.ts';
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';

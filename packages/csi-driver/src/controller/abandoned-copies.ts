@@ -1,6 +1,6 @@
 /** Removes what a copy has left when its driver was killed and nobody asked for the volume again. */
 import type { VolumeRecord } from '@holdfast/protocol';
-import { type Log, Rounds } from '@holdfast/waiting';
+import { type Log, Workers } from '@holdfast/runtime';
 import { finishedNameOf, temporarySnapshotFor } from '../names.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
 import { removeUnfinished } from './copy-volume.ts';
@@ -10,12 +10,9 @@ const SEARCH_MS = 600_000;
 
 /** Searches now, and again and again until the returned function is called. */
 export function watchCopies(cluster: ClusterVolumes, log: Log): () => Promise<void> {
-  const rounds = new Rounds(async () => {
-    await removeAbandoned(cluster, log, Date.now()).catch((error: unknown) =>
-      log.debug({ event: 'csi.copies-unchecked', error }),
-    );
-    return SEARCH_MS;
-  });
+  const rounds = new Workers(log).add('abandoned-copies', SEARCH_MS, () =>
+    removeAbandoned(cluster, log, Date.now()).then(() => SEARCH_MS),
+  );
   rounds.start();
   return async () => {
     // A search may wait for a quorum, and the driver has to stop without one.

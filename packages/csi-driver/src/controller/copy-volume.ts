@@ -1,10 +1,10 @@
 /** Makes a volume by copying a snapshot, where it cannot be a clone. */
 import type { ClusterClient } from '@holdfast/client';
+import { copyTree, VolumeSource } from '@holdfast/file-tree';
 import { POLICY_KEYS, policyField, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
-import { copyTree, VolumeSource } from '@holdfast/tree';
+import type { Log } from '@holdfast/runtime';
 import { fillVolume } from '@holdfast/volume-jobs/fill-volume';
 import { withSnapshot } from '@holdfast/volume-jobs/snapshot-hold';
-import type { Log } from '@holdfast/waiting';
 import { digestOf, unfinishedNameOf } from '../names.ts';
 import type { ClusterVolumes, OwnedSnapshot } from './cluster-volumes.ts';
 import { TRASH_MS_MIN } from './wanted-volume.ts';

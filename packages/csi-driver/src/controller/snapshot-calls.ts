@@ -2,7 +2,7 @@
 
 import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { codeOf, type VolumeRecord } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import { requireVolume } from '../find-volume.ts';
 import {
   isCsiSnapshot,

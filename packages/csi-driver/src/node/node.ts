@@ -6,7 +6,7 @@ import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { reopenTarget } from '@holdfast/attachment/targets';
 import type { Volumes } from '@holdfast/client';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
-import { pause, Semaphore } from '@holdfast/waiting';
+import { pause, Semaphore } from '@holdfast/runtime';
 import { whyUnsupported } from '../capabilities.ts';
 import { requireVolume } from '../find-volume.ts';
 import { parseVolumeId } from '../names.ts';

@@ -8,8 +8,8 @@ import {
   status,
 } from '@grpc/grpc-js';
 import { HoldfastError } from '@holdfast/protocol';
-import { claimSocket } from '@holdfast/volume-driver/claim-socket';
-import type { Log } from '@holdfast/waiting';
+import type { Log } from '@holdfast/runtime';
+import { claimSocket } from '@holdfast/runtime/claim-socket';
 import { statusOf } from './status-codes.ts';
 
 /** Milliseconds for calls under way when the server is closed. Whoever is cut off calls again. */

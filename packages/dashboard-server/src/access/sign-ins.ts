@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readIfPresent, writeDurably } from '@holdfast/durable/files';
 import { HoldfastError } from '@holdfast/protocol';
 import { newSerial } from '@holdfast/rpc/certificates';
-import { type Log, sharingRuns } from '@holdfast/waiting';
+import { type Log, sharingRuns } from '@holdfast/runtime';
 import { z } from 'zod';
 import { OneTimeCodes } from './one-time-codes.ts';
 import {

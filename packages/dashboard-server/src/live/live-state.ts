@@ -1,6 +1,6 @@
 /** Asks the peer once for all browsers, and only while somebody looks. */
 import { describeFailure } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import { Rounds } from '@holdfast/runtime';
 import { changedRows, type DocumentRows, type RowChanges, rowsOf } from './changed-rows.ts';
 
 /** What the stream carries: paths of the admin API, with the milliseconds between two calls. None recalls a delegation. */

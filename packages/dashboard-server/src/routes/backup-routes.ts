@@ -2,7 +2,7 @@
 import type { Api } from '@holdfast/node/http/api';
 import { answers, NAME, NO_QUERY, NOTHING } from '@holdfast/node/http/schemas';
 import { z } from 'zod';
-import { reportDeed } from '../deeds.ts';
+import { reportAction } from '../audit-events.ts';
 import type { DashboardParts } from './parts.ts';
 
 const BACKUP = z
@@ -54,7 +54,7 @@ export function addBackups(api: Api, { work, fill, live }: DashboardParts): void
       await (await backupLists()).accessHere(client, params.name);
       await client.volumes.createRestored(body.name, { source, withPolicy: false });
       const did = `began to restore backup ${params.id.slice(0, 8)} of '${body.volume}' as volume '${body.name}'`;
-      await reportDeed(client, {
+      await reportAction(client, {
         user: session.name,
         kind: 'restore.asked',
         did,

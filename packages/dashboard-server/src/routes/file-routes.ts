@@ -6,7 +6,7 @@ import { answers } from '@holdfast/node/http/schemas';
 import { HoldfastError, nameText } from '@holdfast/protocol';
 import { z } from 'zod';
 import { OneTimeCodes } from '../access/one-time-codes.ts';
-import { reportDeed } from '../deeds.ts';
+import { reportAction } from '../audit-events.ts';
 import type { SnapshotPlace } from '../snapshot-files.ts';
 import { type DashboardParts, untilClosed } from './parts.ts';
 
@@ -127,7 +127,7 @@ function addRestore(api: Api, { work, mounts, log }: DashboardParts): void {
     const copied = await work.run(async (client) => {
       const copy = await copyFromSnapshot(client, request, report);
       const did = `restored files from snapshot ${from.volume}@${from.snapshot}`;
-      await reportDeed(client, {
+      await reportAction(client, {
         user: session.name,
         kind: 'files.restored',
         did,

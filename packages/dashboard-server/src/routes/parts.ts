@@ -1,6 +1,7 @@
 /** What the routes work with. */
+
+import type { Log } from '@holdfast/runtime';
 import type { HostMounts } from '@holdfast/volume-jobs/block/image-files';
-import type { Log } from '@holdfast/waiting';
 import type { FastifyReply } from 'fastify';
 import type { DashboardSession } from '../access/sessions.ts';
 import type { SignIns } from '../access/sign-ins.ts';

@@ -1,7 +1,7 @@
 /** Routes that show the admin API to a session: call by call, and as a stream of changes. */
 import type { Api } from '@holdfast/node/http/api';
 import { codeOf } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import { Rounds } from '@holdfast/runtime';
 import { type DashboardParts, untilClosed } from './parts.ts';
 
 /** Milliseconds between two checks that the session of a stream is still valid. */

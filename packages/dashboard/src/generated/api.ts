@@ -1493,9 +1493,9 @@ export interface paths {
                              * @enum {string}
                              */
                             class?: "auto" | "ssd" | "hdd";
-                            /** @description the most reads and writes a second on each host; 0: none */
+                            /** @description the most reads and writes a second on each host, 10 or more; other operations are not counted; 0: none */
                             iops?: number;
-                            /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                            /** @description bytes: the most bytes read and written in a second on each host, 1M or more; 0: none */
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
@@ -1716,9 +1716,9 @@ export interface paths {
                              * @enum {string}
                              */
                             class?: "auto" | "ssd" | "hdd";
-                            /** @description the most reads and writes a second on each host; 0: none */
+                            /** @description the most reads and writes a second on each host, 10 or more; other operations are not counted; 0: none */
                             iops?: number;
-                            /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                            /** @description bytes: the most bytes read and written in a second on each host, 1M or more; 0: none */
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
@@ -5048,9 +5048,9 @@ export interface components {
                  * @enum {string}
                  */
                 class?: "auto" | "ssd" | "hdd";
-                /** @description the most reads and writes a second on each host; 0: none */
+                /** @description the most reads and writes a second on each host, 10 or more; other operations are not counted; 0: none */
                 iops?: number;
-                /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                /** @description bytes: the most bytes read and written in a second on each host, 1M or more; 0: none */
                 bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
@@ -5155,9 +5155,9 @@ export interface components {
                      * @enum {string}
                      */
                     class?: "auto" | "ssd" | "hdd";
-                    /** @description the most reads and writes a second on each host; 0: none */
+                    /** @description the most reads and writes a second on each host, 10 or more; other operations are not counted; 0: none */
                     iops?: number;
-                    /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                    /** @description bytes: the most bytes read and written in a second on each host, 1M or more; 0: none */
                     bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
@@ -6093,9 +6093,9 @@ export interface components {
                  * @enum {string}
                  */
                 class?: "auto" | "ssd" | "hdd";
-                /** @description the most reads and writes a second on each host; 0: none */
+                /** @description the most reads and writes a second on each host, 10 or more; other operations are not counted; 0: none */
                 iops?: number;
-                /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                /** @description bytes: the most bytes read and written in a second on each host, 1M or more; 0: none */
                 bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
@@ -6200,9 +6200,9 @@ export interface components {
                      * @enum {string}
                      */
                     class?: "auto" | "ssd" | "hdd";
-                    /** @description the most reads and writes a second on each host; 0: none */
+                    /** @description the most reads and writes a second on each host, 10 or more; other operations are not counted; 0: none */
                     iops?: number;
-                    /** @description bytes: the most bytes read and written in a second on each host, such as 50M; 0: none */
+                    /** @description bytes: the most bytes read and written in a second on each host, 1M or more; 0: none */
                     bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;

@@ -15,7 +15,7 @@ import {
   ROOT_INODE,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import type { MountServer } from '../server/mount-server.ts';
 import type { KnownImages } from './known-images.ts';
 import { imageRequests, stallOf } from './stalls.ts';

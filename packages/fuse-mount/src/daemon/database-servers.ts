@@ -11,7 +11,7 @@ import {
   type NodeReference,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { keepTrying } from '@holdfast/waiting';
+import { keepTrying } from '@holdfast/runtime';
 import { processNameOf } from '../device/caller.ts';
 
 /** The context of requests that the mount makes for itself, not for a program. */

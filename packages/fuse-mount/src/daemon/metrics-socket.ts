@@ -38,7 +38,7 @@ function listenerOf(answer: AnswerImageCommand): RequestListener {
   };
 }
 
-/** Has the daemon do a command for a block volume. Undefined while no daemon responds, and from one of an earlier build. */
+/** Has the daemon do a command for a block volume. Undefined while no daemon responds. */
 export async function askOfImage<Command extends keyof ImageCommands>(
   stateDirectory: string,
   command: Command,

@@ -6,7 +6,7 @@ import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import { LoadMeter } from '@holdfast/history/reports/load-meter';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
 import { levelOf, type VolumeNumber } from '@holdfast/protocol';
-import type { Log } from '@holdfast/waiting';
+import type { Log } from '@holdfast/runtime';
 import type { ImageWatch } from '../block-volumes/image-watch.ts';
 
 /** Where a mount puts what is to be reported. */

@@ -1,7 +1,7 @@
 /** Ends a wait early when the cluster has no quorum, for work that may be left undone. */
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 
 /** Milliseconds before each check of the peers. */
 const CHECK_MS = 500;

@@ -1,6 +1,6 @@
 /** Knows the original content of pages that the kernel got under a delegation, without keeping a copy. */
 import { type FrozenBytes, HoldfastError, type ReadFrozen } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
+import { forEachOf } from '@holdfast/runtime';
 import { PageChecksums } from './page-checksums.ts';
 import type { PageRecord } from './page-journal.ts';
 

@@ -3,7 +3,7 @@
  * is stored beyond its own size out of the write-back.
  */
 import type { FileSystem, NodeReference } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import type { OpenInode, OpenInodes } from '../inodes/open-inode.ts';
 import { WITHOUT_ID } from './write-back.ts';
 

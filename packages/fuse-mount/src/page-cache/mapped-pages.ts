@@ -9,7 +9,7 @@ import {
   type ReadFrozen,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf, pause, Semaphore } from '@holdfast/waiting';
+import { forEachOf, pause, Semaphore } from '@holdfast/runtime';
 import { LRUCache } from 'lru-cache';
 import type { OpenInode, OpenInodes } from '../inodes/open-inode.ts';
 import { FREEZING_MAX, type ReadNow } from './delegated-pages.ts';

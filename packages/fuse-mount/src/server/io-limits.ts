@@ -1,6 +1,6 @@
 /** Holds back the reads and writes of volumes that have the options `iops` or `bandwidth`. */
 import type { VolumeNumber, VolumePolicy } from '@holdfast/protocol';
-import { RateLimiter } from '@holdfast/waiting';
+import { RateLimiter } from '@holdfast/runtime';
 import { type Admitted, isForPageCache } from './admission.ts';
 import type { PendingRequest } from './pending-request.ts';
 

@@ -11,7 +11,7 @@ import {
   parseMountinfo,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import { FreshEntries } from '../dentries/fresh-entries.ts';
 import { Invalidator } from '../dentries/invalidate.ts';
 import { Channel, type Reply } from '../device/channel.ts';

@@ -1,5 +1,5 @@
 /** The events that one peer keeps. */
-import type { Log } from '@holdfast/waiting';
+import type { Log } from '@holdfast/runtime';
 import { HISTORY_LIMITS } from '../limits.ts';
 import type { EventPage, EventQuery } from '../questions.ts';
 import type { ClusterEvent } from './event.ts';

@@ -1,5 +1,5 @@
 /** The lines of a host's log that become events, and their sentences. They name no files, because viewers read them. */
-import type { EventFields, Log } from '@holdfast/waiting';
+import type { EventFields, Log } from '@holdfast/runtime';
 import { type NewEvent, sentence } from './event.ts';
 import type { EventOutbox } from './outbox.ts';
 
@@ -10,6 +10,10 @@ type Wording = readonly [NewEvent['level'], (words: Words) => string];
 /** Of the mount and the volume driver. */
 const OF_CLIENTS: Readonly<Record<string, Wording>> = {
   'mount.served': ['info', ({ here }) => `the mount of ${here} has started`],
+  'worker.failing': [
+    'warning',
+    ({ here, worker }) => `the background worker '${worker}' keeps failing on ${here}`,
+  ],
   'changes.lost': [
     'error',
     ({ here, volume }) => `${here} has lost changes of volume '${volume}' that were not synced`,

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Log, Semaphore } from '@holdfast/waiting';
+import { type Log, Semaphore } from '@holdfast/runtime';
 import { HISTORY_LIMITS } from '../limits.ts';
 import { type Amounts, added, coveredSeconds } from './amounts.ts';
 import {

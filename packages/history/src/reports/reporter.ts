@@ -1,6 +1,6 @@
 /** Sends the load and the events of one process to the peers that keep the history. */
 import { type ClusterMap, HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { pause, Rounds } from '@holdfast/waiting';
+import { pause, Rounds } from '@holdfast/runtime';
 import type { EventOutbox } from '../events/outbox.ts';
 import { HISTORY_LIMITS } from '../limits.ts';
 import { historyPeers } from './history-peers.ts';

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { EventFields } from '@holdfast/waiting';
+import type { EventFields } from '@holdfast/runtime';
 import { onTestFinished } from 'vitest';
 import { HistoryStore } from '../history-store.ts';
 import { BUCKETS } from '../limits.ts';

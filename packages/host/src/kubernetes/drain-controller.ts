@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ClusterClient } from '@holdfast/client';
 import type { ShownStatus } from '@holdfast/node';
 import { codeOf, describeFailure } from '@holdfast/protocol';
-import { type Log, pause } from '@holdfast/waiting';
+import { type Log, pause } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { DisruptionBudget, KubernetesApi } from './api.ts';
 import { type DrainNotes, type DrainPlan, type DrainScene, planDrains } from './drain-plan.ts';

@@ -8,8 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { loadIdentity } from '@holdfast/client/identity';
 import { initCluster, joinCluster, type PeerOptions, refuseLostMember } from '@holdfast/node';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
+import type { Log } from '@holdfast/runtime';
 import { isMember } from '@holdfast/volume-jobs/this-host';
-import type { Log } from '@holdfast/waiting';
 import type { KubernetesApi, KubernetesNode } from './api.ts';
 import { STORAGE_NODES } from './storage-label.ts';
 

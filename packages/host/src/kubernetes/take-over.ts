@@ -5,8 +5,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { HoldfastError } from '@holdfast/protocol';
+import { pause } from '@holdfast/runtime';
 import { isMember } from '@holdfast/volume-jobs/this-host';
-import { pause } from '@holdfast/waiting';
 import { LAUNCHER } from '../launcher.ts';
 import { daemonPid, keeperPid, type MountPoint } from '../mounts/mount-point.ts';
 import { mountProbe } from '../part-probes.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Attachments, ClusterUses } from '@holdfast/attachment';
 import type { ClientIdentity, ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
-import type { Log } from '@holdfast/waiting';
+import type { Log } from '@holdfast/runtime';
 import {
   mainMountOf,
   mountPoint,

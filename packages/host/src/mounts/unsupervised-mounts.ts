@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
 import type { HostPart } from '@holdfast/node';
 import { FILE_SYSTEM_TYPE } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import { Rounds } from '@holdfast/runtime';
 import { SUPERVISOR_VARIABLE } from '../stop-signal.ts';
 import { daemonPid, keeperPid, type MountPoint, mountPoint } from './mount-point.ts';
 import { canonicalPath, mountedHere } from './mount-target.ts';

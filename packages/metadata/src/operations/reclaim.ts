@@ -89,7 +89,7 @@ function reclaimOfInode(context: Context, key: Uint8Array, parsed: ParsedKey): v
       else dropRevokedLocks(context, parsed.ino);
       return;
     case SHARD_KIND.orphan:
-      // Earlier versions could delete an inode of a closed tree before its mark.
+      // Stored shards may have the mark of an inode that was reclaimed first.
       if (isClosed && transaction.read(INODE, inodeKey(context.volume, parsed.ino)) === undefined)
         transaction.remove(ORPHAN, key);
       else dropHolders(context, parsed.ino, (ordinal) => isClosed || !isOpen(context, ordinal));

@@ -1,8 +1,8 @@
 /** Moves this peer's unused copies to the bucket, and brings them back. */
 import type { ChunkBucket } from '@holdfast/chunk-bucket';
-import { type ArchiveChore, type DiskSet, stubIn } from '@holdfast/chunk-store';
+import { type ArchiveTask, type DiskSet, stubIn } from '@holdfast/chunk-store';
 import { type ChunkId, codeOf, type PeerNumber } from '@holdfast/protocol';
-import { forEachOf, type Log } from '@holdfast/waiting';
+import { forEachOf, type Log } from '@holdfast/runtime';
 
 /** Chunks that travel at a time. Reads need the other connections. */
 const CHUNKS_IN_FLIGHT = 4;
@@ -49,11 +49,11 @@ export class Archiver {
     this.#isFull = false;
     this.#isUnconfirmed = false;
     let [searchMs, fromMs] = [0, performance.now()];
-    for await (const chores of this.#parts.store.archiving.due(nowMs / 1000)) {
+    for await (const tasks of this.#parts.store.archiving.due(nowMs / 1000)) {
       searchMs += performance.now() - fromMs;
       if (signal.aborted) break;
       await this.#tend(
-        chores.filter(({ chore }) => mayArchive || chore !== 'archive'),
+        tasks.filter(({ task }) => mayArchive || task !== 'archive'),
         bucket,
         signal,
       );
@@ -63,13 +63,13 @@ export class Archiver {
   }
 
   async #tend(
-    chores: readonly ArchiveChore[],
+    tasks: readonly ArchiveTask[],
     bucket: ArchiveBucket,
     signal: AbortSignal,
   ): Promise<void> {
     let obstacle: unknown;
-    const tendOne = (due: ArchiveChore): Promise<void> =>
-      (due.chore === 'archive' ? this.#archive(due, bucket) : this.#bringBack(due, bucket)).catch(
+    const tendOne = (due: ArchiveTask): Promise<void> =>
+      (due.task === 'archive' ? this.#archive(due, bucket) : this.#bringBack(due, bucket)).catch(
         (error: unknown) => {
           if (codeOf(error) === 'BUCKET_FAILED') obstacle = error;
           if (codeOf(error) === 'ENOSPC') this.#isFull = true;
@@ -77,7 +77,7 @@ export class Archiver {
         },
       );
     await forEachOf(
-      chores,
+      tasks,
       CHUNKS_IN_FLIGHT,
       tendOne,
       () => obstacle !== undefined || signal.aborted,
@@ -86,7 +86,7 @@ export class Archiver {
   }
 
   /** Only the first replica uploads and reads back, since a bucket charges for each download. The others follow its stub. */
-  async #archive({ chunk, length }: ArchiveChore, bucket: ArchiveBucket): Promise<void> {
+  async #archive({ chunk, length }: ArchiveTask, bucket: ArchiveBucket): Promise<void> {
     const { self, store, replicasOf, readFrom, confirmBucket } = this.#parts;
     if (this.#isUnconfirmed) return;
     const [first = self] = replicasOf(chunk);
@@ -103,7 +103,7 @@ export class Archiver {
     await store.archiving.dropBytes(chunk);
   }
 
-  async #bringBack({ chunk, length }: ArchiveChore, bucket: ArchiveBucket): Promise<void> {
+  async #bringBack({ chunk, length }: ArchiveTask, bucket: ArchiveBucket): Promise<void> {
     const { self, store, replicasOf, readFrom } = this.#parts;
     if (this.#isFull) return;
     let bytes: Uint8Array | undefined;

@@ -12,7 +12,13 @@ import {
   type PeerNumber,
 } from '@holdfast/protocol';
 import type { ChunkPeers } from '@holdfast/repair';
-import { type Log, Rounds, sharingRuns } from '@holdfast/waiting';
+import {
+  type Log,
+  type OnFailure,
+  type Rounds,
+  sharingRuns,
+  type Workers,
+} from '@holdfast/runtime';
 import type { Registry } from '../membership/registry.ts';
 import { askBoots, askStubs } from './bucket-calls.ts';
 import { renewHold } from './bucket-hold.ts';
@@ -33,6 +39,7 @@ export interface KnownBucketParts {
   readonly map: { readonly current: ClusterMap | undefined };
   readonly registry: Pick<Registry, 'view'>;
   readonly log: Log;
+  readonly workers: Workers;
   readonly stopping: AbortSignal;
   readonly call: ChunkPeers['call'];
   /** Whether this peer has a stub. */
@@ -42,7 +49,7 @@ export interface KnownBucketParts {
 /** Follows the registry, and watches whether the bucket works. A peer that has stubs never forgets their bucket. */
 export class KnownBucket {
   readonly #parts: KnownBucketParts;
-  readonly #rounds = new Rounds(() => this.#round());
+  readonly #rounds: Rounds;
   #known: { readonly access: BucketAccess; readonly bucket: ChunkBucket } | undefined;
   /** Whether the registry named a bucket when it last answered. */
   #isNamed = false;
@@ -52,6 +59,9 @@ export class KnownBucket {
 
   private constructor(parts: KnownBucketParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('bucket-settings', LOOK_MS, (_, failed) =>
+      this.#round(failed),
+    );
   }
 
   /** With what the data directory has noted. A damaged note is written anew when the registry answers. */
@@ -176,10 +186,9 @@ export class KnownBucket {
     this.#replaced = new AbortController();
   });
 
-  async #round(): Promise<number> {
-    const { map, log } = this.#parts;
-    if (levelOf(map.current) < 2) return LOOK_MS;
-    await this.refresh().catch((error: unknown) => log.debug({ event: 'bucket.unknown', error }));
+  async #round(failed: OnFailure): Promise<number> {
+    if (levelOf(this.#parts.map.current) < 2) return LOOK_MS;
+    await this.refresh().catch(failed);
     if (this.#failure !== undefined || performance.now() >= this.#probeAtMs) await this.#probe();
     return LOOK_MS;
   }

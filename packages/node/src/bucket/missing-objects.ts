@@ -1,7 +1,7 @@
 /** Finds out whether another place has all that is archived. */
 import type { ChunkBucket } from '@holdfast/chunk-bucket';
 import { type ChunkId, PARTITION_COUNT } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 
 /** The first two digits of chunk ids. They cut a bucket into parts that fit into memory, and can be listed side by side. */
 const PREFIXES = Array.from({ length: PARTITION_COUNT / 256 }, (_, high) =>

@@ -1,7 +1,7 @@
 /** Deletes objects of the bucket. Nothing else does. */
 import type { ChunkBucket } from '@holdfast/chunk-bucket';
 import { type ChunkId, LIMITS } from '@holdfast/protocol';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 
 /** Orphans that are remembered from one sweep to the next. The others wait for a later one. */
 const SUSPECTS_MAX = 1_000_000;

@@ -9,7 +9,7 @@ import {
 } from '@holdfast/protocol';
 
 /** Something that a caller has done. */
-export interface Deed {
+export interface UserAction {
   readonly kind: string;
   /** The rest of a sentence that begins with the caller, such as "created volume 'db'". */
   readonly did: string;
@@ -18,9 +18,9 @@ export interface Deed {
   readonly host?: string | undefined;
 }
 
-/** The event of a deed. `by` is the subject of its sentence. */
-export function eventOfDeed({ did, ...deed }: Deed, by: string, host?: string): NewEvent {
-  return { ...deed, level: 'info', text: `${by} ${did}.`, by, host: deed.host ?? host };
+/** The event of an action. `by` is the subject of its sentence. */
+export function eventOfAction({ did, ...action }: UserAction, by: string, host?: string): NewEvent {
+  return { ...action, level: 'info', text: `${by} ${did}.`, by, host: action.host ?? host };
 }
 
 /**
@@ -28,7 +28,7 @@ export function eventOfDeed({ did, ...deed }: Deed, by: string, host?: string): 
  *
  * @param calledAt When the call began, ISO 8601.
  */
-export function createdVolume(volume: VolumeRecord, calledAt: string): Deed | undefined {
+export function createdVolume(volume: VolumeRecord, calledAt: string): UserAction | undefined {
   const { name, createdAt, from, restore } = volume;
   if (createdAt < calledAt) return undefined;
   const clone = from && ` as a clone of ${from.volumeName}@${from.snapshot}`;
@@ -37,7 +37,7 @@ export function createdVolume(volume: VolumeRecord, calledAt: string): Deed | un
 }
 
 /** A removal, into the trash or for good. */
-export function removedVolume(volume: string, { until }: RemovedVolume): Deed {
+export function removedVolume(volume: string, { until }: RemovedVolume): UserAction {
   const did =
     until === undefined
       ? `deleted volume '${volume}' for good`
@@ -59,7 +59,7 @@ export function snapshotDeed(
   kind: keyof typeof SNAPSHOT_DEEDS,
   volume: string,
   name: string,
-): Deed | undefined {
+): UserAction | undefined {
   if (name.startsWith(BACKUP_SNAPSHOTS) || name.startsWith(RECEIVE_SNAPSHOTS)) return undefined;
   return { kind, did: SNAPSHOT_DEEDS[kind](volume, name), volume };
 }

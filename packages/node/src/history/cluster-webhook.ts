@@ -4,7 +4,7 @@ import { EventOutbox } from '@holdfast/history/events/outbox';
 import { historyPeers } from '@holdfast/history/reports/history-peers';
 import { postEvents, WebhookSender, webhookOrigin } from '@holdfast/history/webhook';
 import { HoldfastError, membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { Registry } from '../membership/registry.ts';
 import type { SystemShard } from '../shards/system-shard.ts';
@@ -20,6 +20,7 @@ export interface ClusterWebhookOptions {
   readonly registry: Pick<Registry, 'view' | 'execute'>;
   readonly systemShard: () => SystemShard | undefined;
   readonly outbox: EventOutbox;
+  readonly workers: Workers;
   readonly stopping: AbortSignal;
 }
 
@@ -32,12 +33,13 @@ function isTold({ kind, topic }: ReportedEvent): boolean {
 export class ClusterWebhook {
   readonly #options: ClusterWebhookOptions;
   readonly #sender: WebhookSender;
-  readonly #refreshes = new Rounds(() => this.#refresh());
+  readonly #refreshes: Rounds;
   /** On a peer without a replica: the URL that it was last told. */
   #heard: string | undefined;
 
   constructor(options: ClusterWebhookOptions) {
     this.#options = options;
+    this.#refreshes = options.workers.add('webhook-url', REFRESH_MS, this.#refresh.bind(this));
     const { identity, outbox, systemShard } = options;
     this.#sender = new WebhookSender({
       cluster: identity.clusterName,
@@ -71,8 +73,7 @@ export class ClusterWebhook {
   async #refresh(): Promise<number> {
     const { self, map } = this.#options;
     // Without the leader, the URL stays as it was.
-    if (!this.#isVoter && historyPeers(map.current).includes(self))
-      await this.#url().catch(() => {});
+    if (!this.#isVoter && historyPeers(map.current).includes(self)) await this.#url();
     return REFRESH_MS;
   }
 

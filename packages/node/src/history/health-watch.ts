@@ -4,8 +4,7 @@ import { type HealthLook, healthEvents } from '@holdfast/history/events/health-e
 import type { EventOutbox } from '@holdfast/history/events/outbox';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import { SYSTEM_SHARD } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
-import type { Log } from '../process/log.ts';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import type { ClusterStatus } from '../status/status.ts';
 import type { PeerHistory } from './peer-history.ts';
 
@@ -19,7 +18,7 @@ export interface HealthWatchOptions {
   readonly history: Pick<PeerHistory, 'isFirstLiving' | 'store'>;
   readonly status: () => Promise<ClusterStatus>;
   readonly outbox: EventOutbox;
-  readonly log: Log;
+  readonly workers: Workers;
 }
 
 /**
@@ -28,17 +27,18 @@ export interface HealthWatchOptions {
  */
 export class HealthWatch {
   readonly #options: HealthWatchOptions;
-  readonly #rounds = new Rounds(() => this.#round());
-  #hasWaited = false;
+  readonly #rounds: Rounds;
   /** The changes that the last look has found. */
   #unconfirmed = new Set<string>();
 
   constructor(options: HealthWatchOptions) {
     this.#options = options;
+    this.#rounds = options.workers.add('health-events', LOOK_MS, this.#round.bind(this));
   }
 
   start(): void {
-    this.#rounds.start();
+    // The other peers need time to report, and their events to arrive.
+    this.#rounds.start(HISTORY_LIMITS.silentMs);
   }
 
   async close(): Promise<void> {
@@ -46,23 +46,14 @@ export class HealthWatch {
   }
 
   async #round(): Promise<number> {
-    // After a start, the other peers need time to report, and their events to arrive.
-    if (!this.#hasWaited) {
-      this.#hasWaited = true;
-      return HISTORY_LIMITS.silentMs;
-    }
-    const { history, status, outbox, log } = this.#options;
+    const { history, status, outbox } = this.#options;
     const seen = this.#unconfirmed;
     this.#unconfirmed = new Set();
-    try {
-      if (!(await history.isFirstLiving())) return CONFIRM_MS;
-      const look = lookOf(await status());
-      for (const event of healthEvents(look, (await history.store()).events.latestByTopic())) {
-        if (seen.has(keyOf(event))) outbox.note(event);
-        else this.#unconfirmed.add(keyOf(event));
-      }
-    } catch (error) {
-      log.debug({ event: 'health.unknown', error });
+    if (!(await history.isFirstLiving())) return CONFIRM_MS;
+    const look = lookOf(await status());
+    for (const event of healthEvents(look, (await history.store()).events.latestByTopic())) {
+      if (seen.has(keyOf(event))) outbox.note(event);
+      else this.#unconfirmed.add(keyOf(event));
     }
     return this.#unconfirmed.size > 0 ? CONFIRM_MS : LOOK_MS;
   }

@@ -18,7 +18,7 @@ import {
 import { REPORT_MS_MAX, Reporter } from '@holdfast/history/reports/reporter';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
-import { Rounds, withDeadline } from '@holdfast/waiting';
+import { type OnFailure, Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import type { PeerIdentity, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { DATA_NAMES } from '../membership/data-directory.ts';
@@ -46,6 +46,7 @@ export interface PeerHistoryOptions {
   readonly meter: LoadMeter;
   readonly space: () => Promise<MeasuredLoad['disk']>;
   readonly log: Log;
+  readonly workers: Workers;
 }
 
 /** None of it goes through Raft, so all of it works without a quorum. */
@@ -53,7 +54,7 @@ export class PeerHistory {
   readonly #options: PeerHistoryOptions;
   readonly #reporter: Reporter;
   readonly #saves = new Rounds(() => this.#save());
-  readonly #comparisons = new Rounds((signal) => this.#compare(signal));
+  readonly #comparisons: Rounds;
   readonly #points = new Map<PeerNumber, CatchUpPoint>();
   /** Opened at its first use, which never comes on most peers of a large cluster. */
   #opened: Promise<{ store: HistoryStore; first: CatchUpPoint }> | undefined;
@@ -65,6 +66,11 @@ export class PeerHistory {
 
   constructor(options: PeerHistoryOptions) {
     this.#options = options;
+    this.#comparisons = options.workers.add(
+      'history-comparison',
+      HISTORY_LIMITS.reportMs,
+      this.#compare.bind(this),
+    );
     const { outbox, map, meter, space } = options;
     this.#reporter = new Reporter({
       source: PEER_SOURCE,
@@ -220,8 +226,8 @@ export class PeerHistory {
     }
   }
 
-  async #compare(signal: AbortSignal): Promise<number> {
-    const { self, map, log } = this.#options;
+  async #compare(signal: AbortSignal, failed: OnFailure): Promise<number> {
+    const { self, map } = this.#options;
     const all = historyPeers(map.current);
     const others = all.includes(self) ? all.filter((peer) => peer !== self) : [];
     for (const peer of others) {
@@ -229,7 +235,7 @@ export class PeerHistory {
       const from = this.#points.get(peer) ?? first;
       await catchUp(store, this.#askerOf(peer, signal), from, Date.now()).then(
         (point) => this.#points.set(peer, point),
-        (error: unknown) => log.debug({ event: 'history.not-compared', peer, error }),
+        failed,
       );
     }
     // Until the first comparison, this peer's answers lack all that happened while it was away.

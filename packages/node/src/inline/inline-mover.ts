@@ -13,7 +13,7 @@ import {
   type OperationAnswer,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { RateLimiter, Rounds } from '@holdfast/waiting';
+import { type OnFailure, RateLimiter, Rounds } from '@holdfast/runtime';
 import { Crowding, type RegionOfFile } from './crowding.ts';
 import { rewritesOf } from './defragment.ts';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
@@ -51,7 +51,7 @@ export class InlineMover {
   readonly #settling: Settling;
   readonly #crowding: Crowding;
   readonly #pace: RateLimiter;
-  readonly #scans = new Rounds((signal) => this.#scan(signal));
+  readonly #scans: Rounds;
   readonly #crowdedRounds = new Rounds(async (signal) => this.#beginCrowded(signal));
   /** Volumes whose crowded regions are being moved. */
   readonly #underWay = new Map<VolumeNumber, Promise<void>>();
@@ -62,6 +62,7 @@ export class InlineMover {
   constructor(options: InlineMoverOptions) {
     this.#options = options;
     this.#limits = { ...INLINE_LIMITS, ...options.limits };
+    this.#scans = options.workers.add('inline-move', this.#limits.failedMs, this.#scan.bind(this));
     this.#repacker = new Repacker(options, this.#limits);
     this.#settling = new Settling(this.#limits);
     this.#pace = new RateLimiter(this.#limits.bytesPerSecond, { burstMs: 1_000 });
@@ -150,12 +151,13 @@ export class InlineMover {
     await turn.packer.flush();
   }
 
-  async #scan(signal: AbortSignal): Promise<number> {
+  async #scan(signal: AbortSignal, failed: OnFailure): Promise<number> {
     try {
       await this.#moveSettled(signal);
       return this.#limits.intervalMs;
     } catch (error) {
       this.#failed(error, signal);
+      failed(error);
       return this.#limits.failedMs;
     }
   }

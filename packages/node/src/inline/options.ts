@@ -1,7 +1,9 @@
 /** What the leader of a shard needs to move bytes into chunks. */
+
 import type { ChunkReader, ChunkWriter, CopyPolicy } from '@holdfast/chunks';
 import type { StateSource } from '@holdfast/metadata';
 import type { ChunkId, CommandResult, Operation, ShardId, VolumeNumber } from '@holdfast/protocol';
+import type { Workers } from '@holdfast/runtime';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMetrics } from './metrics.ts';
 
@@ -19,6 +21,7 @@ export interface InlineDestination {
 
 /** Options of InlineMover. */
 export interface InlineMoverOptions extends InlineDestination {
+  readonly workers: Workers;
   readonly shard: ShardId;
   readonly state: StateSource;
   /** Proposes an operation of the shard's own, in the turn of the call. Rejects as ShardHost.propose. */

@@ -8,7 +8,7 @@ import {
   HoldfastError,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { interruptible, pause, type RateLimiter } from '@holdfast/waiting';
+import { interruptible, pause, type RateLimiter } from '@holdfast/runtime';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMetrics } from './metrics.ts';
 import type { InlineMoverOptions } from './options.ts';

@@ -2,7 +2,7 @@
 import { type ChunkRange, chunkRangesOf, SegmentCache } from '@holdfast/chunks';
 import { REGION_BYTES, type StateSource, view } from '@holdfast/metadata';
 import { HoldfastError, INTERNAL_SESSION, type ViewAnswers } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import type { RegionOfFile } from './crowding.ts';
 import { assembled, type Rewrite } from './defragment.ts';
 import type { InlineLimits } from './limits.ts';

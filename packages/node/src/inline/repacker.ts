@@ -1,7 +1,7 @@
 /** Copies what is still used of sparse chunks into new ones, while this peer leads the shard. */
 import { pinnedUpTo, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
 import { type ChunkId, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
-import { pause, RateLimiter, Rounds } from '@holdfast/waiting';
+import { type OnFailure, pause, RateLimiter, type Rounds } from '@holdfast/runtime';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
 import { Packer } from './packer.ts';
@@ -38,7 +38,7 @@ export class Repacker {
   readonly #options: InlineMoverOptions;
   readonly #limits: InlineLimits;
   readonly #pace: RateLimiter;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   readonly #rests = new Map<VolumeNumber, Rest>();
   /** Records that were looked at in the present tree. */
   #records = 0;
@@ -46,6 +46,7 @@ export class Repacker {
   constructor(options: InlineMoverOptions, limits: InlineLimits) {
     this.#options = options;
     this.#limits = limits;
+    this.#rounds = options.workers.add('repack', limits.repackMs, this.#round.bind(this));
     this.#pace = new RateLimiter(limits.bytesPerSecond, { burstMs: 1_000 });
   }
 
@@ -68,7 +69,7 @@ export class Repacker {
     if (rest.leftBytes <= 0) this.#rounds.wake();
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
+  async #round(signal: AbortSignal, onFailure: OnFailure): Promise<number> {
     const { state, now, metrics, shard } = this.#options;
     const { repackMs, intervalMs, restMsPerRecord, lookPauseMs, wastedBytesMin } = this.#limits;
     let failures = 0;
@@ -76,6 +77,7 @@ export class Repacker {
     const failed = (error: unknown): undefined => {
       if (signal.aborted) return;
       metrics.failures.inc({ shard });
+      onFailure(error);
       // In an outage each tree fails for the same reason.
       if (++failures === 1) this.#options.onError?.(shard, error);
     };

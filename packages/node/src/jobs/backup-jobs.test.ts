@@ -1,5 +1,6 @@
 import { HoldfastError, JOB_TIMES, type JobOrder, type VolumeNumber } from '@holdfast/protocol';
 import { type RegistryChange, RegistryState } from '@holdfast/registry';
+import { Workers } from '@holdfast/runtime';
 import { Registry as MetricsRegistry } from 'prom-client';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createLog } from '../process/log.ts';
@@ -77,6 +78,7 @@ class Bench {
       },
     };
     const jobs = new BackupJobs({
+      workers: new Workers(),
       registry,
       now: () => this.nowMs,
       clock: () => this.clockMs,

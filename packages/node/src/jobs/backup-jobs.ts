@@ -15,6 +15,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RegistryState } from '@holdfast/registry';
+import { type Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import {
   chooseJob,
   dueJob,
@@ -24,7 +25,6 @@ import {
   retryPauseMs,
   Schedule,
 } from '@holdfast/schedule';
-import { Rounds, withDeadline } from '@holdfast/waiting';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
@@ -53,6 +53,7 @@ export interface BackupJobsOptions {
   readonly clock: () => number;
   readonly metrics: MetricsRegistry;
   readonly log: Log;
+  readonly workers: Workers;
   readonly snapshots: Pick<VolumeSnapshots, 'whyIncomplete'>;
   /** Milliseconds between looks; 1000. */
   readonly lookMs?: number;
@@ -77,7 +78,7 @@ interface Lease {
 /** Runs on every peer; acts only where the system shard is led. What is to last is in the registry. */
 export class BackupJobs {
   readonly #options: BackupJobsOptions;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   /** By key of the job. A leader that is new to it takes every claim as just heard of. */
   readonly #leases = new Map<string, Lease>();
   /** Claims whose end is counted: it may be told again while the first try is still in the log. */
@@ -90,6 +91,11 @@ export class BackupJobs {
 
   constructor(options: BackupJobsOptions) {
     this.#options = options;
+    this.#rounds = options.workers.add(
+      'backup-jobs',
+      options.lookMs ?? LOOK_MS,
+      this.#round.bind(this),
+    );
     this.#metrics = new BackupJobMetrics(options.metrics, {
       volumes: oncePerScrape(() => this.#shownVolumes()),
       repositories: () => this.repositories(),
@@ -300,18 +306,16 @@ export class BackupJobs {
   }
 
   async #round(signal: AbortSignal): Promise<number> {
-    const { registry, log } = this.#options;
     try {
-      if (registry.isLeader) await this.#revokeSilent(signal);
+      if (this.#options.registry.isLeader) await this.#revokeSilent(signal);
       else {
         this.#leases.clear();
         this.#waits.clear();
       }
     } catch (error) {
-      // Lost leadership or quorum: the next round, or the next leader, does it.
-      log.debug({ event: 'backup.jobs.round.failed', error });
       // This peer may lead again by then, and another may have heard the workers in between.
       this.#leases.clear();
+      throw error;
     }
     return this.#options.lookMs ?? LOOK_MS;
   }

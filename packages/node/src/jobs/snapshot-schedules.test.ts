@@ -7,6 +7,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { type RegistryAnswer, type RegistryChange, RegistryState } from '@holdfast/registry';
+import { Workers } from '@holdfast/runtime';
 import { scheduledName } from '@holdfast/schedule';
 import { pino } from 'pino';
 import { Registry as MetricsRegistry } from 'prom-client';
@@ -83,6 +84,7 @@ class Peer {
   constructor(world: World, name: string) {
     const step = (what: string): void => world.before(name, what);
     this.schedules = new SnapshotSchedules({
+      workers: new Workers(),
       now: () => world.nowMs,
       lookMs: 5,
       metrics: this.metrics,

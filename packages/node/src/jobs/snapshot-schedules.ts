@@ -10,6 +10,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { StoredVolume } from '@holdfast/registry';
+import { forEachOf, type Rounds, type Workers } from '@holdfast/runtime';
 import {
   dueRun,
   isLate,
@@ -21,7 +22,6 @@ import {
   scheduledName,
   unkeptAmong,
 } from '@holdfast/schedule';
-import { forEachOf, Rounds } from '@holdfast/waiting';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
@@ -44,6 +44,7 @@ export interface SnapshotSchedulesOptions {
   /** Where metrics are registered. */
   readonly metrics: MetricsRegistry;
   readonly log: Log;
+  readonly workers: Workers;
   /** Milliseconds between looks at what is due; 1000. */
   readonly lookMs?: number;
 }
@@ -67,13 +68,18 @@ interface Scheduled {
  */
 export class SnapshotSchedules {
   readonly #options: SnapshotSchedulesOptions;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   /** By volume number. */
   readonly #failures = new Map<VolumeNumber, Failure>();
   readonly #metrics: ScheduleMetrics;
 
   constructor(options: SnapshotSchedulesOptions) {
     this.#options = options;
+    this.#rounds = options.workers.add(
+      'snapshot-schedules',
+      options.lookMs ?? LOOK_MS,
+      this.#round.bind(this),
+    );
     this.#metrics = new ScheduleMetrics(options.metrics, () => this.status());
   }
 
@@ -113,13 +119,8 @@ export class SnapshotSchedules {
   }
 
   async #round(signal: AbortSignal): Promise<number> {
-    try {
-      if (this.#options.registry.isLeader) await this.#runDue(signal);
-      else this.#failures.clear();
-    } catch (error) {
-      // Lost leadership or quorum: the next round, or the next leader, does it.
-      this.#options.log.debug({ event: 'schedules.round.failed', error });
-    }
+    if (this.#options.registry.isLeader) await this.#runDue(signal);
+    else this.#failures.clear();
     return this.#options.lookMs ?? LOOK_MS;
   }
 

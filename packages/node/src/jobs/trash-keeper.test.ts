@@ -1,5 +1,6 @@
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { REGISTRY_LIMITS, RegistryState, trashedVolumes } from '@holdfast/registry';
+import { Workers } from '@holdfast/runtime';
 import { Registry as MetricsRegistry } from 'prom-client';
 import { describe, expect, it, vi } from 'vitest';
 import type { QueryShard } from '../leaders/shard-calls.ts';
@@ -25,6 +26,7 @@ class World {
   constructor(names: readonly string[], cloned?: string) {
     const metrics = new MetricsRegistry();
     this.keeper = new TrashKeeper({
+      workers: new Workers(),
       registry: {
         isLeader: true,
         applied: () => this.state,

@@ -4,7 +4,7 @@
  */
 import { HoldfastError, type ShardId, type VolumeRecord } from '@holdfast/protocol';
 import { REGISTRY_LIMITS, trashedVolumes } from '@holdfast/registry';
-import { Rounds } from '@holdfast/waiting';
+import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { QueryShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
@@ -29,6 +29,7 @@ export interface TrashKeeperOptions {
   readonly now: () => number;
   readonly metrics: MetricsRegistry;
   readonly log: Log;
+  readonly workers: Workers;
   /** Milliseconds between looks; 5,000. */
   readonly lookMs?: number;
 }
@@ -36,11 +37,12 @@ export interface TrashKeeperOptions {
 /** Runs on every peer; acts only where the system shard is led. */
 export class TrashKeeper {
   readonly #options: TrashKeeperOptions;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   #isShort = false;
 
   constructor(options: TrashKeeperOptions) {
     this.#options = options;
+    this.#rounds = options.workers.add('trash', options.lookMs ?? LOOK_MS, this.#round.bind(this));
     registerTrashMetrics(options.metrics, () => this.status());
   }
 
@@ -70,29 +72,24 @@ export class TrashKeeper {
     };
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
-    const { registry, log, lookMs = LOOK_MS } = this.#options;
-    try {
-      if (registry.isLeader) await this.#look(signal);
-      else this.#isShort = false;
-    } catch (error) {
-      // Lost leadership or quorum: the next round, or the next leader, does it.
-      log.debug({ event: 'trash.round.failed', error });
-    }
+  async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
+    const { registry, lookMs = LOOK_MS } = this.#options;
+    if (registry.isLeader) await this.#look(signal, failed);
+    else this.#isShort = false;
     return lookMs;
   }
 
-  async #look(signal: AbortSignal): Promise<void> {
+  async #look(signal: AbortSignal, failed: OnFailure): Promise<void> {
     const { registry, now } = this.#options;
     if (this.#trash().length === 0) {
       this.#isShort = false;
       return;
     }
     const nowText = new Date(now()).toISOString();
-    await this.#measureAll(signal);
+    await this.#measureAll(signal, failed);
     for (const volume of this.#deletable()) {
       if (signal.aborted || !registry.isLeader) return;
-      if ((volume.trash?.until ?? '') <= nowText) await this.#delete(volume);
+      if ((volume.trash?.until ?? '') <= nowText) await this.#delete(volume, failed);
     }
     await this.#warnIfShort();
   }
@@ -109,8 +106,8 @@ export class TrashKeeper {
     return this.#trash().filter(({ number }) => !bases.has(number));
   }
 
-  async #measureAll(signal: AbortSignal): Promise<void> {
-    const { registry, queryShard, log } = this.#options;
+  async #measureAll(signal: AbortSignal, failed: OnFailure): Promise<void> {
+    const { registry, queryShard } = this.#options;
     /** They do not answer in this round: nobody waits for them again. */
     const silent = new Set<ShardId>();
     for (const { shard, number, trash } of this.#trash()) {
@@ -121,7 +118,7 @@ export class TrashKeeper {
         await registry.execute({ op: 'measure-trash', volume: number, bytes });
       } catch (error) {
         silent.add(shard);
-        log.debug({ event: 'trash.unmeasured', volume: number, error });
+        failed(error);
       }
     }
   }
@@ -138,7 +135,7 @@ export class TrashKeeper {
     this.#isShort = isShort;
   }
 
-  async #delete({ name, number, trash }: VolumeRecord): Promise<void> {
+  async #delete({ name, number, trash }: VolumeRecord, failed: OnFailure): Promise<void> {
     const { volumes, log } = this.#options;
     // Since it was listed it may have been brought back and removed again: then its time has begun anew.
     const since = (trash?.revision ?? 0) + 1;
@@ -148,7 +145,9 @@ export class TrashKeeper {
     } catch (error) {
       // Brought back, or cloned, in this moment.
       const isKept = error instanceof HoldfastError && ['NOT_FOUND', 'EBUSY'].includes(error.code);
-      if (!isKept) log.warn({ event: 'trash.undeleted', volume: name, error });
+      if (isKept) return;
+      log.warn({ event: 'trash.undeleted', volume: name, error });
+      failed(error);
     }
   }
 }

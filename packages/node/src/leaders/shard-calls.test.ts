@@ -10,7 +10,7 @@ import {
 import { Peers, RpcServer } from '@holdfast/rpc';
 import { createAuthority } from '@holdfast/rpc/certificates';
 import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-for';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { MapCache } from '../membership/map-cache.ts';
 import {
@@ -23,7 +23,7 @@ import {
   type ShardCallerOptions,
   type ShardCalls,
   serveShards,
-  shardLooker,
+  shardQuerier,
   shardRunner,
 } from './shard-calls.ts';
 
@@ -42,7 +42,7 @@ it('asks a replica on another peer what the search for chunks to delete asks', a
       asked.push(question);
       const chunks = { known: [], inUse: [], gcWatermark: 0 };
       const freed = question.freed.map(({ place }) => place);
-      return { peer, applied: 7, voters: [SELF, OTHER], chunks, freed };
+      return { peer, applied: 7, voters: [SELF, OTHER], chunks, freed, second: 0 };
     },
   });
   serveShards(server, callsOf(OTHER), () => Promise.resolve({}));
@@ -87,7 +87,7 @@ describe('a call that waits at the leader of a shard on another peer', () => {
 
   it.each([
     ['an operation', (options: ShardCallerOptions) => shardRunner(options)(SHARD, VOLUME, TRASH)],
-    ['a look', (options: ShardCallerOptions) => shardLooker(options)(SHARD, VOLUME, LOOK)],
+    ['a look', (options: ShardCallerOptions) => shardQuerier(options)(SHARD, VOLUME, LOOK)],
   ])('outlasts a holder whose mount daemon does not come back: %s', async (_, ask) => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());

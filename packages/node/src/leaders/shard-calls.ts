@@ -15,7 +15,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
-import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/waiting';
+import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/runtime';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { MapCache } from '../membership/map-cache.ts';
@@ -94,7 +94,7 @@ export interface ShardCalls {
   readonly replica: (question: ReplicaQuestion, signal: AbortSignal) => Promise<ReplicaReply>;
 }
 
-/** What {@link shardRunner} and {@link shardLooker} work with. */
+/** What {@link shardRunner} and {@link shardQuerier} work with. */
 export interface ShardCallerOptions {
   readonly self: PeerNumber;
   readonly host: Pick<ShardHost, 'leaderOf'>;
@@ -139,7 +139,7 @@ export function shardRunner(options: ShardCallerOptions): RunInShard {
 }
 
 /** Looks at volumes wherever their shard is led. */
-export function shardLooker(options: ShardCallerOptions): QueryShard {
+export function shardQuerier(options: ShardCallerOptions): QueryShard {
   return <V extends View>(shard: ShardId, volume: VolumeNumber, view: V) => {
     const here = options.here.look as (
       request: QueryRequest,

@@ -1,7 +1,7 @@
 /** Brings the volume shards that this peer leads to the feature level that the registry has committed. */
 import type { ShardHost } from '@holdfast/consensus';
 import { codeOf, FEATURE_LEVEL, levelOf, ROOT_VOLUME, type ShardId } from '@holdfast/protocol';
-import { forEachOf, Rounds } from '@holdfast/waiting';
+import { forEachOf, type OnFailure, type Rounds, type Workers } from '@holdfast/runtime';
 import type { MapCache } from '../membership/map-cache.ts';
 import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
@@ -21,6 +21,7 @@ export interface ShardLevelsOptions {
   /** See VolumeShards.levelOf. */
   readonly shardLevel: (shard: ShardId) => number | undefined;
   readonly log: Log;
+  readonly workers: Workers;
 }
 
 /** Checks every second until closed. Each step can be repeated, so the next leader finishes what another has begun. */
@@ -30,7 +31,9 @@ export class ShardLevels {
 
   constructor(options: ShardLevelsOptions) {
     this.#options = options;
-    this.#rounds = new Rounds((signal) => this.raise(signal).then(() => ROUND_MS));
+    this.#rounds = options.workers.add('shard-levels', ROUND_MS, (signal, failed) =>
+      this.raise(signal, failed).then(() => ROUND_MS),
+    );
   }
 
   start(): void {
@@ -38,7 +41,7 @@ export class ShardLevels {
   }
 
   /** Tries once for each shard. Never rejects: a failure is logged. */
-  async raise(signal: AbortSignal): Promise<void> {
+  async raise(signal: AbortSignal, failed?: OnFailure): Promise<void> {
     const { host, map, shardLevel, log } = this.#options;
     const level = levelOf(map.current);
     if (level > FEATURE_LEVEL) return;
@@ -46,9 +49,10 @@ export class ShardLevels {
       .shards()
       .filter((shard) => host.isLeader(shard) && (shardLevel(shard) ?? level) < level);
     const raising = due.map((shard) =>
-      this.#raise(shard, level, signal).catch((error: unknown) =>
-        log.warn({ event: 'level.unraised', shard, error }),
-      ),
+      this.#raise(shard, level, signal).catch((error: unknown) => {
+        log.warn({ event: 'level.unraised', shard, error });
+        failed?.(error);
+      }),
     );
     await Promise.all(raising);
   }

@@ -11,7 +11,7 @@ import {
   writeDurably,
 } from '@holdfast/durable';
 import { refuseLocked } from '@holdfast/encryption/locked';
-import { checkDataVersion, HoldfastError, LIMITS } from '@holdfast/protocol';
+import { checkDataVersion, HoldfastError } from '@holdfast/protocol';
 import { Level } from 'level';
 
 /** Names of what lies in a data directory. */
@@ -33,15 +33,6 @@ export const DATA_NAMES = {
   history: 'history',
   adminSocket: 'admin.sock',
 } as const;
-
-/** Throws BAD_CONFIG when the admin socket in a data directory would have too long a path. */
-export function checkSocketPath(path: string): void {
-  if (Buffer.byteLength(path) <= LIMITS.socketPathBytesMax) return;
-  throw new HoldfastError(
-    'BAD_CONFIG',
-    `the path ${path} has more than ${LIMITS.socketPathBytesMax} bytes, too long for a socket; name a shorter one with --data`,
-  );
-}
 
 /**
  * Whether the directory is there and of this or an older format. Throws NEWER_FORMAT, CONFLICT when

@@ -9,7 +9,7 @@ import {
   type PeerNumber,
   type ShardId,
 } from '@holdfast/protocol';
-import { sharingRuns } from '@holdfast/waiting';
+import { sharingRuns } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { Log } from '../process/log.ts';
 import {

@@ -14,7 +14,7 @@ import {
   type Peers,
   RPC,
 } from '@holdfast/rpc';
-import { BoundedWait, followLeader, pause, SilentPeers } from '@holdfast/waiting';
+import { BoundedWait, followLeader, pause, SilentPeers } from '@holdfast/runtime';
 import type { Log } from '../process/log.ts';
 import type { MapCache } from './map-cache.ts';
 import type { Registry } from './registry.ts';

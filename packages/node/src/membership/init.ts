@@ -1,4 +1,5 @@
 /** `holdfast init`: a cluster begins with its authority, its id and the first peer's data directory. */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
@@ -21,8 +22,8 @@ import {
   issue,
   newSerial,
 } from '@holdfast/rpc/certificates';
+import { checkSocketPath } from '@holdfast/runtime/claim-socket';
 import {
-  checkSocketPath,
   DATA_NAMES,
   type DirectoryLock,
   ensureDirectory,

@@ -1,4 +1,5 @@
 /** `holdfast join`: this host becomes a peer or a client of a cluster that gave it a token. */
+
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
@@ -31,8 +32,9 @@ import {
   describeCertificate,
   renewalRequest,
 } from '@holdfast/rpc/certificates';
+import { checkSocketPath } from '@holdfast/runtime/claim-socket';
 import { z } from 'zod';
-import { checkSocketPath, DATA_NAMES, inspectDirectory } from './data-directory.ts';
+import { DATA_NAMES, inspectDirectory } from './data-directory.ts';
 import { type Identity, type PeerSettings, readIdentity, writeIdentity } from './identity.ts';
 import { type PeerOptions, peerSettings, withClaimed } from './init.ts';
 import { readMap, saveMap } from './map-cache.ts';

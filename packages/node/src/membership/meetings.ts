@@ -2,7 +2,7 @@
 import type { ShardHost } from '@holdfast/consensus';
 import { codeOf, HoldfastError, levelOf, type PeerNumber } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcClient, type RpcServer } from '@holdfast/rpc';
-import { Rounds } from '@holdfast/waiting';
+import { Rounds } from '@holdfast/runtime';
 import { shapeOf } from '@holdfast/wire/shape';
 import type { AddressBook } from './address-book.ts';
 import { fellowMembers, type GenerationKeeper, GREETING } from './generation-keeper.ts';

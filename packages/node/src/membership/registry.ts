@@ -26,7 +26,7 @@ import {
   type RegistryViewAnswers,
   RPC,
 } from '@holdfast/rpc';
-import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/waiting';
+import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/runtime';
 import type { SystemShard } from '../shards/system-shard.ts';
 import type { MapCache } from './map-cache.ts';
 

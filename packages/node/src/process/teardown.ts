@@ -1,5 +1,5 @@
 /** What was started, to be stopped in the reverse order. */
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import type { Log } from './log.ts';
 
 /** Milliseconds that a part has to stop: whoever ends the peer will not wait for ever, and nothing durable depends on it. */

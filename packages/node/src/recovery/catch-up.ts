@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { makeDirectory, syncDirectory } from '@holdfast/durable';
 import type { PeerNumber } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
-import { mapInParallel, Rounds } from '@holdfast/waiting';
+import { mapInParallel, type Rounds, type Workers } from '@holdfast/runtime';
 import { DATA_NAMES } from '../membership/data-directory.ts';
 import { type GenerationKeeper, inNextEra } from '../membership/generation-keeper.ts';
 import { readGenerationNote, writeGenerationNote } from '../membership/generation-note.ts';
@@ -26,22 +26,21 @@ export interface PeerCatchUpParts extends Pick<SurveyParts, 'self' | 'peers' | '
   readonly map: Pick<MapCache, 'current'>;
   readonly generations: GenerationKeeper;
   readonly log: Log;
+  readonly workers: Workers;
 }
 
 /** Asks the other peers until enough have answered. It does nothing on a peer that has not gone back. */
 export class PeerCatchUp {
   readonly #parts: PeerCatchUpParts;
-  readonly #rounds = new Rounds(async (signal) => {
-    await this.#round(signal).catch((error: unknown) =>
-      this.#parts.log.warn({ event: 'catch-up.failed', error }),
-    );
-    return ROUND_MS;
-  });
+  readonly #rounds: Rounds;
   #awaited: readonly PeerNumber[] = [];
   #isDone = false;
 
   constructor(parts: PeerCatchUpParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('catch-up', ROUND_MS, (signal) =>
+      this.#round(signal).then(() => ROUND_MS),
+    );
   }
 
   /** The voters that have to answer before this peer can go on. */

@@ -13,7 +13,7 @@ import {
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { Peers, RPC } from '@holdfast/rpc';
-import { interruptible, mapInParallel, Rounds } from '@holdfast/waiting';
+import { interruptible, mapInParallel, type Rounds, type Workers } from '@holdfast/runtime';
 import { generationOf, lastMet } from '../membership/generation.ts';
 import { readGenerationNote } from '../membership/generation-note.ts';
 import type { PeerIdentityFiles } from '../membership/identity.ts';
@@ -143,6 +143,7 @@ export interface LeftBehindParts {
   readonly peers: Peers;
   readonly registry: Pick<Registry, 'view'>;
   readonly log: Log;
+  readonly workers: Workers;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -150,11 +151,14 @@ export interface LeftBehindParts {
 export class LeftBehindWatch {
   readonly #parts: LeftBehindParts;
   readonly #heartbeat: { readonly isHeard: boolean };
-  readonly #rounds = new Rounds((signal) => this.#look(signal).then(() => ROUND_MS));
+  readonly #rounds: Rounds;
   #rival: ClusterIncarnation | undefined;
 
   constructor(parts: LeftBehindParts, heartbeat: { readonly isHeard: boolean }) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('split-search', ROUND_MS, (signal) =>
+      this.#look(signal).then(() => ROUND_MS),
+    );
     this.#heartbeat = heartbeat;
   }
 

@@ -2,8 +2,8 @@
 
 import type { RpcServer } from '@holdfast/rpc';
 import { type MeetingParts, Meetings, serveMeetings } from '../membership/meetings.ts';
+import type { RatedReason } from '../status/reason.ts';
 import { conflictReasons } from '../status/recovery-reasons.ts';
-import type { RatedReason } from '../status/volume-reasons.ts';
 import { PeerCatchUp, type PeerCatchUpParts } from './catch-up.ts';
 import { type LeftBehindParts, LeftBehindWatch } from './left-behind.ts';
 

@@ -8,9 +8,10 @@ import {
   ROOT_VOLUME,
   SYSTEM_SHARD,
   type VolumeRecord,
+  volumesWithTrash,
 } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
-import { mapInParallel } from '@holdfast/waiting';
+import { mapInParallel } from '@holdfast/runtime';
 import type { QueryShard } from '../leaders/shard-calls.ts';
 import type { Incarnation } from '../membership/incarnation.ts';
 import type { MapCache } from '../membership/map-cache.ts';
@@ -117,10 +118,8 @@ export class Recovery {
     await mapInParallel(shards, CALLS_MAX, ({ shard }) =>
       queryShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks: [] }),
     );
-    for (const view of ['trash', 'volumes'] as const) {
-      const { volumes } = await registry.view({ view });
-      await mapInParallel(volumes, CALLS_MAX, (volume) => this.#markIfLost(volume));
-    }
+    const all = await volumesWithTrash((view) => registry.view({ view }));
+    await mapInParallel(all, CALLS_MAX, (volume) => this.#markIfLost(volume));
     const { volumes } = await registry.view({ view: 'volumes' });
     return volumes.filter(({ isLost }) => isLost).map(({ name }) => name);
   }

@@ -1,7 +1,7 @@
 /** Asks all peers what they have. It needs no quorum. */
 import { codeOf, HoldfastError, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
 import { type Peers, RPC } from '@holdfast/rpc';
-import { mapInParallel, pause } from '@holdfast/waiting';
+import { mapInParallel, pause } from '@holdfast/runtime';
 import { probePort } from '@holdfast/wire';
 import type { AddressBook } from '../membership/address-book.ts';
 import { findingsOf, isUnfinished, type PeerSurvey, type RecoveryFindings } from './plan.ts';

@@ -1,6 +1,6 @@
 /** A circuit breaker: keeps optional work from waiting for the same silent peer again and again. */
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 
 /** Milliseconds. A call that takes longer and then fails marks its peer as silent. Later calls wait only this long. */
 const PATIENCE_MS = 250;

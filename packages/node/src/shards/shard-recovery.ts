@@ -13,7 +13,7 @@ import {
   ROOT_VOLUME,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf, Rounds } from '@holdfast/waiting';
+import { forEachOf, Rounds } from '@holdfast/runtime';
 import { withoutGaps } from './intent-log/gaps.ts';
 import { expireSilent, type TakeIntents, takenFrom } from './intent-log/replay.ts';
 import { refusalOf } from './refusals.ts';

@@ -1,4 +1,5 @@
 /** Takes the calls of clients on the leader of a volume shard. */
+
 import type { LeaderChange, ShardCallOptions, ShardHost } from '@holdfast/consensus';
 import {
   BaseMemory,
@@ -32,6 +33,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { InlineMover } from '../inline/inline-mover.ts';
 import type { InlineDestination } from '../inline/options.ts';
 import { BaseCopier } from './clones/base-copier.ts';
@@ -62,6 +64,8 @@ import type { VolumeShard } from './shard.ts';
 
 /** What {@link VolumeService} works with. */
 export interface VolumeServiceOptions {
+  /** Default: their failures are told to nobody. */
+  readonly workers?: Workers;
   readonly host: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
   /** See Housekeeping; when absent, this replica is asked alone. */
@@ -149,8 +153,10 @@ export class VolumeService {
     this.#delegator = this.#makeDelegator();
     this.#callbacks = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
+    const { workers = new Workers() } = options;
     this.#housekeeping = new Housekeeping({
       state,
+      workers,
       propose: (operation) => this.#propose(operation),
       confirm: async (freed) =>
         options.confirmFreed?.(this.#id, freed) ?? new Set(freed.map(({ place }) => place)),
@@ -159,10 +165,10 @@ export class VolumeService {
       nowNs: this.#nowNs,
       ...(collectGraceMs !== undefined && { graceMs: collectGraceMs }),
     });
-    this.#inlineMover = this.#moverTo(options.inline);
+    this.#inlineMover = this.#moverTo(options.inline, workers);
     const look = toldAsOutage(options.queryBase);
     this.#base = { state, memory: new BaseMemory(), look };
-    this.#copier = new BaseCopier({ state, look, propose: this.#propose.bind(this) });
+    this.#copier = new BaseCopier({ state, look, workers, propose: this.#propose.bind(this) });
     this.#stopListening = shard.onApplied((command, answer) => {
       this.leases.applied(command, answer);
       this.#inlineMover?.applied(command, answer);
@@ -205,10 +211,11 @@ export class VolumeService {
     }
   }
 
-  #moverTo(destination: InlineDestination | undefined): InlineMover | undefined {
+  #moverTo(destination: InlineDestination | undefined, workers: Workers): InlineMover | undefined {
     if (destination === undefined) return undefined;
     return new InlineMover({
       ...destination,
+      workers,
       shard: this.#id,
       state: this.#shard.state,
       propose: (operation, volume) => this.#propose(operation, volume),

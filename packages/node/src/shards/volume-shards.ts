@@ -32,8 +32,8 @@ import {
   type View,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { pause } from '@holdfast/runtime';
 import { LevelState, LevelStore, type LevelStoreOptions } from '@holdfast/state-store';
-import { pause } from '@holdfast/waiting';
 import type { PeerIdentity, WireRequest, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
@@ -378,7 +378,7 @@ export class VolumeShards {
    * Queries the local replica without recalling anything. The result may be stale, and lacks
    * changes that await write-back. Throws the query's refusals.
    */
-  async glance<V extends View>(shard: ShardId, volume: VolumeNumber, wanted: V) {
+  async queryStale<V extends View>(shard: ShardId, volume: VolumeNumber, wanted: V) {
     const state = this.#open.get(shard)?.machine.state;
     if (state === undefined) throw new HoldfastError('NOT_LEADER');
     return view(state, { session: INTERNAL_SESSION, volume, view: wanted });

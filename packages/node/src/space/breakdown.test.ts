@@ -1,9 +1,15 @@
-import type { PeerNumber, VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+import {
+  type PeerNumber,
+  sumOfTiers,
+  type VolumeNumber,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type BreakdownInput, breakDown, type SpaceParts } from './breakdown.ts';
 
 const NO_CHUNKS = { files: 0, snapshots: 0, overwritten: 0, freed: 0, overhead: 0 };
+const tiers = sumOfTiers([]);
 const DISK = { totalBytes: 1000, freeBytes: 500, reserveBytes: 50, deadBytes: 7, metadataBytes: 3 };
 
 function inputOf(
@@ -24,7 +30,10 @@ it('has no negative part and adds up to each disk, whatever peers and shards say
   const bytes = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: 2 ** 45 }));
   const all = <T extends object>(like: T) =>
     fc.record(Object.fromEntries(Object.keys(like).map((key) => [key, bytes]))) as fc.Arbitrary<T>;
-  const disk = fc.option(all({ ...DISK, liveBytes: 0 }), { nil: undefined });
+  const disk = fc.option(
+    all({ ...DISK, liveBytes: 0 }).map((one) => ({ ...one, tiers })),
+    { nil: undefined },
+  );
   const volume = fc.record({
     state: fc.constantFrom('ready', 'trashed', 'removing'),
     replicas: fc.integer({ min: 1, max: 7 }),
@@ -50,7 +59,7 @@ it.each([
   [[131, 100], { files: 100, copies: 100, unexplained: 31, other: 649 }],
   [[100, 33], { files: 100, copies: 33, unexplained: 0, other: 747 }],
 ])('explains only chunks that volumes have and disks hold: %j', (live, parts) => {
-  const disks = live.map((liveBytes) => ({ ...DISK, liveBytes }));
+  const disks = live.map((liveBytes) => ({ ...DISK, liveBytes, tiers }));
   const volume = { state: 'ready', replicas: 3, chunks: { ...NO_CHUNKS, files: 100 } };
   expect(breakDown(inputOf(disks, [volume])).parts).toMatchObject({
     ...parts,

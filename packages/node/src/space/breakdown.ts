@@ -129,7 +129,7 @@ function hostParts(disk: HostDisk, pool: Record<Part, number>): SpaceParts {
   const storedBytes = budget.take(disk.liveBytes);
   // Compression and the bucket shrink all parts alike.
   const chunks = draw(
-    { ...draw(pool, storedBytes + (disk.tiers?.saved ?? 0) + (disk.tiers?.archived ?? 0)) },
+    { ...draw(pool, storedBytes + disk.tiers.saved + disk.tiers.archived) },
     storedBytes,
   );
   const metadata = chunks.metadata + budget.take(disk.metadataBytes);

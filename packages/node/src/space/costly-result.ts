@@ -1,5 +1,5 @@
 /** Keeps a result that takes long to work out, so that a page which asks again and again costs little. */
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 
 /** A result is kept for so many times as long as its work took, so that takes at most 5 % of the time. */
 const KEPT_TIMES = 20;

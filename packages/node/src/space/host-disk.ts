@@ -7,8 +7,7 @@ import { DATA_NAMES } from '../membership/data-directory.ts';
 
 /** Bytes of the disks that have a peer's chunks. */
 export interface HostDisk extends Omit<StoreDisk, 'savedBytes' | 'archivedBytes'> {
-  /** Absent from builds that know no tiers. */
-  readonly tiers?: TierBytes;
+  readonly tiers: TierBytes;
   /** Of all other files of the data directory on that disk: the Raft log, the shards' state, the index of chunks. */
   readonly metadataBytes: number;
 }

@@ -1,6 +1,6 @@
 /** Metrics of the space that a peer has for data. */
 import type { StoreSpace } from '@holdfast/chunk-store';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import { Gauge, type Registry } from 'prom-client';
 
 /** Milliseconds that a scrape waits for the disk. */

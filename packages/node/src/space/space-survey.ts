@@ -9,7 +9,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { RPC, type RpcServer } from '@holdfast/rpc';
-import { sharingRuns, withDeadline } from '@holdfast/waiting';
+import { sharingRuns, withDeadline } from '@holdfast/runtime';
 import { nothing } from '@holdfast/wire/shape';
 import type { Registry } from '../membership/registry.ts';
 import { breakDown, type SpaceBreakdown } from './breakdown.ts';

@@ -1,7 +1,7 @@
 /** Brings the options `class` and `archive-after` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
 import type { DiskSet, TierPolicy } from '@holdfast/chunk-store';
-import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
-import { type Log, Rounds } from '@holdfast/waiting';
+import { type VolumeNumber, type VolumeRecord, volumesWithTrash } from '@holdfast/protocol';
+import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
 import type { QueryShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
 import { chunksOfVolume } from './volume-chunks.ts';
@@ -12,7 +12,7 @@ export interface TierPoliciesParts {
   readonly queryShard: QueryShard;
   readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'setPolicy'>;
   readonly hasBucket: () => boolean;
-  readonly log: Pick<Log, 'debug'>;
+  readonly workers: Workers;
 }
 
 /** Milliseconds between two looks at the volumes. */
@@ -61,11 +61,12 @@ export function tierPoliciesOf(
  */
 export class TierPolicies {
   readonly #parts: TierPoliciesParts;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   #walks = new Map<VolumeNumber, Walk>();
 
   constructor(parts: TierPoliciesParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('tier-policies', LOOK_MS, this.#round.bind(this));
   }
 
   start(): void {
@@ -77,21 +78,18 @@ export class TierPolicies {
     return this.#rounds.stop();
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
-    const { tiering, hasBucket, log } = this.#parts;
-    const failed = (error: unknown): void => log.debug({ event: 'class.unchanged', error });
-    if (tiering.isTiered || hasBucket()) await this.#walkAll(signal, failed).catch(failed);
+  async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
+    const { tiering, hasBucket } = this.#parts;
+    if (tiering.isTiered || hasBucket()) await this.#walkAll(signal, failed);
     else this.#walks.clear();
     return LOOK_MS;
   }
 
-  async #walkAll(signal: AbortSignal, failed: (error: unknown) => void): Promise<void> {
-    const volumes = new Map<VolumeNumber, VolumeRecord>();
-    for (const view of ['trash', 'volumes'] as const)
-      for (const volume of (await this.#parts.registry.view({ view })).volumes)
-        volumes.set(volume.number, volume);
-    this.#walks = new Map([...this.#walks].filter(([number]) => volumes.has(number)));
-    for (const [volume, policy] of tierPoliciesOf([...volumes.values()])) {
+  async #walkAll(signal: AbortSignal, failed: OnFailure): Promise<void> {
+    const volumes = await volumesWithTrash((view) => this.#parts.registry.view({ view }));
+    const numbers = new Set(volumes.map(({ number }) => number));
+    this.#walks = new Map([...this.#walks].filter(([number]) => numbers.has(number)));
+    for (const [volume, policy] of tierPoliciesOf(volumes)) {
       if (signal.aborted) return;
       if (volume.state === 'ready' || volume.state === 'trashed')
         await this.#walk(volume, policy, signal).catch(failed);

@@ -3,12 +3,15 @@ import { isDiskOut, type PeerRecord } from '@holdfast/protocol';
 import { type AbsentData, absentText } from '@holdfast/repair';
 import { type KnownVolume, volumesText } from './concerned-volumes.ts';
 import type { PeerCondition } from './peer-answer.ts';
-import type { StatusReason } from './volume-reasons.ts';
+import type { StatusReason } from './reason.ts';
 
 type Peer = PeerRecord & Partial<PeerCondition>;
 
 /** One reason for all that a search has found absent, or none. */
-export function unreadable(data: readonly AbsentData[], peers: readonly Peer[]): StatusReason[] {
+export function unreadableData(
+  data: readonly AbsentData[],
+  peers: readonly Peer[],
+): StatusReason[] {
   if (data.length === 0) return [];
   const volumes = data.flatMap(({ name, state }) => (state === 'trashed' ? [] : name));
   const away = peers.filter(
@@ -35,7 +38,7 @@ export function unreadable(data: readonly AbsentData[], peers: readonly Peer[]):
 }
 
 /** For the time until a search has ended: the volumes whose writes wait for no more copies than peers are down. */
-export function maybeUnreadable(
+export function uncheckedData(
   known: readonly KnownVolume[],
   peers: readonly Peer[],
 ): StatusReason[] {

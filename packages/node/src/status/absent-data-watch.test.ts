@@ -1,5 +1,6 @@
 import type { PeerNumber, PeerState } from '@holdfast/protocol';
 import type { FindAbsentData } from '@holdfast/repair';
+import { Workers } from '@holdfast/runtime';
 import { afterEach, expect, it, vi } from 'vitest';
 import { AbsentDataWatch } from './absent-data-watch.ts';
 
@@ -16,7 +17,7 @@ function watching(isLeader: boolean, badCopies = (): number => 0) {
     badCopies,
     config: { repairIntervalMs: 1 },
     findAbsent,
-    log: { debug() {} },
+    workers: new Workers(),
   });
   const lookWhile = async (state: PeerState): Promise<unknown> => {
     peer.state = state;

@@ -1,8 +1,7 @@
 /** Knows for the status whether data is absent: a search takes too long to make it when asked. */
 import type { PeerRecord } from '@holdfast/protocol';
 import type { AbsentData, FindAbsentData } from '@holdfast/repair';
-import { Rounds } from '@holdfast/waiting';
-import type { Log } from '../process/log.ts';
+import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
 
 /** What {@link AbsentDataWatch} works with. */
 export interface AbsentDataWatchParts {
@@ -17,7 +16,7 @@ export interface AbsentDataWatchParts {
   /** How many of this peer's copies are known to be damaged. */
   readonly badCopies: () => number;
   readonly findAbsent: FindAbsentData;
-  readonly log: Pick<Log, 'debug'>;
+  readonly workers: Workers;
 }
 
 /** The rest after a search is so many times as long as it took: shards have clients. */
@@ -32,7 +31,7 @@ const ROUTINE_MS = 24 * 3_600_000;
  */
 export class AbsentDataWatch {
   readonly #parts: AbsentDataWatchParts;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   #found: { readonly running: string; readonly absent: readonly AbsentData[] } | undefined;
   /** What was absent though all peers ran: no peer that stops or starts changes that. */
   #lost: readonly AbsentData[] = [];
@@ -43,6 +42,11 @@ export class AbsentDataWatch {
 
   constructor(parts: AbsentDataWatchParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add(
+      'absent-data',
+      parts.config.repairIntervalMs,
+      this.#round.bind(this),
+    );
   }
 
   start(): void {
@@ -103,12 +107,10 @@ export class AbsentDataWatch {
     return peers.flatMap((peer) => (isRunning(peer) ? peer.number : [])).join();
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
-    const { config, log } = this.#parts;
+  async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
+    const { config } = this.#parts;
     const beganMs = performance.now();
-    await this.look(signal).catch((error: unknown) =>
-      log.debug({ event: 'data.unchecked', error }),
-    );
+    await this.look(signal).catch(failed);
     return Math.max(config.repairIntervalMs, (performance.now() - beganMs) * REST_FACTOR);
   }
 }

@@ -2,7 +2,7 @@
 import { THIS_BUILD } from '@holdfast/durable/this-build';
 import { buildText, type ClusterMap, type PeerNumber, type RunningBuild } from '@holdfast/protocol';
 import type { WireServer } from '@holdfast/wire';
-import type { StatusReason } from './volume-reasons.ts';
+import type { StatusReason } from './reason.ts';
 
 /** The builds of this peer and of its clients. */
 export function buildsHere(

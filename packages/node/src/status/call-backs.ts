@@ -1,7 +1,7 @@
 /** Lets other peers try this one's address: a peer cannot tell by itself whether it can be reached. */
 import { HoldfastError, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import { nothing } from '@holdfast/wire/shape';
 import type { CallBackResult, OwnReach } from '../leaders/own-reach.ts';
 import type { AddressBook } from '../membership/address-book.ts';

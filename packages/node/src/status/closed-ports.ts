@@ -2,8 +2,8 @@
 
 import type { PeerNumber, PeerRecord } from '@holdfast/protocol';
 import { dropsLargePackets, probePort } from '@holdfast/wire';
+import type { StatusReason } from './reason.ts';
 import { hostNamed } from './subject.ts';
-import type { StatusReason } from './volume-reasons.ts';
 
 /** A kernel answers within so many ticks, also if one packet is lost. They are counted, since this process may stand still. */
 const ANSWER_TICKS = 15;

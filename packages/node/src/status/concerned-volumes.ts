@@ -1,6 +1,6 @@
 /** Names the volumes that a reason concerns, when it is about a host, a shard or several volumes. */
 import type { VolumeRecord } from '@holdfast/protocol';
-import type { StatusReason } from './volume-reasons.ts';
+import type { StatusReason } from './reason.ts';
 
 /** What the status needs of a volume that is ready. */
 export type KnownVolume = Pick<VolumeRecord, 'name' | 'shard' | 'policy' | 'attachedTo'>;

@@ -1,6 +1,6 @@
 import type { ShardId, VolumeNumber } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { copyChanges, thinner } from './copy-changes.ts';
+import { changingCopies, copyChanges } from './copy-changes.ts';
 
 const volume = 7 as VolumeNumber;
 const goal = { volume, name: 'photos', shard: 1 as ShardId, copies: 3, revision: 5 };
@@ -17,7 +17,9 @@ it('adds up what peers still have to copy, and names those that have not told it
   const changes = copyChanges([goal], peers);
   const left = { missingBytes: 3_072, surplusBytes: 1, uncounted: ['h3'], isCounting: false };
   expect(changes).toEqual([{ volume: 'photos', copies: 3, ...left }]);
-  expect(thinner(changes)).toMatchObject([{ message: expect.stringMatching(/3 KiB are still/) }]);
+  expect(changingCopies(changes)).toMatchObject([
+    { message: expect.stringMatching(/3 KiB are still/) },
+  ]);
   expect(copyChanges([goal], [{ name: 'h1', state: 'up', copies: [told] }])).toEqual([]);
 });
 
@@ -25,7 +27,9 @@ it('warns until each peer that is up has counted after writers knew the new numb
   for (const copies of [[], [{ ...told, isEarly: true }]]) {
     const changes = copyChanges([goal], [{ name: 'h1', state: 'up', copies }]);
     expect(changes).toMatchObject([{ uncounted: ['h1'] }]);
-    expect(thinner(changes)).toMatchObject([{ code: 'copies.changing' }]);
-    expect(thinner(copyChanges([goal], [{ name: 'h1', state: 'down', copies }]))).toEqual([]);
+    expect(changingCopies(changes)).toMatchObject([{ code: 'copies.changing' }]);
+    expect(changingCopies(copyChanges([goal], [{ name: 'h1', state: 'down', copies }]))).toEqual(
+      [],
+    );
   }
 });

@@ -1,6 +1,6 @@
 import { bytesText, type CopyGoal, type CopyProgress, type PeerRecord } from '@holdfast/protocol';
+import type { StatusReason } from './reason.ts';
 import { volumeNamed } from './subject.ts';
-import type { StatusReason } from './volume-reasons.ts';
 
 /** A volume whose number of copies was changed, and whose data does not have that number yet. */
 export interface CopyChange {
@@ -48,7 +48,7 @@ export function copyChanges(
 }
 
 /** The volumes whose data has too few copies, or may have. */
-export function thinner(changes: readonly CopyChange[]): readonly StatusReason[] {
+export function changingCopies(changes: readonly CopyChange[]): readonly StatusReason[] {
   return changes
     .filter(({ missingBytes, isCounting }) => missingBytes > 0 || isCounting)
     .map(({ volume, copies, missingBytes }) => ({

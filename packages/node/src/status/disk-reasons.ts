@@ -9,8 +9,8 @@ import {
   takesData,
 } from '@holdfast/protocol';
 import type { PeerCondition, ShardStatus } from './peer-answer.ts';
+import type { StatusReason } from './reason.ts';
 import { hostNamed, shardNumbered } from './subject.ts';
-import type { StatusReason } from './volume-reasons.ts';
 
 type Peer = PeerRecord & Partial<PeerCondition>;
 

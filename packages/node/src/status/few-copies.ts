@@ -7,8 +7,8 @@ import {
   type PeerRecord,
   type ShardRecord,
 } from '@holdfast/protocol';
+import type { StatusReason } from './reason.ts';
 import { hostNamed } from './subject.ts';
-import type { StatusReason } from './volume-reasons.ts';
 
 type Voters = Pick<ShardRecord, 'members'>;
 

@@ -1,12 +1,11 @@
 /** Keeps metrics of the cluster's health and of what volumes use. Finding that out asks every peer, so no scrape does it. */
 import type { VolumeRecord } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import { Gauge, type Registry as MetricsRegistry } from 'prom-client';
 import type { Registry } from '../membership/registry.ts';
-import type { Log } from '../process/log.ts';
 import type { UsedVolume } from '../space/space-survey.ts';
+import { volumesOf } from './reason.ts';
 import type { ClusterStatus } from './status.ts';
-import { volumesOf } from './volume-reasons.ts';
 
 /** Milliseconds between two looks on the leader, and until another peer checks again whether it leads. */
 const LOOK_MS = 15_000;
@@ -20,7 +19,7 @@ export interface HealthMetricsParts {
   readonly status: () => Promise<Pick<ClusterStatus, 'health' | 'reasons'>>;
   readonly space: { withUsage(volumes: readonly VolumeRecord[]): Promise<UsedVolume[]> };
   readonly metrics: MetricsRegistry;
-  readonly log: Pick<Log, 'debug'>;
+  readonly workers: Workers;
 }
 
 interface Seen extends Pick<ClusterStatus, 'health' | 'reasons'> {
@@ -30,11 +29,12 @@ interface Seen extends Pick<ClusterStatus, 'health' | 'reasons'> {
 /** Runs on every peer. Only the leader of the system shard looks, and has these metrics. */
 export class HealthMetrics {
   readonly #parts: HealthMetricsParts;
-  readonly #rounds = new Rounds(() => this.look());
+  readonly #rounds: Rounds;
   #seen: Seen | undefined;
 
   constructor(parts: HealthMetricsParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('health-metrics', LOOK_MS, () => this.look());
     this.#gauge('health', 'Is 1 for the health that the cluster has', ['state'], (gauge, seen) => {
       for (const state of ['ok', 'warning', 'error'])
         gauge.set({ state }, Number(state === seen.health));
@@ -76,9 +76,9 @@ export class HealthMetrics {
     await this.#rounds.stop();
   }
 
-  /** Answers the milliseconds until the next look. Does not reject. */
+  /** Answers the milliseconds until the next look. Throws outages. */
   async look(): Promise<number> {
-    const { registry, status, space, log } = this.#parts;
+    const { registry, status, space } = this.#parts;
     if (!registry.isLeader) {
       this.#seen = undefined;
       return IDLE_MS;
@@ -90,7 +90,7 @@ export class HealthMetrics {
       this.#seen = { health, reasons, volumes: used.sort(fullestFirst).slice(0, VOLUMES_MAX) };
     } catch (error) {
       this.#seen = undefined;
-      log.debug({ event: 'health.unchecked', error });
+      throw error;
     }
     return LOOK_MS;
   }

@@ -1,15 +1,15 @@
 /** What the status says of local Docker volumes that containers get in place of the cluster's. */
 import type { HiddenOnHost } from '@holdfast/history/reports/report';
 import type { KnownVolume } from './concerned-volumes.ts';
+import { type StatusReason, shortened } from './reason.ts';
 import { volumeNamed } from './subject.ts';
-import { type StatusReason, shortened } from './volume-reasons.ts';
 
 /** One reason for each volume and host, however many peers have told of it. */
 export function hiddenByDocker(
   told: readonly HiddenOnHost[],
   known: readonly KnownVolume[],
 ): readonly StatusReason[] {
-  const code = 'volume.hidden';
+  const code = 'volume.hidden' as const;
   // A driver learns late that a volume was removed.
   const names = new Set(known.map(({ name }) => name));
   const present = told.filter(({ volume }) => names.has(volume));

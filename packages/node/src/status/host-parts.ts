@@ -1,7 +1,7 @@
 /** What the status says of the processes that run beside a peer: its host's mount and volume driver. */
 import { concerning, type KnownVolume } from './concerned-volumes.ts';
+import type { StatusReason } from './reason.ts';
 import { hostNamed } from './subject.ts';
-import type { StatusReason } from './volume-reasons.ts';
 
 /**
  * starting: it has not worked yet since `holdfast run` began. up: it works, or is in the middle of a quick restart.
@@ -20,9 +20,15 @@ export interface HostPart {
   readonly path?: string;
 }
 
+type TroubledPart = HostPart & { readonly state: 'starting' | 'restarting' | 'down' };
+
 interface Host {
   readonly name: string;
   readonly parts?: readonly HostPart[];
+}
+
+function troubledParts({ parts = [] }: Host): TroubledPart[] {
+  return parts.filter((part): part is TroubledPart => part.state !== 'up');
 }
 
 /** Without the supervisor the other parts go on. */
@@ -32,19 +38,19 @@ function isFatal({ name, state }: HostPart): boolean {
 
 /** One reason for each part of a host without which programs fail or wait, with the volumes that are attached there. */
 export function downParts(host: Host, volumes: readonly KnownVolume[]): StatusReason[] {
-  const down = (host.parts ?? []).filter(isFatal);
+  const down = troubledParts(host).filter(isFatal);
   const used = volumes.filter(({ attachedTo }) => attachedTo.includes(host.name));
   return down.map((part) => concerning(reasonOf(part, host.name), used));
 }
 
 /** One reason for each other part of a host that is not up. */
 export function shakyParts(host: Host): StatusReason[] {
-  return (host.parts ?? [])
-    .filter((part) => part.state !== 'up' && !isFatal(part))
+  return troubledParts(host)
+    .filter((part) => !isFatal(part))
     .map((part) => reasonOf(part, host.name));
 }
 
-function reasonOf(part: HostPart, host: string): StatusReason {
+function reasonOf(part: TroubledPart, host: string): StatusReason {
   return {
     code: `part.${part.state}`,
     message: `the ${part.name} of host '${host}' is ${part.state}${part.error ? `: ${part.error}` : ''}`,

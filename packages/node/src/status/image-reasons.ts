@@ -2,8 +2,8 @@
 import type { TroubleOnHost } from '@holdfast/history/reports/report';
 import { bytesText, stallAdvice, stallText } from '@holdfast/protocol';
 import type { KnownVolume } from './concerned-volumes.ts';
+import { type ReasonCode, type StatusReason, shortened } from './reason.ts';
 import { volumeNamed } from './subject.ts';
-import { type StatusReason, shortened } from './volume-reasons.ts';
 
 /** One reason for each volume, however many peers have told of it. Only the host that has a volume is believed. */
 export function troubledImages(
@@ -17,7 +17,7 @@ export function troubledImages(
       ? []
       : [{ ...reasonFor(trouble, volume), subject: volumeNamed(volume.name) }];
   });
-  const withCode = (wanted: string) =>
+  const withCode = (wanted: ReasonCode) =>
     shortened(
       wanted,
       reasons.filter(({ code }) => code === wanted),

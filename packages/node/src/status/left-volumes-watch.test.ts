@@ -26,11 +26,11 @@ function shardThatShows(seen: () => Seen) {
   );
 }
 
-function watchOf(glance: QueryShard, queryShard: QueryShard, record: VolumeRecord) {
+function watchOf(queryStale: QueryShard, queryShard: QueryShard, record: VolumeRecord) {
   return new LeftVolumesWatch({
     registry: { view: async () => ({ volumes: [record] }) as never },
     host: { shards: () => [RECORD.shard], isLeader: () => true },
-    glance,
+    queryStale,
     queryShard,
     log: { debug: () => {} },
   });
@@ -38,8 +38,8 @@ function watchOf(glance: QueryShard, queryShard: QueryShard, record: VolumeRecor
 
 function bench(world: { here: Seen; asked: Seen }, record: VolumeRecord = RECORD) {
   const look = shardThatShows(() => world.asked);
-  const glance = shardThatShows(() => world.here);
-  const watch = watchOf(glance as QueryShard, look as QueryShard, record);
+  const queryStale = shardThatShows(() => world.here);
+  const watch = watchOf(queryStale as QueryShard, look as QueryShard, record);
   const search = async () => {
     await watch.search(new AbortController().signal);
     return watch.status();
@@ -56,7 +56,7 @@ it(`tells of a volume that has ${RECEIVING_NAME} and no lock, until it is whole`
 });
 
 it.for(['whole', 'being filled', 'no answer'] as const)(
-  'disturbs no host when a glance shows: %s',
+  'disturbs no host when a stale read shows: %s',
   async (here) => {
     const { look, search } = bench({ here, asked: 'left' });
     expect(await search()).toEqual([]);
@@ -65,7 +65,7 @@ it.for(['whole', 'being filled', 'no answer'] as const)(
 );
 
 it.for(['whole', 'being filled', 'no answer'] as const)(
-  'does not trust a glance when a look shows: %s',
+  'does not trust a stale read when a look shows: %s',
   async (asked) => {
     expect(await bench({ here: 'left', asked }).search()).toEqual([]);
   },

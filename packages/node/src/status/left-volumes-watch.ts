@@ -1,7 +1,7 @@
 /** Knows for the status which volumes were left incomplete: only a volume itself shows that, and there may be thousands. */
 import type { ShardHost } from '@holdfast/consensus';
 import { ROOT_INODE, SYSTEM_SHARD, type VolumeRecord } from '@holdfast/protocol';
-import { Rounds, withDeadline } from '@holdfast/waiting';
+import { Rounds, withDeadline } from '@holdfast/runtime';
 import type { QueryShard } from '../leaders/shard-calls.ts';
 import type { Registry } from '../membership/registry.ts';
 import type { Log } from '../process/log.ts';
@@ -18,15 +18,15 @@ export interface LeftVolume {
 export interface LeftVolumesWatchParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly host: Pick<ShardHost, 'shards' | 'isLeader'>;
-  /** See VolumeShards.glance. */
-  readonly glance: QueryShard;
+  /** See VolumeShards.queryStale. */
+  readonly queryStale: QueryShard;
   readonly queryShard: QueryShard;
   readonly log: Pick<Log, 'debug'>;
 }
 
 /** Milliseconds between searches, at least. */
 const REST_MS = 10_000;
-/** The rest is so many times as long as the glances took: a peer with many volumes has other work. */
+/** The rest is so many times as long as the stale reads took: a peer with many volumes has other work. */
 const REST_FACTOR = 100;
 /** Milliseconds for a look. It would wait for the lease of a host that holds the volume and is silent. */
 const LOOK_MS = 5_000;
@@ -49,7 +49,7 @@ export class LeftVolumesWatch {
   async status(countMax = Number.POSITIVE_INFINITY): Promise<readonly LeftVolume[]> {
     const told = this.#found.slice(0, countMax).map(async (record) => {
       // The advice is to remove it: by now it may be whole, or its name another volume's.
-      const why = await this.#whyLeft(this.#parts.glance, record);
+      const why = await this.#whyLeft(this.#parts.queryStale, record);
       const isStillLeft = why !== undefined && (await this.#hasItsName(record));
       return isStillLeft ? [{ volume: record.name, why }] : [];
     });
@@ -58,19 +58,19 @@ export class LeftVolumesWatch {
 
   /** Answers the milliseconds until the next search. Does not reject. */
   async search(signal: AbortSignal): Promise<number> {
-    const { glance, queryShard } = this.#parts;
+    const { queryStale, queryShard } = this.#parts;
     const found: VolumeRecord[] = [];
-    let glancedMs = 0;
+    let readMs = 0;
     for (const record of await this.#volumes()) {
       if (signal.aborted) break;
       const beganMs = performance.now();
-      const seemsLeft = (await this.#whyLeft(glance, record)) !== undefined;
-      glancedMs += performance.now() - beganMs;
+      const seemsLeft = (await this.#whyLeft(queryStale, record)) !== undefined;
+      readMs += performance.now() - beganMs;
       // A host may not have told yet that it has taken the lock, or removed the mark.
       if (seemsLeft && (await this.#whyLeft(queryShard, record)) !== undefined) found.push(record);
     }
     this.#found = found;
-    return Math.max(REST_MS, glancedMs * REST_FACTOR);
+    return Math.max(REST_MS, readMs * REST_FACTOR);
   }
 
   /** Ends after the question that is under way. */
@@ -100,7 +100,7 @@ export class LeftVolumesWatch {
   async #hasItsName({ shard, number, name }: VolumeRecord): Promise<boolean> {
     const view = { view: 'attributes', ino: ROOT_INODE, volumeName: name } as const;
     const root = await this.#tried(`volume '${name}'`, () =>
-      this.#parts.glance(shard, number, view),
+      this.#parts.queryStale(shard, number, view),
     );
     return root !== undefined;
   }

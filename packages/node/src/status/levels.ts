@@ -6,7 +6,7 @@ import {
   type RunningBuild,
   type ShardId,
 } from '@holdfast/protocol';
-import type { StatusReason } from './volume-reasons.ts';
+import type { StatusReason } from './reason.ts';
 
 /** The feature level of a cluster. */
 export interface LevelStatus {

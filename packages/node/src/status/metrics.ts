@@ -1,6 +1,8 @@
 /** Metrics of membership and of the shards. */
+
 import type { ClusterMap, PeerState } from '@holdfast/protocol';
-import { collectDefaultMetrics, Gauge, type Registry } from 'prom-client';
+import type { Workers } from '@holdfast/runtime';
+import { Counter, collectDefaultMetrics, Gauge, type Registry } from 'prom-client';
 import type { ShardStatus } from './peer-answer.ts';
 
 /** Where the figures come from; asked at each scrape. */
@@ -81,6 +83,30 @@ export function observePeer(registry: Registry, source: MetricSource): void {
     'Last applied log entry of the shard',
     (shard) => shard.applied,
   );
+}
+
+/** Registers the metrics of background work. */
+export function observeWorkers(registry: Registry, workers: Workers): void {
+  const shared = { labelNames: ['worker'], registers: [registry] };
+  new Counter({
+    ...shared,
+    name: 'holdfast_worker_failures_total',
+    help: 'Rounds of a background worker that have failed, also in an outage',
+    collect() {
+      this.reset();
+      for (const [worker, count] of workers.failures) this.inc({ worker }, count);
+    },
+  });
+  new Gauge({
+    ...shared,
+    name: 'holdfast_worker_failing',
+    help: 'Is 1 for a background worker that keeps failing',
+    collect() {
+      const failing = workers.failing().map(({ name }) => name);
+      for (const worker of workers.failures.keys())
+        this.set({ worker }, Number(failing.includes(worker)));
+    },
+  });
 }
 
 type Set = (labels: Record<string, string>, value: number) => void;

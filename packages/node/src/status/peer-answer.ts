@@ -17,7 +17,7 @@ import {
 import { copyGoals } from '@holdfast/registry';
 import type { AbsentData, RepairStatus } from '@holdfast/repair';
 import { type Peers, RPC } from '@holdfast/rpc';
-import { withDeadline } from '@holdfast/waiting';
+import { type FailingWorker, withDeadline } from '@holdfast/runtime';
 import type { WireServer } from '@holdfast/wire';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
@@ -36,11 +36,11 @@ import type { KnownVolume } from './concerned-volumes.ts';
 import type { HostPart } from './host-parts.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { HaltedReplica, ReplicaLevel } from './levels.ts';
+import type { RatedReason, StatusReason } from './reason.ts';
 import { lostVolumes } from './recovery-reasons.ts';
 import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 import { tooFewPeers } from './too-few-peers.ts';
-import type { RatedReason, StatusReason } from './volume-reasons.ts';
 
 /** What of a peer its status needs. */
 export interface StatusParts {
@@ -85,13 +85,14 @@ export interface PeerCondition {
   readonly repairProgress: RepairProgress;
   /** Of its chunk store. */
   readonly space: StoreSpace;
-  /** Absent from builds that know only one. */
-  readonly disks?: readonly DiskReport[];
+  readonly disks: readonly DiskReport[];
   readonly metadata: MetadataCondition;
   /** Of volumes whose number of copies was changed. */
   readonly copies: readonly CopyProgress[];
   /** Why its chunk store takes nothing any more. */
   readonly diskFailure?: string;
+  /** Absent when there are none. */
+  readonly failingWorkers?: readonly FailingWorker[];
   /** Why it cannot use the cluster's bucket. */
   readonly bucketFailure?: string;
   /** Since level 3: unused objects of the bucket that its sweep has kept, because a copy of the cluster may need them. */
@@ -228,6 +229,7 @@ export interface PeerAnswer {
 /** Where a peer's condition comes from. */
 export interface ConditionSource {
   readonly hostParts: () => readonly HostPart[];
+  readonly failingWorkers: () => readonly FailingWorker[];
   readonly conflicts: () => readonly RatedReason[];
   readonly repair: () => RepairStatus;
   readonly repairMeter: RepairMeter;
@@ -293,7 +295,7 @@ export async function answerHere(
   const trash = source.trash();
   const failure = source.diskFailure()?.message;
   const [encryption, bucketFailure] = [source.encryption(), source.bucketFailure()];
-  const repair = source.repair();
+  const [repair, failingWorkers] = [source.repair(), source.failingWorkers()];
   const repairProgress = source.repairMeter.note(repair.behindPartitions, performance.now());
   const here = shardStatuses(parts);
   const shards = isBrief ? here : await Promise.all(here.map((one) => withStillNeeded(parts, one)));
@@ -324,6 +326,7 @@ export async function answerHere(
             copies: isBrief ? [] : source.copies(),
             ...(failure && { diskFailure: failure }),
             ...(bucketFailure && { bucketFailure }),
+            ...(failingWorkers.length > 0 && { failingWorkers }),
             ...(source.unclaimedObjects() > 0 && { unclaimedObjects: source.unclaimedObjects() }),
             ...(encryption !== 'none' && { encryption }),
           },

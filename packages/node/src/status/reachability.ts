@@ -2,11 +2,11 @@
 
 import { type PeerNumber, type PeerRecord, SYSTEM_SHARD } from '@holdfast/protocol';
 import type { PeerCall } from '@holdfast/repair';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import type { ShardStatus } from './peer-answer.ts';
+import type { StatusReason } from './reason.ts';
 import { slowPeer } from './slow-peers.ts';
 import { hostNamed } from './subject.ts';
-import type { StatusReason } from './volume-reasons.ts';
 
 /** Milliseconds for the status of another peer, which itself waits a second for this one. */
 const VIEW_MS_MAX = 3_000;
@@ -79,7 +79,7 @@ export function lacksQuorum({ shards, silent = [] }: Pick<Silences, 'shards' | '
 }
 
 /** Such a peer may have stopped a moment ago, lack anything, or have told a wrong address. */
-export function unanswering(input: Silences): StatusReason[] {
+export function silentPeers(input: Silences): StatusReason[] {
   const { self, peers, missedBy } = input;
   const here = peers.find(({ number }) => number === self)?.name ?? 'this host';
   return unreached(input).map((peer) => {

@@ -2,8 +2,8 @@
 import type { ClusterIncarnation, ClusterMap, PeerNumber } from '@holdfast/protocol';
 import type { StoredVolume } from '@holdfast/registry';
 import type { GenerationNote } from '../membership/generation-note.ts';
+import { type RatedReason, rated, type StatusReason, shortened } from './reason.ts';
 import { hostNamed, volumeNamed } from './subject.ts';
-import { type RatedReason, rated, type StatusReason, shortened } from './volume-reasons.ts';
 
 /** A recovery whose command has ended before it had checked the volumes. */
 export function unfinishedRecovery({ recovery }: ClusterMap): readonly StatusReason[] {
@@ -19,7 +19,7 @@ export function unfinishedRecovery({ recovery }: ClusterMap): readonly StatusRea
 
 /** Volumes whose metadata only the lost hosts had. */
 export function lostVolumes(volumes: Iterable<StoredVolume>): readonly StatusReason[] {
-  const code = 'volume.lost';
+  const code = 'volume.lost' as const;
   const reasons = [...volumes].flatMap(
     ({ record: { name, state, isLost, lastBackup, policy } }) => {
       if (isLost !== true || state !== 'ready') return [];

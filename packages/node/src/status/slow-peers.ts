@@ -1,8 +1,8 @@
 /** Tells peers that are overloaded or paused from those that are dead: a kernel takes connections however busy the process is. */
 import type { PeerRecord } from '@holdfast/protocol';
 import type { ShardStatus } from './peer-answer.ts';
+import type { StatusReason } from './reason.ts';
 import { hostNamed, shardNumbered } from './subject.ts';
-import type { StatusReason } from './volume-reasons.ts';
 
 /** What is known of whether a peer runs. A peer that has answered has an epoch. */
 type Peer = Pick<PeerRecord, 'number' | 'name'> & {
@@ -28,7 +28,7 @@ export function slowPeer({ number, name }: Peer): StatusReason {
  * A shard without a leader. Recovery is advised only when too few of its members run to elect one.
  * `barred` names peers that went back in time, and do not vote.
  */
-export function leaderless(
+export function leaderlessShard(
   { shard, members }: ShardStatus,
   peers: readonly Peer[],
   barred: readonly (string | undefined)[] = [],

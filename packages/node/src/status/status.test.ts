@@ -12,8 +12,9 @@ import { describe, expect, it } from 'vitest';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
+import { describeCluster } from './describe.ts';
 import type { LateMember } from './peer-answer.ts';
-import { type ClusterStatus, describeCluster, type PeerStatus } from './status.ts';
+import type { ClusterStatus, PeerStatus } from './status.ts';
 
 const GIB = 2 ** 30;
 

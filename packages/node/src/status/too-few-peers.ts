@@ -2,7 +2,7 @@
 import { hasEnoughPeers, type PeerRecord } from '@holdfast/protocol';
 import type { StoredVolume } from '@holdfast/registry';
 import { volumesText } from './concerned-volumes.ts';
-import type { StatusReason } from './volume-reasons.ts';
+import type { StatusReason } from './reason.ts';
 
 /** One reason for all such volumes, or none. */
 export function tooFewPeers(

@@ -10,8 +10,8 @@ import {
 } from '@holdfast/protocol';
 import { type KnownVolume, volumesText } from './concerned-volumes.ts';
 import type { PeerCondition } from './peer-answer.ts';
+import { type StatusReason, shortened } from './reason.ts';
 import { volumeNamed } from './subject.ts';
-import { type StatusReason, shortened } from './volume-reasons.ts';
 
 type Peer = PeerRecord & Partial<PeerCondition>;
 

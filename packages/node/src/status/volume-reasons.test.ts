@@ -1,6 +1,6 @@
 import type { ShardId } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { blocked } from './volume-reasons.ts';
+import { blockedVolumes } from './volume-reasons.ts';
 
 const BLOCKED = { shard: 2 as ShardId, host: 'h3', seconds: 40 };
 
@@ -13,7 +13,7 @@ it.each([
   [{ volume: 'v', owner: 'node/3' }, /heartbeats/, /remove peer 3 /],
   [{ owner: 'node/3', failure: 'no peer' }, /^volumes of shard 2 .*: no peer$/, /^start /],
 ])('says why a volume is blocked, and what frees it: %j', (why, message, fix) => {
-  expect(blocked([{ ...BLOCKED, ...why }])).toEqual([
+  expect(blockedVolumes([{ ...BLOCKED, ...why }])).toEqual([
     {
       code: 'volume.blocked',
       message: expect.stringMatching(message),

@@ -7,48 +7,13 @@ import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import type { BlockedVolume } from '../shards/sessions/blocked-volumes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
+import { type StatusReason, shortened } from './reason.ts';
 import type { RestoreStatus } from './restore-status.ts';
-import { CLUSTER, repositoryNamed, type Subject, shardNumbered, volumeNamed } from './subject.ts';
-
-/** Something an operator should know. */
-export interface StatusReason {
-  readonly code: string;
-  readonly message: string;
-  /** What to do next. */
-  readonly fix: string;
-  /** Absent: the whole cluster. */
-  readonly subject?: Subject;
-  /** All volumes that it concerns, other than its subject. The message may name only the first. */
-  readonly volumes?: readonly string[];
-  /** The next step as a command. It is never one that deletes data: `fix` names those, with their conditions. */
-  readonly command?: string;
-}
-
-/** A reason as the status shows it. The worst severity is the health, and 'info' does not count. */
-export interface RatedReason extends StatusReason {
-  readonly severity: 'error' | 'warning' | 'info';
-  readonly subject: Subject;
-}
-
-/** The names of the volumes that a reason is about, or concerns. */
-export function volumesOf({ subject, volumes = [] }: StatusReason): readonly string[] {
-  return subject?.kind === 'volume' && subject.name ? [subject.name, ...volumes] : volumes;
-}
-
-/** Gives reasons their severity. */
-export function rated(
-  severity: RatedReason['severity'],
-  reasons: readonly StatusReason[],
-): RatedReason[] {
-  return reasons.map((reason) => ({ subject: CLUSTER, ...reason, severity }));
-}
-
-/** Volumes that are told one by one. */
-const VOLUMES_SHOWN = 8;
+import { repositoryNamed, shardNumbered, volumeNamed } from './subject.ts';
 
 /** Schedules of which two runs were due and are not done. */
-export function late(schedules: readonly ScheduleStatus[]): readonly StatusReason[] {
-  const code = 'schedule.late';
+export function lateSchedules(schedules: readonly ScheduleStatus[]): readonly StatusReason[] {
+  const code = 'schedule.late' as const;
   const reasons = schedules
     .filter(({ isLate }) => isLate)
     .map(({ volume, madeAt, failure }) => ({
@@ -62,8 +27,8 @@ export function late(schedules: readonly ScheduleStatus[]): readonly StatusReaso
 }
 
 /** Volumes whose last good backup is older than it should be. */
-export function unbacked(backups: readonly BackupStatus[]): StatusReason[] {
-  const code = 'backup.overdue';
+export function overdueBackups(backups: readonly BackupStatus[]): StatusReason[] {
+  const code = 'backup.overdue' as const;
   const reasons = backups
     .filter(({ isOverdue }) => isOverdue)
     .map(({ volume, last }) => ({
@@ -75,7 +40,7 @@ export function unbacked(backups: readonly BackupStatus[]): StatusReason[] {
     }));
   const found = backups.filter(({ verification }) => (verification?.problems ?? 0) > 0);
   const damaged = found.map(({ volume, last, verification }) => ({
-    code: 'backup.damaged',
+    code: 'backup.damaged' as const,
     message: `the backups of volume '${volume}' at ${last?.repository} have ${verification?.problems} problems, found at ${verification?.at}`,
     subject: volumeNamed(volume),
     command: 'holdfast backup verify',
@@ -88,11 +53,11 @@ export function unbacked(backups: readonly BackupStatus[]): StatusReason[] {
 const FAILURES_TOLD = 3;
 
 /** Jobs that fail again and again. */
-export function failing(
+export function failingBackups(
   backups: readonly BackupStatus[],
   repositories: readonly RepositoryStatus[],
 ): readonly StatusReason[] {
-  const code = 'backup.failing';
+  const code = 'backup.failing' as const;
   const jobs = [
     ...backups.map(({ volume, job }) => ({ what: 'backup', subject: volumeNamed(volume), job })),
     ...repositories.flatMap(({ name, prune, verify }) => [
@@ -115,7 +80,7 @@ export function failing(
       ? []
       : [
           {
-            code: 'backup.damaged',
+            code: 'backup.damaged' as const,
             message: `repository '${name}' has ${verification.problems} problems, found at ${verification.at}`,
             subject: repositoryNamed(name),
             command: `holdfast backup verify --repo ${name}`,
@@ -127,8 +92,8 @@ export function failing(
 }
 
 /** Volumes that could not be filled from a backup. */
-export function incomplete(restores: readonly RestoreStatus[]): readonly StatusReason[] {
-  const code = 'volume.restore-failed';
+export function failedRestores(restores: readonly RestoreStatus[]): readonly StatusReason[] {
+  const code = 'volume.restore-failed' as const;
   const reasons = restores
     .filter(({ state }) => state === 'failed')
     .map(({ volume, from, trouble = 'nobody said why' }) => ({
@@ -141,8 +106,8 @@ export function incomplete(restores: readonly RestoreStatus[]): readonly StatusR
 }
 
 /** Volumes whose import, restore or receive has ended before it was done. */
-export function leftIncomplete(volumes: readonly LeftVolume[]): readonly StatusReason[] {
-  const code = 'volume.incomplete';
+export function incompleteVolumes(volumes: readonly LeftVolume[]): readonly StatusReason[] {
+  const code = 'volume.incomplete' as const;
   const reasons = volumes.map(({ volume, why }) => ({
     code,
     message: why,
@@ -153,8 +118,8 @@ export function leftIncomplete(volumes: readonly LeftVolume[]): readonly StatusR
 }
 
 /** Volumes that wait for a session which neither returns them nor can be ended. */
-export function blocked(volumes: readonly BlockedVolume[]): readonly StatusReason[] {
-  const code = 'volume.blocked';
+export function blockedVolumes(volumes: readonly BlockedVolume[]): readonly StatusReason[] {
+  const code = 'volume.blocked' as const;
   const reasons = volumes.map(({ shard, volume, host, owner, seconds, failure }) => {
     const what = volume === undefined ? `volumes of shard ${shard} have` : `volume '${volume}' has`;
     const waited = `${what} waited for host '${host}' for ${seconds} s`;
@@ -182,7 +147,7 @@ export function blocked(volumes: readonly BlockedVolume[]): readonly StatusReaso
 }
 
 /** Removed volumes that hold space which is needed. */
-export function crowdedOut(trash: TrashStatus | undefined): readonly StatusReason[] {
+export function trashUsingSpace(trash: TrashStatus | undefined): readonly StatusReason[] {
   if (trash?.isSpaceLow !== true) return [];
   const { oldest } = trash;
   return [
@@ -193,13 +158,4 @@ export function crowdedOut(trash: TrashStatus | undefined): readonly StatusReaso
       fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add space",
     },
   ];
-}
-
-/** The first few reasons of one code, and one that counts the other volumes. */
-export function shortened(code: string, reasons: readonly StatusReason[]): readonly StatusReason[] {
-  if (reasons.length <= VOLUMES_SHOWN) return reasons;
-  const message = `and ${reasons.length - VOLUMES_SHOWN} more volumes`;
-  const fix = "see 'holdfast --json status'";
-  const volumes = reasons.slice(VOLUMES_SHOWN).flatMap(volumesOf);
-  return [...reasons.slice(0, VOLUMES_SHOWN), { code, message, fix, volumes }];
 }

@@ -7,7 +7,7 @@ import {
   type PartitionId,
   type PeerNumber,
 } from '@holdfast/protocol';
-import { forEachOf, type Log } from '@holdfast/waiting';
+import { forEachOf, type Log } from '@holdfast/runtime';
 import type { Review } from '../gc/freed-chunk-review.ts';
 import { type Holding, type Holdings, isFor } from '../holdings.ts';
 import { REPAIR_LIMITS } from '../limits.ts';

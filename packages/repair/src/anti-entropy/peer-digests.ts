@@ -1,7 +1,7 @@
 /** Remembers the digests that other peers sent. */
 import type { CopiesDigest, Digest, DigestAnswer, DigestRequest } from '@holdfast/chunk-store';
 import { codeOf, type PartitionId, type PeerNumber } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import { REPAIR_LIMITS } from '../limits.ts';
 import type { PeerCall } from '../peers.ts';
 

@@ -14,7 +14,7 @@ import {
   partitionOf,
   placementOf,
 } from '@holdfast/protocol';
-import { mapInParallel, pause } from '@holdfast/waiting';
+import { mapInParallel, pause } from '@holdfast/runtime';
 import { isFor, isNamed } from '../holdings.ts';
 import { REPAIR_DEFAULTS } from '../limits.ts';
 import type { PeerCall } from '../peers.ts';

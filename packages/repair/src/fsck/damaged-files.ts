@@ -12,7 +12,7 @@ import {
   type Snapshot,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
+import { forEachOf } from '@holdfast/runtime';
 import type { LostBlocks } from './chunk-checker.ts';
 import { fileAt, pathsOf, type QueryVersion, unlessGone } from './paths.ts';
 

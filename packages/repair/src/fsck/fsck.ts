@@ -14,6 +14,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
+  volumesWithTrash,
 } from '@holdfast/protocol';
 import type { AbsentDataParts } from '../peer-removal/absent-data.ts';
 import {
@@ -63,12 +64,8 @@ export async function* fsck(
 }
 
 async function allVolumes({ registry }: FsckParts): Promise<Map<VolumeNumber, VolumeRecord>> {
-  const volumes = new Map<VolumeNumber, VolumeRecord>();
-  // The third listing catches a volume that left the trash between the first two.
-  for (const view of ['volumes', 'trash', 'volumes'] as const)
-    for (const volume of (await registry.view({ view })).volumes)
-      volumes.set(volume.number, volume);
-  return volumes;
+  const all = await volumesWithTrash((view) => registry.view({ view }));
+  return new Map(all.map((volume) => [volume.number, volume]));
 }
 
 function hasContent(volume: VolumeRecord | undefined): boolean {

@@ -1,7 +1,7 @@
 /** The methods by which the peer that runs a check has every peer check and repair its own copies. */
 import type { CopyCondition, PeerStore } from '@holdfast/chunk-store';
 import { type ChunkId, isChunkId, LIMITS, type PeerNumber } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
+import { forEachOf } from '@holdfast/runtime';
 import type { WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';

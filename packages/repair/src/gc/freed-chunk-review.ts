@@ -1,6 +1,6 @@
 /** Checks whether deleted chunks are still in use, and undeletes those that are. */
 import { type ChunkId, HoldfastError, LIMITS, type ShardId } from '@holdfast/protocol';
-import { type Log, pause } from '@holdfast/waiting';
+import { type Log, pause } from '@holdfast/runtime';
 import { REPAIR_LIMITS } from '../limits.ts';
 
 /** Undeletes and returns the freed chunks that are in use: see {@link FreedChunkReview.review}. */

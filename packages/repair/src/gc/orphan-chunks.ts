@@ -3,13 +3,14 @@
 import type { ListedChunk, PeerStore } from '@holdfast/chunk-store';
 import {
   type ChunkId,
+  codeOf,
   LIMITS,
   madeAtOf,
   type PeerNumber,
   type ShardId,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import { type Log, pause } from '@holdfast/waiting';
+import { type Log, type OnFailure, pause, type Rounds, type Workers } from '@holdfast/runtime';
 import type { Registry } from 'prom-client';
 import { listing } from '../anti-entropy/listings.ts';
 import { REPAIR_LIMITS } from '../limits.ts';
@@ -176,18 +177,26 @@ export interface OrphansOptions
   extends Omit<OrphanSearchParts, 'onFreed' | 'onClockBehind' | 'signal'> {
   readonly registry: Registry;
   readonly log: Log;
+  readonly workers: Workers;
 }
 
 /** Searches for orphan chunks periodically, until closed. */
 export class Orphans {
-  readonly #options: OrphansOptions;
   readonly #stop = new AbortController();
   readonly #search: OrphanSearch;
   readonly #metrics: OrphanMetrics;
-  #running: Promise<void> = Promise.resolve();
+  readonly #rounds: Rounds;
+  readonly #intervalMs: number;
+  readonly #retryMs: number;
+  readonly #log: Log;
 
   constructor(options: OrphansOptions) {
-    this.#options = options;
+    const { orphanIntervalMsMin, orphanIntervalMsMax, orphanRetryMs } = REPAIR_LIMITS;
+    const often = Math.max(orphanIntervalMsMin, options.ageMs / 4);
+    this.#intervalMs = Math.min(often, orphanIntervalMsMax);
+    this.#retryMs = Math.min(this.#intervalMs, orphanRetryMs);
+    this.#rounds = options.workers.add('orphans', this.#retryMs, this.#round.bind(this));
+    this.#log = options.log;
     this.#metrics = new OrphanMetrics(options.registry);
     this.#search = new OrphanSearch({
       ...options,
@@ -204,38 +213,25 @@ export class Orphans {
 
   /** Starts the first search after a delay. */
   start(): void {
-    this.#running = this.#run();
+    this.#rounds.start(this.#retryMs);
   }
 
   /** Stops after the work in progress. */
   async close(): Promise<void> {
     this.#stop.abort();
-    await this.#running;
+    await this.#rounds.stop();
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#stop;
-    const { orphanIntervalMsMin, orphanIntervalMsMax, orphanRetryMs } = REPAIR_LIMITS;
-    const often = Math.max(orphanIntervalMsMin, this.#options.ageMs / 4);
-    const intervalMs = Math.min(often, orphanIntervalMsMax);
-    const retryMs = Math.min(intervalMs, orphanRetryMs);
-    for (let restMs = retryMs; !signal.aborted;) {
-      await pause(restMs, signal);
-      restMs = (await this.#isDone()) ? intervalMs : retryMs;
-    }
-  }
-
-  async #isDone(): Promise<boolean> {
-    if (this.#stop.signal.aborted) return true;
+  async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
     try {
       await this.#search.run();
       this.#metrics.searches.inc({ result: 'done' });
-      return true;
+      return this.#intervalMs;
     } catch (error) {
-      if (this.#stop.signal.aborted) return true;
-      this.#metrics.searches.inc({ result: 'failed' });
-      this.#options.log.debug({ event: 'orphans.search.failed', error });
-      return false;
+      if (!signal.aborted) this.#metrics.searches.inc({ result: 'failed' });
+      // The fence refuses on purpose while a volume is lost.
+      if (codeOf(error) !== 'CONFLICT') failed(error);
+      return this.#retryMs;
     }
   }
 
@@ -243,6 +239,6 @@ export class Orphans {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     this.#metrics.freedChunks.inc(chunks.length);
     this.#metrics.freedBytes.inc(bytes);
-    this.#options.log.info({ event: 'orphans.freed', chunks: chunks.length, bytes });
+    this.#log.info({ event: 'orphans.freed', chunks: chunks.length, bytes });
   }
 }

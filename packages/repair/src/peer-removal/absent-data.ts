@@ -19,6 +19,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
+  volumesWithTrash,
 } from '@holdfast/protocol';
 import { isNamed } from '../holdings.ts';
 import { REPAIR_LIMITS } from '../limits.ts';
@@ -88,13 +89,9 @@ export function absentText(absent: readonly AbsentData[]): string {
 export function absentDataFinder(parts: AbsentDataParts): FindAbsentData {
   return async (signal, leaving) => {
     const search: Search = { ...parts, signal, leaving, silent: new Set() };
-    const volumes = new Map<number, VolumeRecord>();
-    // The third listing catches a volume that left the trash between the first two.
-    for (const view of ['volumes', 'trash', 'volumes'] as const)
-      for (const volume of (await parts.registry.view({ view })).volumes)
-        volumes.set(volume.number, volume);
+    const volumes = await volumesWithTrash((view) => parts.registry.view({ view }));
     const absent: AbsentData[] = [];
-    for (const volume of volumes.values()) {
+    for (const volume of volumes) {
       const bytes = await absentBytes(search, volume);
       if (bytes > 0) absent.push({ name: volume.name, state: volume.state, bytes });
     }

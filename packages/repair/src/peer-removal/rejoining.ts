@@ -4,7 +4,7 @@
  */
 import { HoldfastError, type PeerRecord } from '@holdfast/protocol';
 import { whyNameIsTaken } from '@holdfast/registry';
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import { absentText, type FindAbsentData } from './absent-data.ts';
 
 /** Milliseconds for the search. The host that joins waits 20 s for its answer. */

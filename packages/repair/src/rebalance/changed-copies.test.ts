@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ChunkId, HoldfastError, partitionOf } from '@holdfast/protocol';
 import { copyGoals } from '@holdfast/registry';
+import { Workers } from '@holdfast/runtime';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { REPAIR_LIMITS } from '../limits.ts';
 import { type ChunkPeer, TestChunkPeers } from '../testing/chunk-cluster.ts';
@@ -25,6 +26,7 @@ describe('a volume that is to have another number of copies', { tags: 'long' }, 
 
   const follow = (peer: ChunkPeer, nowMs = () => performance.now()): ChangedCopies => {
     const follower = new ChangedCopies({
+      workers: new Workers(),
       self: peer.number,
       map: () => peer.map,
       store: peer.store,
@@ -186,6 +188,7 @@ it('gives up the spare copies of one volume while there is no free space for the
   const [missing, spare] = ['1', '2'].map((number) => number.padStart(32, '0'));
   const handOver = vi.fn<ChangedCopiesParts['handOver']>();
   const follower = new ChangedCopies({
+    workers: new Workers(),
     self: 3,
     map: () => ({ peers: [], partitions: [{ replicas: [1, 2, 3] }] }),
     store: {
@@ -219,6 +222,7 @@ it('rests when there is no free space for the copies of one volume, also if anot
     throw new HoldfastError(volume === 1 ? 'NO_QUORUM' : 'ENOSPC');
   });
   const follower = new ChangedCopies({
+    workers: new Workers(),
     map: () => undefined,
     goals: async () => [1, 2].map((volume) => ({ volume, copies: 3, revision: 1 })),
     chunks,

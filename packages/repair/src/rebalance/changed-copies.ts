@@ -13,7 +13,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf, type Log, pause } from '@holdfast/waiting';
+import { forEachOf, type Log, type OnFailure, type Rounds, type Workers } from '@holdfast/runtime';
 import { REPAIR_LIMITS } from '../limits.ts';
 import type { ChunkTransfer } from '../transfer.ts';
 
@@ -32,6 +32,7 @@ export interface ChangedCopiesParts {
   /** Drops the local copies that only other peers should now have: see HandOver. */
   readonly handOver: (partitions: ReadonlySet<PartitionId>) => void;
   readonly log: Log;
+  readonly workers: Workers;
   readonly intervalMs: number;
   /** Milliseconds of a monotonic clock. */
   readonly nowMs: () => number;
@@ -74,14 +75,15 @@ export class ChangedCopies {
   readonly #parts: ChangedCopiesParts;
   readonly #stop = new AbortController();
   readonly #scans = new Map<VolumeNumber, Scan>();
-  #running: Promise<void> = Promise.resolve();
+  readonly #rounds: Rounds;
 
   constructor(parts: ChangedCopiesParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('copy-changes', parts.intervalMs, this.#round.bind(this));
   }
 
   start(): void {
-    this.#running = this.#run();
+    this.#rounds.start(this.#parts.intervalMs);
   }
 
   /** The progress of each volume that has been scanned. */
@@ -92,34 +94,24 @@ export class ChangedCopies {
   /** Stops after the work in progress. */
   async close(): Promise<void> {
     this.#stop.abort();
-    await this.#running;
+    await this.#rounds.stop();
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#stop;
-    const { goals, log, intervalMs } = this.#parts;
-    while (!signal.aborted) {
-      await pause(intervalMs, signal);
-      try {
-        const wanted = signal.aborted ? [] : await goals();
-        const volumes = new Set(wanted.map(({ volume }) => volume));
-        for (const volume of this.#scans.keys())
-          if (!volumes.has(volume)) this.#scans.delete(volume);
-        const layout = layoutOf(this.#parts.map());
-        // One volume's failure must not stop the others: those that drop copies free a full store.
-        const failures: unknown[] = [];
-        for (const goal of wanted) {
-          if (signal.aborted || !this.#isDue(goal, layout)) continue;
-          await this.#follow(goal, layout).catch((error: unknown) => failures.push(error));
-        }
-        if (failures.length > 0)
-          throw failures.find((error) => codeOf(error) === 'ENOSPC') ?? failures[0];
-      } catch (error) {
-        // After an outage, or with a full disk, a later round retries.
-        if (!signal.aborted) log.debug({ event: 'copies.unchanged', error });
-        if (codeOf(error) === 'ENOSPC') await pause(REPAIR_LIMITS.fullMs, signal);
-      }
+  async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
+    const wanted = await this.#parts.goals();
+    const volumes = new Set(wanted.map(({ volume }) => volume));
+    for (const volume of this.#scans.keys()) if (!volumes.has(volume)) this.#scans.delete(volume);
+    const layout = layoutOf(this.#parts.map());
+    let fullMs = 0;
+    for (const goal of wanted) {
+      if (signal.aborted || !this.#isDue(goal, layout)) continue;
+      // One volume's failure must not stop the others: those that drop copies free a full store.
+      await this.#follow(goal, layout).catch((error: unknown) => {
+        failed(error);
+        if (codeOf(error) === 'ENOSPC') fullMs = REPAIR_LIMITS.fullMs;
+      });
     }
+    return this.#parts.intervalMs + fullMs;
   }
 
   #isDue({ volume, copies, revision }: CopyGoal, layout: string): boolean {

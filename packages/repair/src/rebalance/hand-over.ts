@@ -8,7 +8,7 @@ import {
   partitionOf,
   placementOf,
 } from '@holdfast/protocol';
-import { forEachOf, type Log } from '@holdfast/waiting';
+import { forEachOf, type Log } from '@holdfast/runtime';
 import { type ChunkPage, listing, missingFrom } from '../anti-entropy/listings.ts';
 import type { PeerDigests } from '../anti-entropy/peer-digests.ts';
 import { type Holdings, isFor, isKept, isNamed } from '../holdings.ts';

@@ -13,6 +13,7 @@ import {
 } from '@holdfast/protocol';
 import { type RegistryChange, RegistryState } from '@holdfast/registry';
 import { MAP } from '@holdfast/rpc';
+import { Workers } from '@holdfast/runtime';
 import { WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { TestAuthority } from '@holdfast/wire/testing';
@@ -154,6 +155,7 @@ export class TestChunkPeers {
       addressOf: (to) => map()?.peers.find((known) => known.number === to)?.wireAddress,
     });
     const repair = new Repair({
+      workers: new Workers(),
       review: async () => new Set(),
       self: number,
       store,

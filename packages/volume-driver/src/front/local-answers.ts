@@ -54,18 +54,18 @@ export function refusalAtBoot(path: string): object {
 
 /** The answer when all of `holdfast run` is away. */
 export function refusalWhileStopped(path: string): object {
-  const wayOut =
+  const remedy =
     "start it ('systemctl start holdfast', or 'docker start holdfast'), or try again in a few seconds if it is starting; if it runs, see what 'holdfast status' says";
-  return failure(path, 'Holdfast is stopped or paused on this host', wayOut);
+  return failure(path, 'Holdfast is stopped or paused on this host', remedy);
 }
 
 function failure(
   path: string,
   cause: string,
-  wayOut = "try again in a few seconds, or see what 'holdfast status' says",
+  remedy = "try again in a few seconds, or see what 'holdfast status' says",
 ): object {
   const later = path === MOUNT ? `; ${STARTED_LATER}` : '';
-  return { Err: `holdfast: ${cause}: ${wayOut}${later}` };
+  return { Err: `holdfast: ${cause}: ${remedy}${later}` };
 }
 
 function knownVolumes(stateDirectories: readonly string[]): { Name: string }[] {

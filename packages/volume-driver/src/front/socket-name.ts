@@ -1,6 +1,6 @@
 /** Gives the name at which Docker looks for the driver to one of two sockets, which may come and go in any order. */
 import { linkSync, renameSync, rmSync, statSync } from 'node:fs';
-import { claimSocket, isServed } from '../claim-socket.ts';
+import { claimSocket, isServed } from '@holdfast/runtime/claim-socket';
 
 /** Milliseconds between two looks who has the name. An engine that finds nobody there tries again after 1 s. */
 const LOOK_MS = 1_000;

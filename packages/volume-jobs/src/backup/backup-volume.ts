@@ -20,6 +20,13 @@ import {
 } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import {
+  DirectorySink,
+  DrySink,
+  syncFileSystem,
+  type TreeSink,
+  type TreeSource,
+} from '@holdfast/file-tree';
+import {
   HoldfastError,
   nameText,
   replacedText,
@@ -28,13 +35,6 @@ import {
   type VolumePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import {
-  DirectorySink,
-  DrySink,
-  syncFileSystem,
-  type TreeSink,
-  type TreeSource,
-} from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
 import type { OnThisHost } from '../block/image-files.ts';
 import { openSnapshotFiles } from '../block/snapshot-source.ts';

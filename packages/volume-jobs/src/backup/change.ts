@@ -2,6 +2,12 @@
 
 import type { ClusterClient } from '@holdfast/client';
 import {
+  ChangedSource,
+  type SourceEntry,
+  type TreeChange,
+  type TreeSource,
+} from '@holdfast/file-tree';
+import {
   HoldfastError,
   type InodeNumber,
   isGoneError,
@@ -9,7 +15,6 @@ import {
   type Snapshot,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { ChangedSource, type SourceEntry, type TreeChange, type TreeSource } from '@holdfast/tree';
 import type { SnapshotFiles } from '../block/snapshot-source.ts';
 import { presentOf, snapshotRoot } from '../snapshot-hold.ts';
 

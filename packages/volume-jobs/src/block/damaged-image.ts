@@ -1,5 +1,6 @@
 /** Names the files that lie in the lost parts of a block volume's image, for `holdfast fsck`. */
 import type { ClusterClient } from '@holdfast/client';
+import { Ext4Source, type SearchableSource, type SourceEntry } from '@holdfast/file-tree';
 import {
   type CheckedVolume,
   codeOf,
@@ -7,7 +8,6 @@ import {
   type FileVersion,
   type LostInImage,
 } from '@holdfast/protocol';
-import { Ext4Source, type SearchableSource, type SourceEntry } from '@holdfast/tree';
 import { withSnapshot } from '../snapshot-hold.ts';
 import { openSnapshotFiles } from './snapshot-source.ts';
 

@@ -4,13 +4,6 @@ import { join } from 'node:path';
 import type { PrivateMount } from '@holdfast/attachment/image/private-mount';
 import type { ClusterClient } from '@holdfast/client';
 import {
-  HoldfastError,
-  IMAGE_NAME,
-  imageDirectoryName,
-  nameText,
-  type VolumeRecord,
-} from '@holdfast/protocol';
-import {
   type AttributeProblem,
   bytesOf,
   DirectorySink,
@@ -19,7 +12,14 @@ import {
   type TreeSink,
   type VolumeStage,
   withDirectory,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
+import {
+  HoldfastError,
+  IMAGE_NAME,
+  imageDirectoryName,
+  nameText,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 
 /** This host's mount of the cluster, and its attachments. */
 export interface HostMounts {

@@ -1,6 +1,15 @@
 /** The files of a snapshot, whatever the type of its volume. Those of a block volume are read out of its image, without a mount. */
 import type { ClusterClient } from '@holdfast/client';
 import {
+  type ByteRange,
+  Ext4Change,
+  Ext4Image,
+  Ext4Source,
+  type SearchableSource,
+  type SourceFile,
+  VolumeSource,
+} from '@holdfast/file-tree';
+import {
   codeOf,
   HoldfastError,
   IMAGE_FILES,
@@ -9,15 +18,6 @@ import {
   type NodeReference,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import {
-  type ByteRange,
-  Ext4Change,
-  Ext4Image,
-  Ext4Source,
-  type SearchableSource,
-  type SourceFile,
-  VolumeSource,
-} from '@holdfast/tree';
 
 /** A snapshot to read. */
 interface SnapshotToRead {

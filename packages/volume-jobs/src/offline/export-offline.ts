@@ -1,6 +1,16 @@
 /** Writes the archive of a volume from the directories of stopped peers. */
 import { type ArchiveCounts, exportTree } from '@holdfast/archive';
 import {
+  type ByteRange,
+  Ext4Image,
+  Ext4Source,
+  type SourceEntry,
+  type SourceFile,
+  type TreeSource,
+  VolumeSource,
+  type Xattr,
+} from '@holdfast/file-tree';
+import {
   bytesText,
   codeOf,
   describeFailure,
@@ -11,16 +21,6 @@ import {
   ROOT_INODE,
   ROOT_VOLUME,
 } from '@holdfast/protocol';
-import {
-  type ByteRange,
-  Ext4Image,
-  Ext4Source,
-  type SourceEntry,
-  type SourceFile,
-  type TreeSource,
-  VolumeSource,
-  type Xattr,
-} from '@holdfast/tree';
 import { writeArchive } from '../archive-files.ts';
 import type { ExportRequest, TransferReport } from '../archive-volume.ts';
 import { isIncomplete } from '../snapshot-hold.ts';

@@ -1,4 +1,6 @@
 /** A volume in the directories of stopped peers, as a file system to read. */
+
+import type { ByteRange, ReadableFileSystem } from '@holdfast/file-tree';
 import {
   type Attributes,
   type ChunkId,
@@ -10,7 +12,6 @@ import {
   type View,
   type ViewAnswers,
 } from '@holdfast/protocol';
-import type { ByteRange, ReadableFileSystem } from '@holdfast/tree';
 
 /** One version of a volume: its current state, or a snapshot. */
 export interface OfflineVolume {

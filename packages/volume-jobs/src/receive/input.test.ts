@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import { constants } from 'node:os';
-import { noCounts } from '@holdfast/transfer';
+import { noCounts } from '@holdfast/send-stream';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { framesOf } from './input.ts';
 

@@ -4,9 +4,9 @@ import { stat } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { decompressed } from '@holdfast/archive';
+import { isWithin, ownMounts } from '@holdfast/file-tree';
 import { HoldfastError, SNAPSHOTS_NAME } from '@holdfast/protocol';
-import { decodeStream, type Frame, noCounts, type StreamCounts } from '@holdfast/transfer';
-import { isWithin, ownMounts } from '@holdfast/tree';
+import { decodeStream, type Frame, noCounts, type StreamCounts } from '@holdfast/send-stream';
 import { STANDARD_STREAM, standardInput } from '../archive-files.ts';
 import { CLUSTER_ADDRESS, locationOf } from '../locations.ts';
 

@@ -10,7 +10,7 @@ import {
   STAGE_PREFIX,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { parseResumeToken, resumeToken, type StreamPosition } from '@holdfast/transfer';
+import { parseResumeToken, resumeToken, type StreamPosition } from '@holdfast/send-stream';
 import { presentOf } from '../snapshot-hold.ts';
 
 /** Names the stage: it is the same for all who go on with it. */

@@ -1,6 +1,7 @@
 /** Receives streams of snapshots into volumes, without a mount. */
 import { randomBytes } from 'node:crypto';
 import type { ClusterClient } from '@holdfast/client';
+import { VolumeStage } from '@holdfast/file-tree';
 import {
   BACKUP_SNAPSHOTS,
   bytesText,
@@ -22,8 +23,7 @@ import {
   type StreamCounts,
   type StreamHeader,
   type StreamPosition,
-} from '@holdfast/transfer';
-import { VolumeStage } from '@holdfast/tree';
+} from '@holdfast/send-stream';
 import { attributeWarning } from '../attribute-warning.ts';
 import { presentName } from '../present-name.ts';
 import { withFillAdvice, withQuotaAdvice } from '../quota-advice.ts';

@@ -10,7 +10,7 @@ import {
 import { lstat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySink } from '@holdfast/tree';
+import { DirectorySink } from '@holdfast/file-tree';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { copyDirectory, directoryStamp } from './directory-copy.ts';
 

@@ -1,7 +1,6 @@
 /** Copies a directory of this host into a volume, with all that it has. */
 import { hash } from 'node:crypto';
 import { lstat, readdir } from 'node:fs/promises';
-import { HoldfastError, nameBytes, type RestoreProgress } from '@holdfast/protocol';
 import {
   bytesOf,
   copyTree,
@@ -9,7 +8,8 @@ import {
   isPathGone,
   type TreeSink,
   withDirectory,
-} from '@holdfast/tree';
+} from '@holdfast/file-tree';
+import { HoldfastError, nameBytes, type RestoreProgress } from '@holdfast/protocol';
 
 /** Bytes of a block in st_blocks. */
 const BLOCK_BYTES = 512;

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Repository, RestoreCounts } from '@holdfast/backup';
-import { DirectorySink, DrySink, type TreeSink, VolumeSink } from '@holdfast/tree';
+import { DirectorySink, DrySink, type TreeSink, VolumeSink } from '@holdfast/file-tree';
 import {
   lookInto,
   type RestoreRequest,

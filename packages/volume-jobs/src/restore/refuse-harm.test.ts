@@ -9,8 +9,8 @@ import {
   PathFilter,
   type Repository,
 } from '@holdfast/backup';
+import { DirectorySource } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
-import { DirectorySource } from '@holdfast/tree';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { RestoreRequest } from '../backup/backup-volume.ts';
 import { refuseHarm } from './refuse-harm.ts';

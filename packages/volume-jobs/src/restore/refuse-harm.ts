@@ -1,8 +1,8 @@
 /** Refuses a restore that would destroy more than the old content of its target. */
 import { dirname, join, resolve } from 'node:path';
 import { type Repository, SnapshotContent } from '@holdfast/backup';
+import { isWithin, ownMounts } from '@holdfast/file-tree';
 import { HoldfastError, type MountEntry, nameBytes, nameText } from '@holdfast/protocol';
-import { isWithin, ownMounts } from '@holdfast/tree';
 import { lookInto, type RestoreRequest } from '../backup/backup-volume.ts';
 import {
   CLUSTER_ADDRESS,

@@ -4,6 +4,14 @@ import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
 import {
+  DirectorySink,
+  type SinkDirectory,
+  type SinkEntry,
+  type TreeSink,
+  VolumeSink,
+  withDirectory,
+} from '@holdfast/file-tree';
+import {
   type FileSystem,
   HoldfastError,
   isIncompleteError,
@@ -13,14 +21,6 @@ import {
   RESTORES_AT,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import {
-  DirectorySink,
-  type SinkDirectory,
-  type SinkEntry,
-  type TreeSink,
-  VolumeSink,
-  withDirectory,
-} from '@holdfast/tree';
 import { attributeWarning } from '../attribute-warning.ts';
 import { isDirectory, makePlace, type OnThisHost, withBlockFolder } from '../block/image-files.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Repository, RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
+import { isBeingFilled, type TreeSink, VolumeStage } from '@holdfast/file-tree';
 import {
   describeFailure,
   HoldfastError,
@@ -13,7 +14,6 @@ import {
   type VolumeRecord,
   type VolumeRestore,
 } from '@holdfast/protocol';
-import { isBeingFilled, type TreeSink, VolumeStage } from '@holdfast/tree';
 import { type BackupContent, lookInto, restoreInto } from '../backup/backup-volume.ts';
 import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';

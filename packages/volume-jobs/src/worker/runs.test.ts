@@ -5,9 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backup, initRepository } from '@holdfast/backup';
+import { DirectorySource } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
 import type { JobOrder } from '@holdfast/protocol';
-import { DirectorySource } from '@holdfast/tree';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { doRun, type RunParts } from './runs.ts';
 

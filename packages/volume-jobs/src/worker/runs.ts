@@ -9,8 +9,8 @@ import {
 } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type JobOrder, type VolumeRecord } from '@holdfast/protocol';
+import { withDeadline } from '@holdfast/runtime';
 import { parseBackupKeep } from '@holdfast/schedule';
-import { withDeadline } from '@holdfast/waiting';
 import {
   noteBackup,
   noteFound,

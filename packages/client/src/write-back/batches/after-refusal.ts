@@ -1,6 +1,6 @@
 /** Cleans up in the shard after it has refused a batch while the session goes on. */
 import { codeOf, type Operation } from '@holdfast/protocol';
-import { forEachOf } from '@holdfast/waiting';
+import { forEachOf } from '@holdfast/runtime';
 import type { ChangeGate } from '../change-gate.ts';
 import { releasesFor } from '../coalesce/locks.ts';
 import type { LoggedStep } from '../journal/log-records.ts';

@@ -1,6 +1,6 @@
 /** Sends the logged changes of one volume to its shard, one batch at a time. */
 import { HoldfastError, LIMITS, type Operation, type RequestContext } from '@holdfast/protocol';
-import { interruptible } from '@holdfast/waiting';
+import { interruptible } from '@holdfast/runtime';
 import type { IntentLog } from '../../fsync/intent-log.ts';
 import { VolumeIntents } from '../../fsync/volume-intents.ts';
 import type { ExecuteOptions, Session, VolumeAddress } from '../../session/session.ts';

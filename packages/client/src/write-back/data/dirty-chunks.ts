@@ -11,7 +11,7 @@ import {
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { Semaphore } from '@holdfast/waiting';
+import { Semaphore } from '@holdfast/runtime';
 import { BodyBuffers } from '@holdfast/wire';
 import type { ChunkSource } from '../../file-system/extent-bytes.ts';
 import type { ChunkSink } from '../../file-system/file-data.ts';

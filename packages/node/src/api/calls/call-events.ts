@@ -12,10 +12,10 @@ import {
 import type { WireRequest, WireServer } from '@holdfast/wire';
 import {
   createdVolume,
-  type Deed,
-  eventOfDeed,
+  eventOfAction,
   removedVolume,
   snapshotDeed,
+  type UserAction,
 } from '../../history/changes.ts';
 import type { MapCache } from '../../membership/map-cache.ts';
 import type { SystemShard } from '../../shards/system-shard.ts';
@@ -32,7 +32,7 @@ interface Call<Header = never, Answer = never> {
 type Named = { readonly name: string };
 type OfSnapshot = Named & { readonly volume: string };
 
-const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
+const ACTIONS: Readonly<Record<string, (call: Call) => UserAction | undefined>> = {
   'registry.volume-create': ({ answer, calledAt }: Call<unknown, { volume: VolumeRecord }>) =>
     createdVolume(answer.volume, calledAt),
   'registry.volume-remove': ({ header, answer }: Call<Named, RemovedVolume>) =>
@@ -95,27 +95,27 @@ export function notingChanges(parts: CallEventParts): Pick<WireServer, 'handle' 
   const { wire, map, systemShard, outbox } = parts;
   const nameOf = (volume: VolumeNumber): string =>
     systemShard()?.state.volume(volume)?.name ?? String(volume);
-  const note = (deed: Deed, { peer, connection }: WireRequest): void => {
+  const note = (action: UserAction, { peer, connection }: WireRequest): void => {
     const host = (peer.number === undefined ? undefined : map.peer(peer.number)?.name) ?? peer.name;
     const part = wire.partOf(connection) ?? '';
     const caller = Object.hasOwn(CALLERS, part) ? CALLERS[part] : 'A command';
-    outbox.note(eventOfDeed(deed, `${caller} on ${host}`, host));
+    outbox.note(eventOfAction(action, `${caller} on ${host}`, host));
   };
   return {
     connections: wire.connections,
     handle(method, roles, shape, handler) {
-      const deedOf = DEEDS[method];
-      if (deedOf === undefined) return wire.handle(method, roles, shape, handler);
+      const actionOf = ACTIONS[method];
+      if (actionOf === undefined) return wire.handle(method, roles, shape, handler);
       wire.handle(method, roles, shape, async (request) => {
         const calledAt = new Date().toISOString();
         const reply = await handler(request);
-        const deed = deedOf({
+        const action = actionOf({
           header: request.header,
           answer: reply.header,
           calledAt,
           nameOf,
         } as Call);
-        if (deed !== undefined) note(deed, request);
+        if (action !== undefined) note(action, request);
         return reply;
       });
     },

@@ -13,7 +13,3 @@ it('leaves no volume out when one is removed between two pages', () => {
   expect([first.next, second.next]).toEqual([1_024, undefined]);
   expect([...first.volumes, ...second.volumes]).toEqual(all.toReversed());
 });
-
-it('gives all to a client that does not know pages', () => {
-  expect(volumePage(all, undefined)).toEqual({ volumes: all });
-});

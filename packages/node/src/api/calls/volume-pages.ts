@@ -7,10 +7,8 @@ const PAGE_VOLUMES = 1_024;
 /** The next volumes whose number is above `after`. `next`: what to ask with for more, if there are more. */
 export function volumePage(
   all: readonly VolumeRecord[],
-  after: number | undefined,
+  after = 0,
 ): { readonly volumes: readonly VolumeRecord[]; readonly next?: number } {
-  // A client of an older version would take the first page for all.
-  if (after === undefined) return { volumes: all };
   const rest = all.filter(({ number }) => number > after).sort((a, b) => a.number - b.number);
   const last = rest[PAGE_VOLUMES - 1];
   if (last === undefined || rest.length === PAGE_VOLUMES) return { volumes: rest };

@@ -1,5 +1,5 @@
 /** The route of the admin API that tells whether a volume is incomplete. */
-import { withDeadline } from '@holdfast/waiting';
+import { withDeadline } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { VolumeSnapshots } from '../../volumes/snapshots.ts';
 import type { Api } from './api.ts';

@@ -6,7 +6,7 @@ import { serializerCompiler, validatorCompiler } from 'fastify-type-provider-zod
 import type { Registry } from 'prom-client';
 import { z } from 'zod';
 import type { HostPart } from '../../status/host-parts.ts';
-import type { StatusReason } from '../../status/status.ts';
+import type { StatusReason } from '../../status/reason.ts';
 import type { Api, Listening } from './api.ts';
 import { answerErrors, LIMITED } from './failures.ts';
 import { ALIVE, READY } from './schemas.ts';

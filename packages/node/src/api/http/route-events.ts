@@ -14,10 +14,10 @@ import {
 import type { FastifyRequest } from 'fastify';
 import {
   createdVolume,
-  type Deed,
-  eventOfDeed,
+  eventOfAction,
   removedVolume,
   snapshotDeed,
+  type UserAction,
 } from '../../history/changes.ts';
 import type { Registry } from '../../membership/registry.ts';
 import type { Api } from './api.ts';
@@ -40,9 +40,9 @@ type Named = { readonly name: string };
 
 const ofHost =
   (kind: string, did: (host: string) => string) =>
-  ({ numbered: host }: Call): Deed => ({ kind, did: did(`host ${host}`), host });
+  ({ numbered: host }: Call): UserAction => ({ kind, did: did(`host ${host}`), host });
 
-const DEEDS: Readonly<Record<string, (call: Call) => Deed | undefined>> = {
+const ACTIONS: Readonly<Record<string, (call: Call) => UserAction | undefined>> = {
   'POST /v1/volumes': ({ answer, calledAt }: Call<OneVolume>) =>
     createdVolume(answer.volume, calledAt),
   'PATCH /v1/volumes/:name': ({
@@ -186,9 +186,9 @@ export function noteChanges(api: Api, parts: RouteEventParts): void {
     const before = begun.get(request);
     if (before === undefined || reply.statusCode >= 300) return;
     const route = `${method} ${routeOptions.url}`;
-    const deedOf = DEEDS[route] ?? (() => ({ kind: 'api.called', did: `called ${route}` }));
-    const deed = deedOf({ ...before, params, body, answer } as Call);
-    if (deed !== undefined) parts.outbox.note(eventOfDeed(deed, callerText(request, parts)));
+    const actionOf = ACTIONS[route] ?? (() => ({ kind: 'api.called', did: `called ${route}` }));
+    const action = actionOf({ ...before, params, body, answer } as Call);
+    if (action !== undefined) parts.outbox.note(eventOfAction(action, callerText(request, parts)));
   });
 }
 

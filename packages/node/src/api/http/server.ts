@@ -7,6 +7,7 @@ import fastifySwagger from '@fastify/swagger';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { listenFailure } from '@holdfast/rpc';
 import { verifyCertificate } from '@holdfast/rpc/certificates';
+import { claimSocket } from '@holdfast/runtime/claim-socket';
 import { type TlsMaterial, UnauthenticatedConnections, WIRE_LIMITS } from '@holdfast/wire';
 import fastify, { type FastifyRequest } from 'fastify';
 import {
@@ -22,7 +23,6 @@ import type { Api, Listening } from './api.ts';
 import { type AdminCaller, addCaller, checkRole, localCaller } from './callers.ts';
 import { answerErrors, LIMITED } from './failures.ts';
 import { type AdminOperations, addRoutes } from './routes.ts';
-import { claimSocket } from './socket-claim.ts';
 
 /** Who may call over TLS. */
 export interface TlsAccess {

@@ -1,9 +1,9 @@
 /** The status of the cluster as a restricted client sees it. */
 import type { VolumeRights } from '@holdfast/protocol';
 import { volumesText } from '../../status/concerned-volumes.ts';
+import type { RatedReason } from '../../status/reason.ts';
 import type { ShownStatus } from '../../status/shown-status.ts';
 import { CLUSTER, type Subject } from '../../status/subject.ts';
-import type { RatedReason } from '../../status/volume-reasons.ts';
 
 /**
  * Has the peers and shards, and what concerns the client's volumes. Any other sentence may name another volume, and is
@@ -34,7 +34,9 @@ export function restrictedStatus(
     reminders: [],
     builds: status.builds.filter(({ host }) => status.nodes.some(({ name }) => name === host)),
     work: status.work.filter(isAboutOwn),
-    nodes: status.nodes.map(({ copies: _copies, parts: _parts, ...node }) => node),
+    nodes: status.nodes.map(
+      ({ copies: _copies, parts: _parts, failingWorkers: _workers, ...node }) => node,
+    ),
     schedules: status.schedules.filter(isOwn),
     backups: status.backups.filter(isOwn),
     repositories: [],

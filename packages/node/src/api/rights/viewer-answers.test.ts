@@ -1,17 +1,19 @@
 import { healthEvents } from '@holdfast/history/events/health-events';
 import { eventOfLine } from '@holdfast/history/events/log-events';
 import { expect, it } from 'vitest';
-import { failing, incomplete } from '../../status/volume-reasons.ts';
+import { failedRestores, failingBackups } from '../../status/volume-reasons.ts';
 import { withoutCauses } from './viewer-answers.ts';
 
 const CAUSE = 'cannot read hr/layoffs.xlsx: it is damaged';
 const job = { schedule: '0 3 * * *', failures: 3, failure: CAUSE };
 const reasons = [
-  ...failing(
+  ...failingBackups(
     [{ volume: 'docs', job, isOverdue: false }],
     [{ name: 'r', place: '/r', verify: job }],
   ),
-  ...incomplete([{ volume: 'docs', from: 'r:docs', state: 'failed', since: '', trouble: CAUSE }]),
+  ...failedRestores([
+    { volume: 'docs', from: 'r:docs', state: 'failed', since: '', trouble: CAUSE },
+  ]),
 ];
 const look = { health: 'ok', hasLeader: true, silentHosts: [] } as const;
 const begun = healthEvents(

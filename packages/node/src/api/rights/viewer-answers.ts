@@ -13,6 +13,7 @@ const WITH_CAUSE: ReadonlySet<unknown> = new Set([
   'backup.failed-again',
   'backup.failing',
   'volume.restore-failed',
+  'worker.failing',
 ]);
 
 /** An answer of the admin API without those texts. It goes by fields and not by routes, so that a new route is covered. */

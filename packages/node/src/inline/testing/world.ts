@@ -14,6 +14,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { Registry } from 'prom-client';
 import { InlineMover } from '../inline-mover.ts';
 import type { InlineLimits } from '../limits.ts';
@@ -58,6 +59,7 @@ export class InlineWorld {
     }
     this.do({ op: 'open-session', host: 'h' }, 0 as VolumeNumber);
     this.mover = new InlineMover({
+      workers: new Workers(),
       shard: SHARD,
       state: this.state,
       propose: (operation, volume) => {

@@ -7,6 +7,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BaseCopier } from './base-copier.ts';
 
@@ -39,7 +40,12 @@ it('goes on with other clones while the shard of one cannot be reached', async (
     failures++;
     throw new HoldfastError('NO_QUORUM');
   };
-  const copier = new BaseCopier({ state, look, propose: async (page) => run(state, 0, page) });
+  const copier = new BaseCopier({
+    workers: new Workers(),
+    state,
+    look,
+    propose: async (page) => run(state, 0, page),
+  });
   onTestFinished(() => copier.stop());
   copier.start();
   await vi.advanceTimersByTimeAsync(1_000);

@@ -1,12 +1,13 @@
 /** Copies the records of a snapshot in another shard to the clone that is based on it. */
 import { nextCopy, type PartialClonesParts, partialRemoteBases } from '@holdfast/metadata';
 import type { Command, Operation, VolumeNumber } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
 
 /** What {@link BaseCopier} works with. */
 export interface BaseCopierOptions extends Pick<PartialClonesParts, 'state' | 'look'> {
   /** Proposes an internal operation. Rejects if this peer is no longer the leader. */
   readonly propose: (operation: Operation) => Promise<unknown>;
+  readonly workers: Workers;
 }
 
 /** Records in one page. Pages are small, so that they do not delay clients. */
@@ -27,7 +28,7 @@ const BACKOFF_PAGES = 500;
  */
 export class BaseCopier {
   readonly #options: BaseCopierOptions;
-  readonly #rounds = new Rounds(() => this.#round());
+  readonly #rounds: Rounds;
   /** Counts rounds, to serve the remote bases round-robin. */
   #turn = 0;
   /** The bases that have failed, each with the round from which it is tried again. */
@@ -35,6 +36,7 @@ export class BaseCopier {
 
   constructor(options: BaseCopierOptions) {
     this.#options = options;
+    this.#rounds = options.workers.add('clone-copy', IDLE_MS, (_, failed) => this.#round(failed));
   }
 
   /** Starts or resumes copying. Called when this peer becomes the leader. */
@@ -52,10 +54,10 @@ export class BaseCopier {
     if (operation.op === 'clone-remote') this.#rounds.wake();
   }
 
-  async #round(): Promise<number> {
+  async #round(failed: OnFailure): Promise<number> {
     const { state, look, propose } = this.#options;
     const turn = this.#turn++;
-    const all = await partialRemoteBases(state).catch(() => []);
+    const all = await partialRemoteBases(state);
     const due = all.filter((one) => (this.#failed.get(one) ?? 0) <= turn);
     const remoteBase = due[turn % Math.max(1, due.length)];
     if (remoteBase === undefined) {
@@ -65,7 +67,8 @@ export class BaseCopier {
     try {
       const page = await nextCopy({ state, look }, remoteBase, PAGE_RECORDS);
       if (page !== undefined) await propose(page);
-    } catch {
+    } catch (error) {
+      failed(error);
       // The other shard is unreachable, or the clone is being removed. A later round retries.
       this.#failed.set(remoteBase, turn + BACKOFF_PAGES);
     }

@@ -1,5 +1,6 @@
 import { freedChunks, planReclaim } from '@holdfast/metadata';
 import { INTERNAL_SESSION, type VolumeNumber } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { InlineWorld } from '../../inline/testing/world.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -13,6 +14,7 @@ it('reclaims while the collection of chunks waits for a peer', async () => {
   world.do({ op: 'set-attributes', ino, size: 1 });
   const answer = Promise.withResolvers<ReadonlySet<number>>();
   const housekeeping = new Housekeeping({
+    workers: new Workers(),
     state: world.state,
     propose: async (operation) =>
       world.apply(world.command(operation, 0 as VolumeNumber, INTERNAL_SESSION)),
@@ -37,6 +39,7 @@ it('deletes a file of many pieces in short steps, and loses none to a refused on
   const freed: number[] = [];
   let tries = 0;
   const housekeeping = new Housekeeping({
+    workers: new Workers(),
     state: world.state,
     propose: async (operation) => {
       if (++tries === 2) return { ok: false, code: 'ESTALE' };
@@ -65,6 +68,7 @@ it('tells once that the shard refuses to reclaim, and keeps trying', async () =>
   const told: string[] = [];
   let tries = 0;
   const housekeeping = new Housekeeping({
+    workers: new Workers(),
     state: world.state,
     propose: async (operation) =>
       ++tries <= 3
@@ -92,6 +96,7 @@ it('deletes new chunks without going through those of an absent peer, and these 
   const told: string[] = [];
   let isAway = true;
   const housekeeping = new Housekeeping({
+    workers: new Workers(),
     state: world.state,
     propose: async (operation) =>
       world.apply(world.command(operation, 0 as VolumeNumber, INTERNAL_SESSION)),

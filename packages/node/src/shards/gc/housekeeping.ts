@@ -9,12 +9,13 @@ import {
   type StateSource,
 } from '@holdfast/metadata';
 import type { ChunkId, CommandResult, HoldfastError, Operation } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/waiting';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import { refusalOf } from '../refusals.ts';
 
 /** Options of {@link Housekeeping}. */
 export interface HousekeepingOptions {
   readonly state: StateSource;
+  readonly workers: Workers;
   /** Proposes an internal operation. Rejects if this peer is no longer the leader. */
   readonly propose: (operation: Operation) => Promise<CommandResult>;
   /**
@@ -53,16 +54,12 @@ export class Housekeeping {
   readonly #pauses: { readonly busyMs: number; readonly idleMs: number };
   readonly #graceNs: bigint;
   readonly #places = new ReclaimPlaces();
-  readonly #reclaiming = new Rounds(() => this.#paced(this.#reclaim()));
+  readonly #reclaiming: Rounds;
   /**
    * Separate loops: deleting chunks waits for silent peers, and must not delay reclaiming, for
    * which programs may be waiting.
    */
-  readonly #rounds = [
-    this.#reclaiming,
-    new Rounds(() => this.#paced(this.#collectNew())),
-    new Rounds(() => this.#paced(this.#collectAgain())),
-  ];
+  readonly #rounds: readonly Rounds[];
   /** Freed chunks after this place have not been tried yet. */
   #triedUpTo = 0;
   /** The place up to which the earlier chunks have been retried. */
@@ -73,6 +70,13 @@ export class Housekeeping {
     this.#options = options;
     this.#pauses = { busyMs: options.busyMs ?? 50, idleMs: options.idleMs ?? 2000 };
     this.#graceNs = BigInt(options.graceMs ?? 60_000) * 1_000_000n;
+    const [{ workers }, { idleMs }] = [options, this.#pauses];
+    this.#reclaiming = workers.add('reclaim', idleMs, () => this.#reclaim());
+    this.#rounds = [
+      this.#reclaiming,
+      workers.add('chunk-deletion', idleMs, () => this.#collectNew()),
+      workers.add('chunk-deletion', idleMs, () => this.#collectAgain()),
+    ];
   }
 
   /** Starts or resumes collecting. Called when this peer becomes the leader. */
@@ -88,11 +92,6 @@ export class Housekeeping {
   /** Stops after the current round. */
   async stop(): Promise<void> {
     await Promise.all(this.#rounds.map((rounds) => rounds.stop()));
-  }
-
-  /** A round returns the milliseconds until the next. A failed round is safe to repeat later. */
-  #paced(round: Promise<number>): Promise<number> {
-    return round.catch(() => this.#pauses.idleMs);
   }
 
   async #reclaim(): Promise<number> {

@@ -19,6 +19,7 @@ function replicas(...knowing: ('knows' | 'has freed' | 'is away')[]): AskReplica
       peer: self as PeerNumber,
       applied: 70,
       voters: [1, 2, 3] as PeerNumber[],
+      second: 0,
       chunks: { known, inUse: known, gcWatermark: self },
       freed: how === 'has freed' ? freed.map(({ place }) => place) : [],
     };
@@ -64,6 +65,7 @@ describe('what replicas say of a chunk', () => {
         peer: (peer === 0 ? LEADER : peer) as PeerNumber,
         applied: 0,
         voters: [1, 2, 3] as PeerNumber[],
+        second: 0,
         chunks: { known: [], inUse: [], gcWatermark: 0 },
         freed: [],
       };

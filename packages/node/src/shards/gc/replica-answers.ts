@@ -30,8 +30,8 @@ export interface ReplicaReply {
   readonly chunks: ViewAnswers['known-chunks'];
   /** The places of the chunks that it has freed. */
   readonly freed: readonly number[];
-  /** Unix seconds on the peer's clock. Older versions omit it. */
-  readonly second?: number;
+  /** Unix seconds on the peer's clock. */
+  readonly second: number;
 }
 
 /** Asks the replica on a peer, or the leader if `peer` is 0. Throws an outage. */

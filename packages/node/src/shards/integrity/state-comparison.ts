@@ -8,8 +8,8 @@
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
 import { type Peers, RPC } from '@holdfast/rpc';
+import { pause } from '@holdfast/runtime';
 import { type DigestValue, sameDigest } from '@holdfast/state-store';
-import { pause } from '@holdfast/waiting';
 
 /**
  * Log entries between kept digests, and how many are kept. Their product is how far replicas can be

@@ -10,7 +10,7 @@ import {
   type PeerNumber,
   type ShardId,
 } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { Log } from '../../process/log.ts';
 

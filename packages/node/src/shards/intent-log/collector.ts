@@ -9,7 +9,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { interruptible, Rounds } from '@holdfast/waiting';
+import { interruptible, type OnFailure, type Rounds, type Workers } from '@holdfast/runtime';
 
 /** Sends the query 'ended-sessions' to a shard's leader. Throws outages. */
 export type AskEndedSessions = (
@@ -29,11 +29,18 @@ const ROUND_MS = 30_000;
 export class IntentLogCollector {
   readonly #logs: Pick<IntentLogs, 'sessions' | 'ended'>;
   readonly #query: AskEndedSessions;
-  readonly #rounds = new Rounds((signal) => this.collect(signal).then(() => ROUND_MS));
+  readonly #rounds: Rounds;
 
-  constructor(logs: Pick<IntentLogs, 'sessions' | 'ended'>, look: AskEndedSessions) {
+  constructor(
+    logs: Pick<IntentLogs, 'sessions' | 'ended'>,
+    look: AskEndedSessions,
+    workers: Workers,
+  ) {
     this.#logs = logs;
     this.#query = look;
+    this.#rounds = workers.add('intent-log-gc', ROUND_MS, (signal, failed) =>
+      this.collect(signal, failed).then(() => ROUND_MS),
+    );
   }
 
   start(): void {
@@ -41,13 +48,13 @@ export class IntentLogCollector {
   }
 
   /** One round. Does not reject: the logs of a shard that does not answer are kept until the next one. */
-  async collect(signal?: AbortSignal): Promise<void> {
+  async collect(signal?: AbortSignal, failed: OnFailure = () => {}): Promise<void> {
     const byShard = Map.groupBy(this.#logs.sessions, ([shard]) => shard);
     const asked = Array.from(byShard, ([shard, logs]) => {
       const sessions = [...new Set(logs.map(([, session]) => session))];
-      return this.#collectOf(shard, sessions, signal);
+      return this.#collectOf(shard, sessions, signal).catch(failed);
     });
-    await Promise.allSettled(asked);
+    await Promise.all(asked);
   }
 
   /** A log is only begun after its session's opening was committed. So a session that the leader does not have open has ended. */

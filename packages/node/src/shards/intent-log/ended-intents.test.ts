@@ -1,4 +1,5 @@
 import type { PeerNumber, VolumeNumber } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { afterEach, describe, expect, it } from 'vitest';
 import { SHARD, start, stop, VolumeSession } from '../testing/volume-peers.ts';
 import { type AskEndedSessions, IntentLogCollector } from './collector.ts';
@@ -32,11 +33,15 @@ describe('intent logs on a peer that was away', () => {
     const logs = on.intents.get(peer)!;
     for (const { id } of [living, forgotten])
       await logs.begin({ shard: SHARD, session: id, epoch: 1 }, 'node/1');
-    await new IntentLogCollector(logs, () => Promise.reject(new Error('no quorum'))).collect();
+    await new IntentLogCollector(
+      logs,
+      () => Promise.reject(new Error('no quorum')),
+      new Workers(),
+    ).collect();
     expect(logs.sessions).toHaveLength(2);
     const look: AskEndedSessions = (shard, volume, view) =>
       on.shards.get(peer)!.look({ shard, volume, view }) as never;
-    await new IntentLogCollector(logs, look).collect();
+    await new IntentLogCollector(logs, look, new Workers()).collect();
     expect(logs.sessions).toEqual([[SHARD, living.id]]);
   });
 });

@@ -6,6 +6,7 @@ import {
   type Command,
   decode,
   encode,
+  HoldfastError,
   INTERNAL_SESSION,
   type InodeNumber,
   type Intent,
@@ -98,6 +99,37 @@ it.each([
   now = () => performance.now();
   await on.cluster.until(() => logs.sessions.length === 0);
   expect(losses).toMatchObject(reasons.map((one) => ({ reason: expect.stringContaining(one) })));
+});
+
+it('replays no damaged copy of a log while the peer with the other one is away', async () => {
+  let now = (): number => 0;
+  const losses: unknown[] = [];
+  const onSyncedLost = (loss: unknown): void => void losses.push(loss);
+  const on = await start(3, { now: () => now(), leaseMs: 100, onSyncedLost });
+  const dead = await new VolumeSession(on, 'a').open();
+  await dead.create('file');
+  await dead.execute({ op: 'acquire-delegation', mode: 'write' });
+  const peers = [1, 2] as PeerNumber[];
+  const [damaged, sound] = [on.intents.get(peers[0]!)!, on.intents.get(peers[1]!)!];
+  const id = { shard: SHARD, session: dead.id, epoch: 1 };
+  await sound.begin(id, 'node/1');
+  await dead.execute({ op: 'keep-intents', peers, epoch: 1 }, ROOT_VOLUME);
+  await appendTo(sound, id, { index: 1, settled: 1, intent: batchWith(FILE + 1) });
+  vi.spyOn(damaged, 'take').mockResolvedValue([{ index: 1, intent: new Uint8Array() }]);
+  const away = vi.spyOn(sound, 'take').mockRejectedValue(new HoldfastError('UNREACHABLE'));
+
+  const silentFromMs = performance.now();
+  now = () => performance.now() - silentFromMs;
+  await on.cluster.until(() => away.mock.calls.length > 1 || losses.length > 0);
+  away.mockRestore();
+  await on.cluster.until(() => sound.sessions.length === 0);
+  const endMs = now();
+  now = () => endMs;
+  const other = await new VolumeSession(on, 'b').open();
+  expect(await other.view({ view: 'attributes', ino: FILE })).toMatchObject({
+    attributes: { size: LIMITS.inlineBytesMax },
+  });
+  expect(losses).toEqual([]);
 });
 
 const PEER = 1 as PeerNumber;

@@ -19,7 +19,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { pause } from '@holdfast/waiting';
+import { pause } from '@holdfast/runtime';
 
 /**
  * Fetches some entries of a peer's intent log from a position on; an empty result marks the end.
@@ -155,19 +155,20 @@ const nobody: TakeIntents = async () => {
 const OTHERS_MS = 500;
 
 /**
- * Each peer received everything that was fsynced, so one reply is enough. But a peer may mistake
- * damage at the end of a log for a torn write, so the longest log wins. Returns
- * undefined if no peer has the log.
+ * Each peer received everything that was fsynced, so one sound copy is enough. But a peer may mistake
+ * damage at the end of a log for a torn write, so the longest log wins. Returns undefined if no peer
+ * has the log. Throws the outage of a peer while the others have none, or only a damaged one.
  */
 async function taken(
   peers: readonly PeerNumber[],
   id: IntentLogId,
   take: TakeIntents,
 ): Promise<readonly TakenIntent[] | undefined> {
-  let furthest: readonly TakenIntent[] = [];
+  let furthest: readonly TakenIntent[] | undefined;
   const answers = peers.map(async (peer) => {
     const entries = await takenFrom(peer, id, take);
-    if (reachOf(entries) > reachOf(furthest)) furthest = entries;
+    if (furthest === undefined || reachOf(entries) > reachOf(furthest)) furthest = entries;
+    if (isDamaged(entries)) throw new HoldfastError('NOT_FOUND', 'the log is damaged');
   });
   try {
     await Promise.any(answers);
@@ -175,7 +176,7 @@ async function taken(
     const { errors } = error as AggregateError;
     const outage = errors.find((one) => !isNotFound(one));
     if (outage !== undefined) throw outage;
-    return undefined;
+    return furthest;
   }
   const answered = new AbortController();
   void Promise.allSettled(answers).then(() => answered.abort());
@@ -183,9 +184,13 @@ async function taken(
   return furthest;
 }
 
+function isDamaged(entries: readonly TakenIntent[]): boolean {
+  return entries.at(-1)?.intent.length === 0;
+}
+
 /** How far a log can be read. A damaged entry counts a little, so that it is reported if no peer has it. */
 export function reachOf(entries: readonly TakenIntent[]): number {
-  return lastIndex(entries) - (entries.at(-1)?.intent.length === 0 ? 0.5 : 0);
+  return lastIndex(entries) - (isDamaged(entries) ? 0.5 : 0);
 }
 
 function lastIndex(entries: readonly TakenIntent[]): number {
@@ -203,7 +208,7 @@ export async function takenFrom(
     const some = await take(peer, id, lastIndex(all) + 1);
     if (some.length === 0) return all;
     all.push(...some);
-    if (some.at(-1)?.intent.length === 0) return all;
+    if (isDamaged(some)) return all;
   }
 }
 
@@ -218,7 +223,11 @@ export function readable(
 ): readonly { readonly taken: TakenIntent; readonly intent: Intent }[] {
   const parsed = [];
   try {
-    for (const taken of entries) parsed.push({ taken, intent: parseIntent(taken.intent) });
+    for (const taken of entries) {
+      if (isDamaged([taken]))
+        throw new HoldfastError('CORRUPT', `entry ${taken.index} is damaged or missing on disk`);
+      parsed.push({ taken, intent: parseIntent(taken.intent) });
+    }
   } catch (error) {
     onUnreadable(describeFailure(error));
   }

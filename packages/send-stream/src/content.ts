@@ -1,6 +1,7 @@
 /** Makes frames of the inodes of a snapshot. */
+
+import type { ByteRange, SourceEntry, SourceFile, TreeSource, Xattr } from '@holdfast/file-tree';
 import { HoldfastError } from '@holdfast/protocol';
-import type { ByteRange, SourceEntry, SourceFile, TreeSource, Xattr } from '@holdfast/tree';
 import type { Frame } from './frames.ts';
 import { STREAM_LIMITS } from './limits.ts';
 

@@ -1,4 +1,6 @@
 /** Carries out a received stream in a volume: an empty one, or one that is as the stream's base was. */
+
+import { type AttributeProblem, isBare, StageFiles, VolumeWriter } from '@holdfast/file-tree';
 import {
   type FileKind,
   type FileSystem,
@@ -10,7 +12,6 @@ import {
   RECEIVING_NAME,
   ROOT_INODE,
 } from '@holdfast/protocol';
-import { type AttributeProblem, isBare, StageFiles, VolumeWriter } from '@holdfast/tree';
 import { damaged } from './fields.ts';
 import type { Finish, Frame } from './frames.ts';
 import type { StreamPosition } from './header.ts';

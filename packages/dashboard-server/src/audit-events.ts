@@ -13,8 +13,8 @@ export interface UserDeed {
   readonly volume: string;
 }
 
-/** Sends the event once to each peer that keeps the history. It never rejects: the deed is done either way. */
-export async function reportDeed(
+/** Sends the event once to each peer that keeps the history. It never rejects: the action is done either way. */
+export async function reportAction(
   client: ClusterClient,
   { user, did, ...about }: UserDeed,
 ): Promise<void> {

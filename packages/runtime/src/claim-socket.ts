@@ -2,17 +2,20 @@
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
-import { HoldfastError } from '@holdfast/protocol';
+import { HoldfastError, LIMITS } from '@holdfast/protocol';
 
-/** Makes way for the socket: a file that nobody serves is the rest of a driver that was killed. PORT_IN_USE, BAD_CONFIG. */
+/** Throws BAD_CONFIG for a path that is too long for a socket. Node.js would cut it off in silence. */
+export function checkSocketPath(path: string): void {
+  if (Buffer.byteLength(path) <= LIMITS.socketPathBytesMax) return;
+  throw new HoldfastError(
+    'BAD_CONFIG',
+    `the path ${path} has more than ${LIMITS.socketPathBytesMax} bytes, too long for a socket; name a shorter one, or a shorter --data`,
+  );
+}
+
+/** Removes the socket of a process that was killed. Throws PORT_IN_USE if it is served, and BAD_CONFIG for any other file. */
 export async function claimSocket(socketPath: string): Promise<void> {
-  // sun_path of unix(7) has 108 bytes with the final zero; node cuts longer ones off in silence.
-  if (Buffer.byteLength(socketPath) > 107) {
-    throw new HoldfastError(
-      'BAD_CONFIG',
-      `the socket's path has more than 107 bytes: ${socketPath}`,
-    );
-  }
+  checkSocketPath(socketPath);
   mkdirSync(dirname(socketPath), { recursive: true });
   if (!existsSync(socketPath)) return;
   if (!statSync(socketPath).isSocket()) {
@@ -21,10 +24,10 @@ export async function claimSocket(socketPath: string): Promise<void> {
   if (await isServed(socketPath)) {
     throw new HoldfastError(
       'PORT_IN_USE',
-      `Holdfast is running already on this host (its volume driver serves ${socketPath}); see 'holdfast status', or stop that one before you start another`,
+      `Holdfast is running already on this host (a process serves ${socketPath}); see 'holdfast status', or stop that one before you start another`,
     );
   }
-  rmSync(socketPath);
+  rmSync(socketPath, { force: true });
 }
 
 /** Whether a process listens there; it need not answer. */

@@ -3,7 +3,7 @@
 /** Does a round; answers after how many milliseconds the next is due. Does not reject. */
 export type Round = (signal: AbortSignal) => Promise<number>;
 
-/** Rounds of background work, one after the other, while started. */
+/** Rounds of background work, one after the other, while started. Work that can fail is made by `Workers.add`. */
 export class Rounds {
   readonly #round: Round;
   #stopper: AbortController | undefined;
@@ -15,13 +15,13 @@ export class Rounds {
     this.#round = round;
   }
 
-  /** Begins, after what a stop before has left under way. */
-  start(): void {
+  /** Begins, after what a stop before has left under way, and then `delayMs` milliseconds. */
+  start(delayMs = 0): void {
     this.#stopper?.abort();
     const stopper = new AbortController();
     this.#stopper = stopper;
     this.#wake();
-    this.#done = this.#done.then(() => this.#loop(stopper.signal));
+    this.#done = this.#done.then(() => this.#loop(stopper.signal, delayMs));
   }
 
   /** The signal of the round under way is aborted at once; resolves when it has ended. */
@@ -38,7 +38,8 @@ export class Rounds {
     this.#wake();
   }
 
-  async #loop(signal: AbortSignal): Promise<void> {
+  async #loop(signal: AbortSignal, delayMs: number): Promise<void> {
+    if (delayMs > 0 && !signal.aborted) await this.#pause(delayMs);
     while (!signal.aborted) {
       this.#isAwake = false;
       const ms = await this.#round(signal);

@@ -3,8 +3,9 @@
  *
  * Inodes go by the numbers that they have at the sender; 1 is the root, which both sides have.
  */
+
+import { isReservedName, isSafeName, type Xattr } from '@holdfast/file-tree';
 import { type FileKind, LIMITS, ROOT_INODE } from '@holdfast/protocol';
-import { isReservedName, isSafeName, type Xattr } from '@holdfast/tree';
 import { damaged, FieldReader, FieldWriter } from './fields.ts';
 import { decodeHeader, encodeHeader, type StreamHeader } from './header.ts';
 import { STREAM_LIMITS } from './limits.ts';

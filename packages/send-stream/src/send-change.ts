@@ -1,6 +1,7 @@
 /** Makes a stream of what changed between two snapshots. */
+
+import { ahead } from '@holdfast/file-tree';
 import { type InodeNumber, ROOT_INODE } from '@holdfast/protocol';
-import { ahead } from '@holdfast/tree';
 import { type ChangePlan, planChange, type SnapshotPair } from './change-plan.ts';
 import { type Content, contentFrames, prepareContent } from './content.ts';
 import type { Frame } from './frames.ts';

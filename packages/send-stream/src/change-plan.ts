@@ -3,13 +3,14 @@
  * inode too, so that the names to compare are those of the directories among the changed inodes; and
  * below any other directory each name leads to the inode that it led to.
  */
+
+import type { ByteRange, SourceEntry, VolumeSource } from '@holdfast/file-tree';
 import {
   HoldfastError,
   type InodeDifference,
   type InodeNumber,
   ROOT_INODE,
 } from '@holdfast/protocol';
-import type { ByteRange, SourceEntry, VolumeSource } from '@holdfast/tree';
 import { STREAM_LIMITS } from './limits.ts';
 
 /** Two snapshots of one volume. */

@@ -1,6 +1,7 @@
 /** Makes a stream of a whole snapshot. */
+
+import { ahead, type SourceEntry, type VolumeSource, WalkListings } from '@holdfast/file-tree';
 import { ROOT_INODE } from '@holdfast/protocol';
-import { ahead, type SourceEntry, type VolumeSource, WalkListings } from '@holdfast/tree';
 import { contentFrames, type PreparedContent, prepareContent } from './content.ts';
 import type { Frame } from './frames.ts';
 import type { StreamHeader, StreamPosition } from './header.ts';
