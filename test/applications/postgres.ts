@@ -113,7 +113,8 @@ export class Postgres {
   }
 
   pgbench(args: readonly string[]): Promise<string> {
-    return this.#asOwner('pgbench', [...this.#connection(), ...args]);
+    // Before PostgreSQL 17, its -d does not name the database: it prints every statement.
+    return this.#asOwner('pgbench', ['-h', this.#sockets, ...args, 'postgres']);
   }
 
   /** A psql that reads statements from its standard input. */
