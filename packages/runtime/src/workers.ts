@@ -56,10 +56,10 @@ export class Workers {
     this.#failures.getOrInsert(name, 0);
     const worker: Rounds = new Rounds(async (signal) => {
       const errors: unknown[] = [];
-      const failed: OnFailure = (error) => {
+      const failed = (error: unknown): undefined => {
         if (errors.every(isOutsideCause)) errors[0] = error;
       };
-      const pauseMs = await round(signal, failed).catch((error: unknown) => void failed(error));
+      const pauseMs = await round(signal, failed).catch(failed);
       if (signal.aborted) return 0;
       if (this.#streaks.get(worker)?.signal !== signal) this.#streaks.delete(worker);
       if (errors.length === 0) this.#succeeded(worker);

@@ -149,11 +149,9 @@ export class TestChunkPeers {
       reserveBytes: 0,
       onDamage: () => holder.peer?.repair.wake(),
     });
-    const peers = new ChunkPeers({
-      clusterId: CLUSTER,
-      tls: () => tls,
-      addressOf: (to) => map()?.peers.find((known) => known.number === to)?.wireAddress,
-    });
+    const addressOf = (to: PeerNumber): string | undefined =>
+      map()?.peers.find((known) => known.number === to)?.wireAddress;
+    const peers = new ChunkPeers({ clusterId: CLUSTER, tls: () => tls, addressOf });
     const repair = new Repair({
       workers: new Workers(),
       review: async () => new Set(),
