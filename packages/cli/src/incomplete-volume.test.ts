@@ -1,4 +1,4 @@
-import { DEFAULT_POLICY } from '@holdfast/protocol';
+import { DEFAULT_POLICY, sumOfTiers } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import { answering, runLine } from './testing/run-line.ts';
 
@@ -12,10 +12,11 @@ const volume = {
 };
 
 async function inspect(line: string, completeness: object): Promise<string> {
-  const others = [{ volume }, { snapshots: [], left: 0 }, { copyChanges: [] }];
+  const others = [{ volume }, { snapshots: [], left: 0 }, { copyChanges: [], nodes: [] }];
+  const tiers = { ...sumOfTiers([]), uncounted: [] };
   // Shared memory is asked for only if the shard answers, and the load after it.
   const last = [...('code' in completeness ? [] : [{ files: [] }]), { volumes: [] }];
-  return (await runLine(await answering(...others, completeness, ...last), line)).out;
+  return (await runLine(await answering(...others, completeness, ...last, tiers), line)).out;
 }
 
 it.each([

@@ -1,4 +1,5 @@
 import { HoldfastError } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Controller, type ControllerOptions } from './controller.ts';
 import { Liveness, type LivenessOptions } from './membership/liveness.ts';
@@ -15,6 +16,7 @@ describe('the leader of the system shard', () => {
     const rollForward = vi.fn<() => Promise<void>>(() => answer.promise);
     const verdicts = vi.fn<() => never[]>(() => []);
     const controller = new Controller({
+      workers: new Workers(),
       registry: {
         isLeader: true,
         applied: () => ({ map: { peers: [], shards: [] }, volumes: [] }),
@@ -62,6 +64,7 @@ describe('the leader of the system shard', () => {
     let now = 0;
     const limits = { downAfterMs: 5_000, now: () => now, isClockInDoubt: () => false };
     const controller = new Controller({
+      workers: new Workers(),
       registry,
       host: { status: () => ({ term: 1 }) },
       map: { current: map },
@@ -91,6 +94,7 @@ it('a leader that was deposed and elected again within a round gives all a whole
   let [now, term] = [0, 1];
   const limits = { downAfterMs: 5_000, now: () => now, isClockInDoubt: () => false };
   const controller = new Controller({
+    workers: new Workers(),
     registry: { isLeader: true, applied: () => ({ map }), executeAsLeader },
     host: { status: () => ({ term }) },
     liveness: new Liveness(limits as LivenessOptions),

@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { sealedJson } from '@holdfast/durable/sealed-json';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Mounts } from './mounts.ts';
 import { QuietLog } from './testing/quiet-log.ts';
@@ -81,7 +82,7 @@ describe('mount counts', () => {
   });
 
   it('refuse a file of a newer version and leave it as it is', () => {
-    writeFileSync(join(folder, 'mounts.json'), '{"version":2,"content":{}}');
+    writeFileSync(join(folder, 'mounts.json'), sealedJson({ version: 2, content: {} }));
     expect(() => open()).toThrow(expect.objectContaining({ code: 'NEWER_FORMAT' }));
     expect(readdirSync(folder)).toEqual(['mounts.json']);
   });

@@ -1,3 +1,4 @@
+// @isolated: the count of bytes belongs to the process, and other files add to it.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';

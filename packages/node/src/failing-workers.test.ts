@@ -1,8 +1,8 @@
 import { WireClient } from '@holdfast/wire';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { withoutCauses } from '../api/rights/viewer-answers.ts';
-import { eventually, TestCluster } from '../testing/peers.ts';
-import type { ClusterStatus } from './status.ts';
+import { withoutCauses } from './api/rights/viewer-answers.ts';
+import type { ClusterStatus } from './status/status.ts';
+import { eventually, TestCluster } from './testing/peers.ts';
 
 const flags = { 'down-after': '60s' };
 let cluster: TestCluster;
