@@ -51,6 +51,8 @@ export class Populating {
   readonly #parts: PopulatingParts;
   /** By volume: the id of the Mount that has the claim, and what ends it. */
   readonly #held = new Map<string, { readonly caller: string; readonly end: AbortController }>();
+  /** Marks that are being written, by volume. */
+  readonly #marking = new Map<string, Promise<void>>();
   readonly #closed = new AbortController();
 
   constructor(parts: PopulatingParts) {
@@ -100,6 +102,8 @@ export class Populating {
 
   /** For the Unmount of a caller that was counted, also by an earlier driver: if it was for a copy, that is over. True: a mark was removed. Never throws. */
   async unmounted(volume: string): Promise<boolean> {
+    // A mark that arrived later could not be removed from a block volume, which is detached by then.
+    await this.#marking.get(volume);
     const isMarked = await this.#parts.mountRoot.isCopying(volume).catch(() => false);
     if (isMarked) await this.#mark(volume, false);
     return isMarked;
@@ -200,7 +204,10 @@ export class Populating {
       if (over.aborted) return false;
       const usage = await this.#parts.mountRoot.usageOf(volume).catch(() => undefined);
       if (over.aborted || (usage?.inodes ?? 0) <= 1) continue;
-      await this.#mark(volume, true);
+      const marking = this.#mark(volume, true);
+      this.#marking.set(volume, marking);
+      await marking;
+      this.#marking.delete(volume);
       return true;
     }
   }
