@@ -2,11 +2,14 @@
 import {
   closeSync,
   constants,
+  existsSync,
+  fdatasync,
   fdatasyncSync,
   fsyncSync,
   mkdirSync,
   openSync,
   readdirSync,
+  readFileSync,
   readSync,
   renameSync,
   rmSync,
@@ -32,10 +35,17 @@ export interface IntentDisk {
   /** Durable when it returns. */
   write(name: string, at: number, bytes: Uint8Array): void;
   remove(name: string): void;
+  /** The file of ends.ts; empty if there is none. */
+  readEnds(): Buffer;
+  /** Outlives the process when it returns, and a power cut a moment later. */
+  writeEnd(at: number, bytes: Uint8Array): void;
 }
 
 const SEGMENT_FILE = /^([0-9a-f]{16})\.log$/;
 const NEW_FILE = 'segment.new';
+const ENDS_FILE = 'ends';
+/** Milliseconds for which the ends may be only in the page cache. A second flush for each `fsync` would double its time. */
+const ENDS_FLUSH_MS = 100;
 const ZEROS_BYTES = 256 * 1024;
 const { O_CREAT, O_DIRECT, O_DSYNC, O_TRUNC, O_WRONLY } = constants;
 
@@ -46,6 +56,8 @@ export class IntentDirectory implements IntentDisk {
   /** The page cache would cost processor time, and only a replay reads. 0 once the file system has refused. */
   #direct = O_DIRECT;
   #written: { readonly name: string; readonly descriptor: number } | undefined;
+  #ends: number | undefined;
+  #isEndsFlushDue = false;
 
   constructor(path: string) {
     this.#path = path;
@@ -135,7 +147,28 @@ export class IntentDirectory implements IntentDisk {
     rmSync(this.#pathOf(name), { force: true });
   }
 
-  /** Closes the file that was written last. */
+  readEnds(): Buffer {
+    const path = join(this.#path, ENDS_FILE);
+    return existsSync(path) ? readFileSync(path) : Buffer.alloc(0);
+  }
+
+  writeEnd(at: number, bytes: Uint8Array): void {
+    if (this.#ends === undefined) {
+      this.#ends = openSync(join(this.#path, ENDS_FILE), O_WRONLY | O_CREAT, 0o600);
+      syncDirectory(this.#path);
+    }
+    const ends = this.#ends;
+    writeSync(ends, bytes, 0, bytes.length, at);
+    if (this.#isEndsFlushDue) return;
+    this.#isEndsFlushDue = true;
+    setTimeout(() => {
+      this.#isEndsFlushDue = false;
+      // No entry depends on this flush, and a disk that fails it fails the next entry too.
+      fdatasync(ends, () => {});
+    }, ENDS_FLUSH_MS).unref();
+  }
+
+  /** Closes the segment that was written last. */
   close(): void {
     const written = this.#written;
     this.#written = undefined;

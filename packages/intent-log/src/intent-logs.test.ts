@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { IntentLogId, PeerNumber, SessionId, ShardId } from '@holdfast/protocol';
 import { type Invitation, localSocketOf, WireClient, WireServer } from '@holdfast/wire';
@@ -76,6 +76,19 @@ describe.each(['TLS', 'a unix socket'])('a log that is written through %s', (way
     await expect(late).rejects.toMatchObject({ code: 'UNREACHABLE' });
     expect(await logs.take(ID, 1)).toHaveLength(1);
   });
+});
+
+it('tells the next process that the disk has destroyed the last entry', async () => {
+  const { logs, options, client } = await begin('a unix socket');
+  const log = await openIntentLog(client, ID);
+  await log.append(frameOf({ index: 1, settled: 1 }, Buffer.from('first')));
+  const [segment = ''] = globSync(join(options.directory, '*.log'));
+  const before = readFileSync(segment);
+  await log.append(frameOf({ index: 2, settled: 1 }, Buffer.from('second')));
+  await logs.close();
+  writeFileSync(segment, before);
+  const taken = await readStoppedIntents(options.directory).take(ID, 1);
+  expect(taken.map(({ intent }) => Buffer.from(intent).toString())).toEqual(['first', '']);
 });
 
 it('lets nobody in with a wrong key, a ticket that was used, or none', async () => {

@@ -23,6 +23,8 @@ export class KeptLog {
   isSealed = false;
   /** A segment has lost its end, and with it perhaps the last entries. */
   isCut = false;
+  /** After a restart: the last position that must be there, as far as the disk knows. */
+  acknowledged = 0;
   /** Position of the next entry. */
   next = 1;
   /** The shard has all entries below this position. */
@@ -107,6 +109,6 @@ export class KeptLog {
       if (entry.index !== index) return;
       index += 1;
     }
-    if (this.isCut && index >= from) yield [index, undefined];
+    if ((this.isCut || index <= this.acknowledged) && index >= from) yield [index, undefined];
   }
 }

@@ -135,14 +135,37 @@ describe('an intent log', () => {
     expect(writer.sent).toBe(8);
   });
 
-  it.each([2, 3])('ends with a damaged entry at %i, and shows none behind it', (index) => {
+  it.each([2, 3, 4])('ends with a damaged entry at %i, and shows none behind it', (index) => {
     new Writer().add(4);
     for (const segment of disk.segments.values())
       segment.fill(0, segment.indexOf(intentOf(index)), segment.indexOf(intentOf(index)) + 1);
-    const expected = [1, 2, -3].slice(0, index).with(-1, -index);
+    const expected = [1, 2, 3, 4].slice(0, index).with(-1, -index);
     expect(taken()).toEqual(expected);
     restart();
     expect(taken()).toEqual(expected);
+  });
+
+  it('ends with a damaged entry when no trace is left of its last writes, however many logs come and go', () => {
+    const writer = new Writer().add(2);
+    const before = [...disk.segments].map(([name, bytes]) => [name, Buffer.from(bytes)] as const);
+    writer.add(2);
+    for (const [name, bytes] of before) disk.segments.set(name, bytes);
+    restart();
+    for (let epoch = 1; epoch < 20; epoch++) new Writer({ ...OTHER, epoch }).add();
+    restart();
+    expect([taken(), taken({ ...OTHER, epoch: 19 })]).toEqual([[1, 2, -3], [1]]);
+    expect(disk.ends).toHaveLength(2 * 16);
+  });
+
+  it('is whole when the record of its end lags or is damaged', () => {
+    const writer = new Writer().add(2);
+    const lagging = disk.readEnds();
+    writer.add();
+    for (const ends of [lagging, disk.readEnds().fill(9, 10, 11)]) {
+      disk.ends = ends;
+      restart();
+      expect(taken()).toEqual([1, 2, 3]);
+    }
   });
 
   it('ends with a damaged entry when a segment has lost its end, as long as the log is there', () => {

@@ -2,6 +2,7 @@
 import type { IntentLogId, SessionId, ShardId } from '@holdfast/protocol';
 import { HoldfastError } from '@holdfast/protocol/errors';
 import type { IntentDisk } from './disk.ts';
+import { LogEnds } from './ends.ts';
 import { FRAME_BYTES_MAX, FRAME_HEAD_BYTES, isSound, positionOf } from './frame.ts';
 import { type EntryPlace, KeptLog } from './kept-log.ts';
 import { putRecord, RECORD_HEAD_BYTES, recordBytes } from './record.ts';
@@ -78,6 +79,7 @@ class Block {
 export class IntentStore {
   readonly #options: IntentStoreOptions;
   readonly #segments: Segments;
+  readonly #ends: LogEnds;
   /** By shard and session, and then by epoch. */
   readonly #sessions = new Map<string, Map<number, KeptLog>>();
   readonly #writers = new Map<KeptLog, LogWriter>();
@@ -91,6 +93,7 @@ export class IntentStore {
     this.#queued = new Block(recordBytes(Math.min(FRAME_BYTES_MAX, segmentBytes / 4)));
     const { logs, nextNumber, cut } = recoverLogs(disk, segmentBytes);
     this.#segments = new Segments({ disk, reserveBytes, segmentBytes, cut });
+    this.#ends = new LogEnds(disk, logs);
     this.#nextNumber = nextNumber;
     for (const log of logs) {
       this.#add(log);
@@ -171,7 +174,11 @@ export class IntentStore {
     try {
       if (!this.#segments.hasSpace(inBlocks(queued.end))) this.#roll();
       this.#write(queued);
-      for (const { log, index } of queued.records) if (index > 0) this.#writers.get(log)?.durable();
+      for (const { log, index } of queued.records) {
+        if (index === 0 || log.isSealed) continue;
+        this.#ends.record(log, index);
+        this.#writers.get(log)?.durable();
+      }
     } catch (error) {
       for (const { log } of queued.records) this.#seal(log);
       this.#options.onFailure?.(error);
@@ -228,7 +235,7 @@ export class IntentStore {
   /** A session has ended: nobody asks for its logs any more. */
   ended(shard: ShardId, session: SessionId): void {
     const key = keyOf({ shard, session });
-    for (const log of this.#sessions.get(key)?.values() ?? []) this.#seal(log);
+    for (const log of this.#sessions.get(key)?.values() ?? []) this.#drop(log);
     this.#sessions.delete(key);
   }
 
@@ -240,9 +247,14 @@ export class IntentStore {
     const logs = this.#sessions.get(keyOf(id));
     for (const [epoch, log] of logs ?? []) {
       if (epoch >= id.epoch || log.number >= number) continue;
-      this.#seal(log);
+      this.#drop(log);
       logs?.delete(epoch);
     }
+  }
+
+  #drop(log: KeptLog): void {
+    this.#seal(log);
+    this.#ends.release(log);
   }
 
   /** This need not be durable, since no log takes entries after a restart. */

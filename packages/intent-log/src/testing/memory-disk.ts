@@ -6,6 +6,7 @@ const SECTOR_BYTES = 512;
 /** For tests and the model of hosts. */
 export class MemoryDisk implements IntentDisk {
   readonly segments = new Map<string, Buffer>();
+  ends = Buffer.alloc(0);
   free = Number.POSITIVE_INFINITY;
   /** If set, the next write fails, and leaves only the sectors for which this returns true. */
   tear: (() => boolean) | undefined;
@@ -37,6 +38,16 @@ export class MemoryDisk implements IntentDisk {
 
   remove(name: string): void {
     this.segments.delete(name);
+  }
+
+  readEnds(): Buffer {
+    return Buffer.from(this.ends);
+  }
+
+  writeEnd(at: number, bytes: Uint8Array): void {
+    if (at + bytes.length > this.ends.length)
+      this.ends = Buffer.concat([this.ends], at + bytes.length);
+    this.ends.set(bytes, at);
   }
 
   #segment(name: string): Buffer {
