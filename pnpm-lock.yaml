@@ -103,6 +103,24 @@ importers:
         specifier: 26.15.1
         version: 26.15.1
 
+  packages/api:
+    dependencies:
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../history
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@holdfast/schedule':
+        specifier: workspace:*
+        version: link:../schedule
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.3
+
   packages/archive:
     dependencies:
       '@holdfast/file-tree':
@@ -183,17 +201,11 @@ importers:
         specifier: 'catalog:'
         version: 5.0.1
 
-  packages/chunk-bucket:
-    dependencies:
-      '@holdfast/object-store':
-        specifier: workspace:*
-        version: link:../object-store
-      '@holdfast/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-
   packages/chunk-store:
     dependencies:
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
@@ -243,6 +255,9 @@ importers:
 
   packages/cli:
     dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
       '@holdfast/archive':
         specifier: workspace:*
         version: link:../archive
@@ -255,12 +270,18 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/control':
+        specifier: workspace:*
+        version: link:../control
       '@holdfast/csi-driver':
         specifier: workspace:*
         version: link:../csi-driver
       '@holdfast/dashboard-server':
         specifier: workspace:*
         version: link:../dashboard-server
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
@@ -288,6 +309,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
@@ -306,9 +330,15 @@ importers:
 
   packages/client:
     dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
       '@holdfast/chunks':
         specifier: workspace:*
         version: link:../chunks
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
@@ -337,6 +367,45 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1
+
+  packages/cold-tier:
+    dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
+      '@holdfast/chunk-store':
+        specifier: workspace:*
+        version: link:../chunk-store
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@holdfast/object-store':
+        specifier: workspace:*
+        version: link:../object-store
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/repair':
+        specifier: workspace:*
+        version: link:../repair
+      '@holdfast/rpc':
+        specifier: workspace:*
+        version: link:../rpc
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@holdfast/shard':
+        specifier: workspace:*
+        version: link:../shard
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../wire
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.3
 
   packages/consensus:
     dependencies:
@@ -372,6 +441,79 @@ importers:
         specifier: 8.8.1
         version: 8.8.1
 
+  packages/control:
+    dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
+      '@holdfast/chunk-store':
+        specifier: workspace:*
+        version: link:../chunk-store
+      '@holdfast/chunks':
+        specifier: workspace:*
+        version: link:../chunks
+      '@holdfast/cold-tier':
+        specifier: workspace:*
+        version: link:../cold-tier
+      '@holdfast/consensus':
+        specifier: workspace:*
+        version: link:../consensus
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@holdfast/encryption':
+        specifier: workspace:*
+        version: link:../encryption
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../history
+      '@holdfast/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/registry':
+        specifier: workspace:*
+        version: link:../registry
+      '@holdfast/repair':
+        specifier: workspace:*
+        version: link:../repair
+      '@holdfast/rpc':
+        specifier: workspace:*
+        version: link:../rpc
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@holdfast/schedule':
+        specifier: workspace:*
+        version: link:../schedule
+      '@holdfast/shard':
+        specifier: workspace:*
+        version: link:../shard
+      '@holdfast/state-store':
+        specifier: workspace:*
+        version: link:../state-store
+      '@holdfast/volume-options':
+        specifier: workspace:*
+        version: link:../volume-options
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../wire
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.3
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
+
   packages/csi-driver:
     dependencies:
       '@grpc/grpc-js':
@@ -380,6 +522,9 @@ importers:
       '@grpc/proto-loader':
         specifier: 0.8.1
         version: 0.8.1
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
       '@holdfast/attachment':
         specifier: workspace:*
         version: link:../attachment
@@ -458,6 +603,9 @@ importers:
       '@fastify/swagger':
         specifier: 'catalog:'
         version: 9.10.0(supports-color@10.2.2)
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
       '@holdfast/backup':
         specifier: workspace:*
         version: link:../backup
@@ -467,6 +615,9 @@ importers:
       '@holdfast/dashboard':
         specifier: workspace:*
         version: link:../dashboard
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
@@ -504,8 +655,13 @@ importers:
         specifier: 'catalog:'
         version: 4.7.3
 
+  packages/data-directory: {}
+
   packages/durable:
     dependencies:
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -594,12 +750,18 @@ importers:
 
   packages/host:
     dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
       '@holdfast/attachment':
         specifier: workspace:*
         version: link:../attachment
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/encryption':
         specifier: workspace:*
         version: link:../encryption
@@ -661,6 +823,10 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
 
   packages/node:
     dependencies:
@@ -673,18 +839,27 @@ importers:
       '@fastify/swagger':
         specifier: 'catalog:'
         version: 9.10.0(supports-color@10.2.2)
-      '@holdfast/chunk-bucket':
+      '@holdfast/api':
         specifier: workspace:*
-        version: link:../chunk-bucket
+        version: link:../api
       '@holdfast/chunk-store':
         specifier: workspace:*
         version: link:../chunk-store
       '@holdfast/chunks':
         specifier: workspace:*
         version: link:../chunks
+      '@holdfast/cold-tier':
+        specifier: workspace:*
+        version: link:../cold-tier
       '@holdfast/consensus':
         specifier: workspace:*
         version: link:../consensus
+      '@holdfast/control':
+        specifier: workspace:*
+        version: link:../control
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
@@ -718,12 +893,12 @@ importers:
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
+      '@holdfast/shard':
+        specifier: workspace:*
+        version: link:../shard
       '@holdfast/state-store':
         specifier: workspace:*
         version: link:../state-store
-      '@holdfast/volume-options':
-        specifier: workspace:*
-        version: link:../volume-options
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
@@ -763,12 +938,6 @@ importers:
       libp2p:
         specifier: 3.6.2
         version: 3.6.2
-      lru-cache:
-        specifier: 'catalog:'
-        version: 11.6.12
-      pino:
-        specifier: 'catalog:'
-        version: 10.4.0
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
@@ -909,6 +1078,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -935,6 +1107,57 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+
+  packages/shard:
+    dependencies:
+      '@holdfast/chunks':
+        specifier: workspace:*
+        version: link:../chunks
+      '@holdfast/consensus':
+        specifier: workspace:*
+        version: link:../consensus
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
+      '@holdfast/intent-log':
+        specifier: workspace:*
+        version: link:../intent-log
+      '@holdfast/metadata':
+        specifier: workspace:*
+        version: link:../metadata
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/registry':
+        specifier: workspace:*
+        version: link:../registry
+      '@holdfast/rpc':
+        specifier: workspace:*
+        version: link:../rpc
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@holdfast/state-store':
+        specifier: workspace:*
+        version: link:../state-store
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../wire
+      level:
+        specifier: 'catalog:'
+        version: 10.0.0
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.12
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.3
 
   packages/state-store:
     dependencies:
@@ -1018,6 +1241,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
@@ -1057,6 +1283,9 @@ importers:
 
   packages/wire:
     dependencies:
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
       '@holdfast/memory':
         specifier: workspace:*
         version: link:../memory
@@ -1076,27 +1305,36 @@ importers:
 
   test:
     dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../packages/api
       '@holdfast/archive':
         specifier: workspace:*
         version: link:../packages/archive
       '@holdfast/backup':
         specifier: workspace:*
         version: link:../packages/backup
-      '@holdfast/chunk-bucket':
-        specifier: workspace:*
-        version: link:../packages/chunk-bucket
       '@holdfast/chunks':
         specifier: workspace:*
         version: link:../packages/chunks
       '@holdfast/client':
         specifier: workspace:*
         version: link:../packages/client
+      '@holdfast/cold-tier':
+        specifier: workspace:*
+        version: link:../packages/cold-tier
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../packages/durable
       '@holdfast/file-tree':
         specifier: workspace:*
         version: link:../packages/file-tree
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../packages/fuse-mount
+      '@holdfast/history':
+        specifier: workspace:*
+        version: link:../packages/history
       '@holdfast/host':
         specifier: workspace:*
         version: link:../packages/host
@@ -1115,21 +1353,36 @@ importers:
       '@holdfast/raft':
         specifier: workspace:*
         version: link:../packages/raft
+      '@holdfast/registry':
+        specifier: workspace:*
+        version: link:../packages/registry
       '@holdfast/runtime':
         specifier: workspace:*
         version: link:../packages/runtime
+      '@holdfast/schedule':
+        specifier: workspace:*
+        version: link:../packages/schedule
       '@holdfast/send-stream':
         specifier: workspace:*
         version: link:../packages/send-stream
+      '@holdfast/wire':
+        specifier: workspace:*
+        version: link:../packages/wire
       axe-core:
         specifier: 4.14.2
         version: 4.14.2
       koffi:
         specifier: 'catalog:'
         version: 3.5.1
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
       playwright-core:
         specifier: 1.66.1
         version: 1.66.1
+      prom-client:
+        specifier: 'catalog:'
+        version: 15.1.3
       protobufjs:
         specifier: 8.8.1
         version: 8.8.1

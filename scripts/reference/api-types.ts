@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { dashboardDocument } from '../../packages/dashboard-server/src/routes/routes.ts';
-import { adminDocument } from '../../packages/node/src/api/http/server.ts';
+import { adminDocument } from '../../packages/node/src/doors/http/server.ts';
 
 const DASHBOARD = new URL('../../packages/dashboard/', import.meta.url);
 /** Where they are kept. */

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { REASON_CODES } from '../../packages/node/src/status/reason.ts';
+import { REASON_CODES } from '../../packages/api/src/status/reason.ts';
 import { API_TYPES, apiTypes } from './api-types.ts';
 import { PAGES } from './pages.ts';
 

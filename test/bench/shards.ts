@@ -1,8 +1,9 @@
 /** `pnpm bench --shards`: what idle peers cost, and how the leaders share the work, with 3 and with 9 peers. */
+
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { cpuMs } from './cpu.ts';
 

@@ -1,4 +1,5 @@
 // @module-tag long
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -13,9 +14,9 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
 import { callPlugin } from '../../packages/volume-driver/src/testing/plugin-client.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { holdfast, runProgram } from './command-line.ts';

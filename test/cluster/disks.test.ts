@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DiskReport, TierBytes } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import {
   type LocalCluster,
   type LocalPeer,

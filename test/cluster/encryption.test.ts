@@ -11,12 +11,12 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import {
   noteMembership,
   refuseLostMember,
 } from '../../packages/node/src/membership/empty-disk-guard.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { LocalPeer, until } from '../demo/local-cluster.ts';
 import { holdfast } from './command-line.ts';

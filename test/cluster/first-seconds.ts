@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path';
 import { ChunkIndex } from '../../packages/chunk-store/src/chunk-index.ts';
-import { lockDirectory } from '../../packages/node/src/membership/data-directory.ts';
-import { SystemShard } from '../../packages/node/src/shards/system-shard.ts';
+import { lockDirectory } from '../../packages/node/src/membership/claim-directory.ts';
+import { SystemShard } from '../../packages/shard/src/system/system-shard.ts';
 import { LevelStore } from '../../packages/state-store/src/level-store.ts';
 
 const directory = process.argv[2] ?? '.';

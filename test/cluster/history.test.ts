@@ -5,9 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import type { ClusterEvent } from '../../packages/history/src/events/event.ts';
 import type { EventPage, LoadHistory, PresentLoad } from '../../packages/history/src/questions.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import {
   type LocalCluster,
   type LocalPeer,

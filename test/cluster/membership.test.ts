@@ -2,7 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { ClusterStatus } from '../../packages/node/src/index.ts';
+import type { ClusterStatus } from '../../packages/control/src/health/status.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import {
   type LocalCluster,

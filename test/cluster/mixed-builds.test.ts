@@ -1,15 +1,17 @@
 /** One rolling upgrade to a build with another feature level, with real processes. Each test goes on from the one before. */
+
 import { readFileSync } from 'node:fs';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
+import type { PeerNumber } from '@holdfast/protocol';
 import { FEATURE_LEVEL, SYSTEM_SHARD } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
 import { type ClientIdentity, loadIdentity } from '../../packages/client/src/cluster/identity.ts';
-import type { DigestsAnswer } from '../../packages/node/src/shards/integrity/state-comparison.ts';
-import { commandOf, RPC, RpcClient } from '../../packages/rpc/src/index.ts';
+import { commandOf, Peers, RPC, RpcClient } from '../../packages/rpc/src/index.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import type { DigestsAnswer } from '../../packages/shard/src/integrity/state-comparison.ts';
 import { type LocalCluster, LocalPeer, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { makeNextBuild, NEXT_COMMIT, NEXT_LEVEL } from '../upgrade/next-level.ts';
 import { holdfast, runProgram } from './command-line.ts';
@@ -125,7 +127,14 @@ describe('a rolling upgrade to the next feature level', () => {
       careless: true,
     } as const;
     const command = commandOf({ op: 'create-token', token }, 'careless', Date.now());
-    await client.cluster.callLeader(SYSTEM_SHARD, 'registry.execute', { command });
+    const { shards, nodes } = await first.status();
+    const leader = nodes.find(({ number }) => number === shards[SYSTEM_SHARD]?.leader);
+    const { clusterId, tls } = client.cluster.identity;
+    const peers = new Peers({ clusterId, tls, addressOf: () => leader?.grpcAddress });
+    await peers
+      .to(leader?.number ?? (0 as PeerNumber))
+      .call(RPC.execute, { command }, { deadlineMs: 60_000 })
+      .finally(() => peers.close());
 
     third.startNode();
     await until('two shards to halt', async () => {

@@ -2,8 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { open, statfs, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
-import type { DividedSpace, SpaceBreakdown, UsedVolume } from '../../packages/node/src/index.ts';
+import type { DividedSpace, SpaceBreakdown } from '../../packages/control/src/space/breakdown.ts';
+import type { UsedVolume } from '../../packages/control/src/space/space-survey.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { fatesOf, fill, forecast, killAndCompare } from './what-if.ts';
 

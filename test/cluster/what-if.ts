@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { Forecast, VolumeFate } from '../../packages/node/src/index.ts';
+import type { Forecast, VolumeFate } from '../../packages/control/src/health/what-if.ts';
 import { type LocalCluster, type LocalPeer, until } from '../demo/local-cluster.ts';
 
 /** Too large for the metadata, and for a chunk that is shared with other files. */

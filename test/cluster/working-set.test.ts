@@ -1,11 +1,12 @@
 // @module-tag long
+
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { TierBytes } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import {
   type LocalCluster,
   type LocalPeer,

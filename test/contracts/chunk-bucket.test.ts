@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { ChunkBucket, storeOfBucket } from '@holdfast/chunk-bucket';
+import { ChunkBucket, storeOfBucket } from '@holdfast/cold-tier/objects/chunk-bucket';
 import type { BucketAccess, ChunkId, PeerNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Archiver, type ArchiverParts } from '../../packages/node/src/bucket/archiver.ts';
-import { renewHold } from '../../packages/node/src/bucket/bucket-hold.ts';
-import { countMissingObjects } from '../../packages/node/src/bucket/missing-objects.ts';
-import { BucketSweep } from '../../packages/node/src/bucket/sweep.ts';
+import { Archiver, type ArchiverParts } from '../../packages/cold-tier/src/archiver.ts';
+import { renewHold } from '../../packages/cold-tier/src/bucket-hold.ts';
+import { countMissingObjects } from '../../packages/cold-tier/src/missing-objects.ts';
+import { BucketSweep } from '../../packages/cold-tier/src/sweep.ts';
 import { startTestAzure } from '../azure/server.ts';
 import type { ObjectServer } from '../object-stores/server.ts';
 import { startTestS3 } from '../s3/server.ts';

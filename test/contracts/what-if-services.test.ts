@@ -1,9 +1,9 @@
+import type { ShownForecast } from '@holdfast/api/shapes/forecast';
 import { expect, it, onTestFinished } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { forecastLines } from '../../packages/cli/src/commands/what-if.ts';
-import type { Forecast } from '../../packages/node/src/index.ts';
 import { TestCluster } from '../../packages/node/src/testing/peers.ts';
 import { RPC } from '../../packages/rpc/src/index.ts';
+import { callAdmin } from '../demo/call-api.ts';
 
 it('names the services and containers of a volume, and refuses a host that there is not', async () => {
   const cluster = await TestCluster.begin();
@@ -17,7 +17,7 @@ it('names the services and containers of a volume, and refuses a host that there
   await core.peers
     .to(peer)
     .call(RPC.report, { source: 'driver', containers }, { deadlineMs: 60_000 });
-  const without = (host: string): Promise<Forecast> =>
+  const without = (host: string): Promise<ShownForecast> =>
     callAdmin({ dataDirectory: cluster.data('n1') }, 'GET', `/v1/what-if?without=${host}`);
   expect(forecastLines(await without('n1'))).toEqual([
     'without n1: 2 of 2 volumes would not work as before',

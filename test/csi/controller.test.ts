@@ -2,7 +2,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VolumeRecord } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
+import { adminAt } from '../../packages/cli/src/admin.ts';
 import { removeAbandoned } from '../../packages/csi-driver/src/controller/abandoned-copies.ts';
 import { ClusterVolumes } from '../../packages/csi-driver/src/controller/cluster-volumes.ts';
 import { copyMarkOf } from '../../packages/csi-driver/src/controller/copy-volume.ts';
@@ -17,6 +17,7 @@ import { callDriver } from '../../packages/csi-driver/src/protocol/call.ts';
 import type { CsiSnapshot, CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
 import { fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { capability, LocalDriver, MIB, REFUSED } from './driver.ts';
 
@@ -59,7 +60,7 @@ async function snapshotIds(request: object): Promise<string[]> {
 async function elsewhere(): Promise<ClusterVolumes> {
   const client = await connectToCluster(cluster.peer(0).dataDirectory);
   onTestFinished(() => client.close());
-  return new ClusterVolumes(client, admin);
+  return new ClusterVolumes(client, adminAt(cluster.peer(0)));
 }
 
 /** Deletes a volume as the driver of another node does, and lets something happen before one of its steps. */

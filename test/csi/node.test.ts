@@ -5,8 +5,8 @@ import { readdir, readFile, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { closeTarget } from '../../packages/attachment/src/targets.ts';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import type { CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { capability, LocalDriver, MIB, REFUSED } from './driver.ts';
 

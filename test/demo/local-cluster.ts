@@ -1,4 +1,5 @@
 /** A cluster of real processes on this machine, in a temporary place: for the demo, the benchmark and tests. */
+
 import { type ChildProcess, type ExecException, execFile, spawn } from 'node:child_process';
 import {
   chmodSync,
@@ -12,12 +13,12 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import { EXIT } from '../../packages/cli/src/failures.ts';
+import type { ClusterStatus } from '../../packages/control/src/health/status.ts';
 import { mountsDirectory } from '../../packages/host/src/mounts/mount-target.ts';
-import type { ClusterStatus } from '../../packages/node/src/index.ts';
 import { joinAddress } from '../../packages/rpc/src/addresses.ts';
 import { freePorts, PORTS_PER_PEER } from '../../packages/rpc/src/testing/free-ports.ts';
+import { callAdmin } from './call-api.ts';
 import { LAUNCHER } from './launcher.ts';
 import { metricAt } from './metric.ts';
 

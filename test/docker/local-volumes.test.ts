@@ -1,7 +1,7 @@
 /** Local volumes of a real engine that have, or would get, the name of a volume of the cluster. */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { ClusterStatus } from '../../packages/node/src/index.ts';
+import type { ClusterStatus } from '../../packages/control/src/health/status.ts';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import type { ChunkId, PeerNumber, ShardId } from '@holdfast/protocol';
 import { stubIn } from '../../packages/chunk-store/src/stubs.ts';
 import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench.ts';
+import { readBucketNote, writeBucketNote } from '../../packages/cold-tier/src/bucket-note.ts';
 import { HistoryStore } from '../../packages/history/src/history-store.ts';
 import { BUCKETS } from '../../packages/history/src/limits.ts';
-import { readBucketNote, writeBucketNote } from '../../packages/node/src/bucket/bucket-note.ts';
 import {
   readGenerationNote,
   writeGenerationNote,

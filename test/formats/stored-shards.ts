@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { type StateMachine, shardLogs, Wal } from '../../packages/consensus/src/index.ts';
-import { VolumeShard } from '../../packages/node/src/shards/shard.ts';
-import { SystemShard } from '../../packages/node/src/shards/system-shard.ts';
+import { VolumeShard } from '../../packages/shard/src/shard.ts';
+import { SystemShard } from '../../packages/shard/src/system/system-shard.ts';
 import { LevelState, LevelStore } from '../../packages/state-store/src/index.ts';
 
 type Machine = (shard: ShardId) => Promise<StateMachine>;

@@ -1,6 +1,6 @@
 // @module-tag long
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { ClusterStatus } from '../../packages/node/src/index.ts';
+import type { ClusterStatus } from '../../packages/control/src/health/status.ts';
 import { Kubernetes, lacksKubernetes } from '../lab/kubernetes.ts';
 import { waitFor } from '../lab/processes.ts';
 import { holdfastImage } from './images.ts';

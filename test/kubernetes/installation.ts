@@ -1,10 +1,11 @@
 /** Holdfast's chart in a lab. No package has the sidecars of CSI, so the tests do the provisioner's work. */
+
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { callAdmin } from '../../packages/cli/src/admin.ts';
 import type { AccessMode, CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
 import { KUBERNETES_FOLDER } from '../../scripts/manifests.ts';
 import { capability, DriverClient, MIB } from '../csi/driver.ts';
+import { callAdmin } from '../demo/call-api.ts';
 import type { Kubernetes } from '../lab/kubernetes.ts';
 import { BASE_IMAGE } from '../lab/kubernetes-settings.ts';
 import { run, waitFor } from '../lab/processes.ts';

@@ -1,7 +1,7 @@
 // @module-tag long
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { ClusterStatus } from '../../packages/control/src/health/status.ts';
 import type { PresentLoad } from '../../packages/history/src/questions.ts';
-import type { ClusterStatus } from '../../packages/node/src/index.ts';
 import { MIB } from '../csi/driver.ts';
 import { Kubernetes, lacksKubernetes } from '../lab/kubernetes.ts';
 import { databaseSet, insertRows, query } from './database.ts';

@@ -6,10 +6,11 @@ import { filesBelow, importsOf, packageNames, ROOT, resolveFrom } from './tree.t
 /** The one direction: what each package may import. Nothing below reaches back up. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   protocol: [],
+  'data-directory': [],
   runtime: ['protocol'],
   memory: ['protocol'],
-  durable: ['protocol'],
-  wire: ['memory', 'protocol', 'runtime'],
+  durable: ['data-directory', 'protocol'],
+  wire: ['data-directory', 'memory', 'protocol', 'runtime'],
   rpc: ['protocol', 'registry', 'wire'],
   raft: ['protocol'],
   metadata: ['protocol'],
@@ -17,13 +18,25 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   registry: ['placement', 'protocol'],
   schedule: ['protocol'],
   history: ['protocol', 'runtime'],
+  api: ['history', 'protocol', 'runtime', 'schedule'],
   chunks: ['durable', 'memory', 'protocol', 'runtime', 'wire'],
-  'chunk-store': ['durable', 'protocol', 'runtime', 'wire'],
+  'chunk-store': ['data-directory', 'durable', 'protocol', 'runtime', 'wire'],
   consensus: ['durable', 'memory', 'protocol', 'raft', 'rpc', 'wire'],
   repair: ['chunk-store', 'durable', 'metadata', 'protocol', 'registry', 'rpc', 'runtime', 'wire'],
   'state-store': ['chunk-store', 'durable', 'memory', 'metadata', 'protocol', 'runtime'],
   'intent-log': ['durable', 'protocol', 'runtime', 'wire'],
-  client: ['chunks', 'durable', 'intent-log', 'memory', 'metadata', 'protocol', 'runtime', 'wire'],
+  client: [
+    'api',
+    'chunks',
+    'data-directory',
+    'durable',
+    'intent-log',
+    'memory',
+    'metadata',
+    'protocol',
+    'runtime',
+    'wire',
+  ],
   'fuse-mount': ['client', 'history', 'memory', 'protocol', 'runtime', 'wire'],
   attachment: ['client', 'fuse-mount', 'memory', 'protocol', 'runtime'],
   'volume-driver': [
@@ -37,11 +50,63 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'volume-options',
     'wire',
   ],
-  node: [
-    'chunk-bucket',
-    'chunk-store',
+  shard: [
     'chunks',
     'consensus',
+    'data-directory',
+    'durable',
+    'intent-log',
+    'metadata',
+    'protocol',
+    'registry',
+    'rpc',
+    'runtime',
+    'state-store',
+    'wire',
+  ],
+  'cold-tier': [
+    'api',
+    'chunk-store',
+    'data-directory',
+    'durable',
+    'object-store',
+    'protocol',
+    'repair',
+    'rpc',
+    'runtime',
+    'shard',
+    'wire',
+  ],
+  control: [
+    'api',
+    'chunk-store',
+    'chunks',
+    'cold-tier',
+    'consensus',
+    'data-directory',
+    'durable',
+    'encryption',
+    'history',
+    'metadata',
+    'protocol',
+    'registry',
+    'repair',
+    'rpc',
+    'runtime',
+    'schedule',
+    'shard',
+    'state-store',
+    'volume-options',
+    'wire',
+  ],
+  node: [
+    'api',
+    'chunk-store',
+    'chunks',
+    'cold-tier',
+    'consensus',
+    'control',
+    'data-directory',
     'durable',
     'encryption',
     'history',
@@ -51,111 +116,108 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'registry',
     'repair',
     'rpc',
-    'schedule',
-    'state-store',
-    'volume-options',
     'runtime',
+    'schedule',
+    'shard',
+    'state-store',
     'wire',
   ],
   'volume-options': ['protocol', 'schedule'],
   'object-store': ['protocol', 'runtime'],
   encryption: ['durable', 'protocol'],
-  'chunk-bucket': ['object-store', 'protocol'],
   'file-tree': ['protocol'],
-  archive: ['protocol', 'file-tree'],
-  backup: ['object-store', 'protocol', 'schedule', 'file-tree', 'runtime'],
-  'send-stream': ['protocol', 'file-tree'],
+  archive: ['file-tree', 'protocol'],
+  backup: ['file-tree', 'object-store', 'protocol', 'runtime', 'schedule'],
+  'send-stream': ['file-tree', 'protocol'],
   'volume-jobs': [
     'archive',
     'attachment',
     'backup',
     'client',
+    'data-directory',
     'durable',
+    'file-tree',
     'object-store',
     'protocol',
+    'runtime',
     'schedule',
     'send-stream',
-    'file-tree',
     'volume-options',
-    'runtime',
   ],
   'csi-driver': [
+    'api',
     'attachment',
     'client',
+    'file-tree',
     'history',
     'protocol',
-    'file-tree',
+    'runtime',
     'volume-driver',
     'volume-jobs',
     'volume-options',
-    'runtime',
   ],
   host: [
+    'api',
     'attachment',
     'client',
+    'data-directory',
     'encryption',
     'fuse-mount',
     'node',
     'protocol',
+    'runtime',
     'volume-driver',
     'volume-jobs',
-    'runtime',
   ],
   dashboard: ['protocol'],
   'dashboard-server': [
+    'api',
     'backup',
     'client',
     'dashboard',
+    'data-directory',
     'durable',
+    'file-tree',
     'history',
     'node',
     'protocol',
     'rpc',
-    'file-tree',
-    'volume-jobs',
     'runtime',
+    'volume-jobs',
     'wire',
   ],
   cli: [
+    'api',
     'archive',
     'attachment',
     'backup',
     'client',
+    'control',
     'csi-driver',
     'dashboard-server',
+    'data-directory',
     'durable',
     'encryption',
+    'file-tree',
     'fuse-mount',
     'history',
     'host',
     'memory',
     'node',
     'protocol',
+    'runtime',
     'schedule',
-    'file-tree',
     'volume-driver',
     'volume-jobs',
     'volume-options',
   ],
 };
 
-/** Folders of the peer, lowest first: each imports only those before it. Its files beside them put it together. */
-const ROOMS = [
-  'process',
-  'inline',
-  'shards',
-  'membership',
-  'leaders',
-  'volumes',
-  'jobs',
-  'bucket',
-  'space',
-  'status',
-  'recovery',
-  'history',
-  'api',
-  'offline',
-];
+/** Folders of a package, lowest first: each imports only those before it. The files beside them put it together. */
+const ROOMS = {
+  node: ['membership', 'leaders', 'recovery', 'doors', 'offline'],
+  control: ['access', 'volumes', 'jobs', 'space', 'health', 'peers', 'history', 'calls'],
+};
 
 const sources = filesBelow(['packages'], ['.ts', '.tsx']);
 
@@ -237,20 +299,20 @@ describe('packages', () => {
     expect(cyclesIn(graph)).toEqual([]);
   });
 
-  it('keep the rooms of the peer in order', () => {
-    const home = 'packages/node/src/';
+  it.each(Object.entries(ROOMS))('keep the rooms of %s in order', (name, rooms) => {
+    const home = `packages/${name}/src/`;
     const roomOf = (path: string): string => path.slice(home.length).split('/')[0] ?? '';
     const parts = sources.filter(
       ({ path }) =>
         path.startsWith(home) && path.split('/').length > 4 && roomOf(path) !== 'testing',
     );
-    expect([...new Set(parts.map(({ path }) => roomOf(path)))].sort()).toEqual([...ROOMS].sort());
+    expect([...new Set(parts.map(({ path }) => roomOf(path)))].sort()).toEqual([...rooms].sort());
     const wrong = parts.flatMap((file) =>
       importsOf(file)
         .filter(({ specifier }) => specifier.startsWith('.'))
         .map(({ specifier }) => roomOf(resolveFrom(file.path, specifier)))
         .filter((to) => to !== 'testing')
-        .filter((to) => !ROOMS.includes(to) || ROOMS.indexOf(to) > ROOMS.indexOf(roomOf(file.path)))
+        .filter((to) => !rooms.includes(to) || rooms.indexOf(to) > rooms.indexOf(roomOf(file.path)))
         .map((to) => `${file.path} imports ${to}`),
     );
     expect(wrong).toEqual([]);
@@ -276,7 +338,7 @@ describe('packages', () => {
         else packages.add(specifier);
       }
     const large =
-      /^@holdfast\/(?:backup|node|transfer|volume-jobs\/(?:backup|receive|restore))(?:\/|$)/;
+      /^@holdfast\/(?:api\/(?:table|calls|shapes)|backup|control|node|send-stream|volume-jobs\/(?:backup|receive|restore))(?:\/|$)/;
     expect([...packages].filter((name) => large.test(name))).toEqual([]);
   });
 

@@ -4,13 +4,15 @@ import { createServer, setGlobalProxyFromEnv } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { callAdmin, callStartingAdmin } from './admin.ts';
+import { adminAt, startingAdminAt } from './admin.ts';
 
 it('says that a change may have been made when the peer took it and did not answer', async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'holdfast-admin-'));
   onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
-  const failureOf = (method: string): Promise<unknown> =>
-    callAdmin({ dataDirectory }, method, '/v1/volumes/v/snapshots').catch(String);
+  const failureOf = (method: 'GET' | 'POST'): Promise<unknown> =>
+    adminAt({ dataDirectory })(`${method} /v1/volumes/{volume}/snapshots`, { volume: 'v' }).catch(
+      String,
+    );
   expect(await failureOf('POST')).not.toMatch(/may still/);
   const server = createServer(({ socket }) => socket.destroy());
   onTestFinished(() => void server.close());
@@ -35,7 +37,7 @@ it.each([
   });
   onTestFinished(() => void server.close());
   await once(server.listen(join(dataDirectory, 'admin.sock')), 'listening');
-  const outcome = callStartingAdmin({ dataDirectory }, 'POST', '/v1/tokens').catch(String);
+  const outcome = startingAdminAt({ dataDirectory })('POST /v1/tokens').catch(String);
   expect(await outcome).toMatch(said);
 });
 
@@ -45,8 +47,8 @@ it('says why a peer was refused beside its twin, and does not wait for it', asyn
   mkdirSync(join(dataDirectory, 'identity'));
   writeFileSync(join(dataDirectory, 'identity', 'identity.json'), '');
   writeFileSync(join(dataDirectory, 'TWIN'), '10.0.0.3:7400\n');
-  for (const call of [callAdmin, callStartingAdmin]) {
-    await expect(call({ dataDirectory }, 'GET', '/v1/status')).rejects.toMatchObject({
+  for (const call of [adminAt, startingAdminAt]) {
+    await expect(call({ dataDirectory })('GET /v1/status')).rejects.toMatchObject({
       code: 'UNREACHABLE',
       message: expect.stringMatching(/another process ran as .* at 10.0.0.3:7400 .*TWIN exists/),
     });
@@ -58,7 +60,7 @@ it('tells a client to name a peer, and does not wait for one of its own', async 
   onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
   mkdirSync(join(dataDirectory, 'identity'));
   writeFileSync(join(dataDirectory, 'identity', 'identity.json'), '{"role":"client"}');
-  await expect(callStartingAdmin({ dataDirectory }, 'GET', '/v1/status')).rejects.toMatchObject({
+  await expect(startingAdminAt({ dataDirectory })('GET /v1/status')).rejects.toMatchObject({
     code: 'UNREACHABLE',
     message: expect.stringMatching(/is a client.*--host/),
   });
@@ -66,7 +68,7 @@ it('tells a client to name a peer, and does not wait for one of its own', async 
 
 it('does not take the end of an IPv6 address for a port', async () => {
   const target = { dataDirectory: '/nonexistent', host: 'fd00::1' };
-  await expect(callAdmin(target, 'GET', '/v1/status')).rejects.toThrow(/IPv6 host in brackets/);
+  await expect(adminAt(target)('GET /v1/status')).rejects.toThrow(/IPv6 host in brackets/);
 });
 
 it('calls another host directly, though Node.js was told to use a proxy', async () => {
@@ -76,6 +78,6 @@ it('calls another host directly, though Node.js was told to use a proxy', async 
   for (const name of ['ca', 'cert', 'key'])
     writeFileSync(join(dataDirectory, 'identity', `${name}.pem`), '');
   onTestFinished(setGlobalProxyFromEnv({ https_proxy: 'http://127.0.0.1:1' }));
-  const failure = callAdmin({ dataDirectory, host: '127.0.0.1:2' }, 'GET', '/v1/status');
+  const failure = adminAt({ dataDirectory, host: '127.0.0.1:2' })('GET /v1/status');
   await expect(failure).rejects.toMatchObject({ cause: { port: 2 } });
 });

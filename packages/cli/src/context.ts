@@ -1,7 +1,8 @@
 /** What every command gets: the global options, the output, and calls to the admin API. */
+import type { Admin } from '@holdfast/api/client';
 import { HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type AdminTarget, callAdmin, callAdminForLines, callStartingAdmin } from './admin.ts';
+import { type AdminTarget, adminAt, startingAdminAt } from './admin.ts';
 import { Output } from './output.ts';
 
 /** Options that every command takes. */
@@ -16,16 +17,9 @@ export interface CommandContext {
   readonly output: Output;
   readonly dataDirectory: string;
   /** Calls the admin API of the local peer, or of --host. */
-  admin<T>(method: string, path: string, body?: unknown): Promise<T>;
+  readonly admin: Admin;
   /** The same, and waits for a local peer that is starting. */
-  startingAdmin<T>(method: string, path: string, body?: unknown): Promise<T>;
-  /** Calls a route that answers with JSON lines: see {@link callAdminForLines}. */
-  adminLines<T>(
-    method: string,
-    path: string,
-    body: unknown,
-    onLine: (line: T) => void,
-  ): Promise<void>;
+  readonly startingAdmin: Admin;
 }
 
 /** Reads the global options, wherever on the line they were given. */
@@ -44,9 +38,7 @@ export function contextOf(
   return {
     output: new Output(options.json === true),
     dataDirectory: options.data,
-    admin: (method, path, body) => callAdmin(target, method, path, body),
-    adminLines: (method, path, body, onLine) =>
-      callAdminForLines(target, { method, path, body }, onLine),
-    startingAdmin: (method, path, body) => callStartingAdmin(target, method, path, body),
+    admin: adminAt(target),
+    startingAdmin: startingAdminAt(target),
   };
 }

@@ -4,12 +4,6 @@
 export const TIMES_HELP =
   'A time is how long ago (30m, 12h, 7d) or a date (2027-03-01, 2027-03-01T08:00). All times are in UTC.';
 
-/** The query of a path, without the options that were not given. */
-export function queryOf(options: Readonly<Record<string, string | number | undefined>>): string {
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
-  return `?${new URLSearchParams(given.map(([name, value]): [string, string] => [name, String(value)]))}`;
-}
-
 /** '2027-03-01 08:00:00' for a time in ISO 8601 and UTC. */
 export function clockText(iso: string): string {
   return iso.slice(0, 19).replace('T', ' ');

@@ -1,9 +1,10 @@
 /** Options that say where the key of an encrypted directory comes from. */
+
 import { existsSync, readdirSync } from 'node:fs';
+import { isMember } from '@holdfast/data-directory/names';
 import type { KeySource } from '@holdfast/encryption';
 import { HoldfastError } from '@holdfast/protocol';
 import { unseenNote } from '@holdfast/volume-jobs/container-files';
-import { isMember } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 
 /** What {@link withKeyOptions} adds. */
@@ -55,7 +56,7 @@ export async function encryptDisk(
   if (source === undefined) return;
   if (!existsSync(disk))
     throw new HoldfastError('NOT_FOUND', `there is no directory ${disk}${unseenNote()}`);
-  const path = (await import('@holdfast/node/host-directories')).dataOfDisk(disk);
+  const path = (await import('@holdfast/control/space/host-directories')).dataOfDisk(disk);
   const hasData = existsSync(path) && readdirSync(path).length > 0;
   if (given !== undefined || !(hasData || encryptionOf(disk) === 'luks'))
     await encrypt(path, source);
@@ -75,7 +76,7 @@ export async function awaitKey(dataDirectory: string): Promise<void> {
   const { isLocked } = await import('@holdfast/encryption/locked');
   if (!isLocked(dataDirectory)) return;
   const { untilUnlocked } = await import('@holdfast/encryption');
-  const log = (await import('@holdfast/node/log')).createLog('info');
+  const log = (await import('@holdfast/runtime/create-log')).createLog('info');
   await untilUnlocked(dataDirectory, (reason) => log.warn({ event: 'data.locked', reason }));
   log.info({ event: 'data.unlocked' });
 }

@@ -1,7 +1,7 @@
 /** Load as people read it. */
+import type { Admin } from '@holdfast/api/client';
 import type { HostLoad, PresentLoad, VolumeLoad } from '@holdfast/history/questions';
 import { bytesText, codeOf } from '@holdfast/protocol';
-import type { CommandContext } from './context.ts';
 
 /** The headings of {@link volumeCells}. */
 export const VOLUME_HEADINGS = ['READ/S', 'WRITTEN/S', 'OPS/S', 'LATENCY'];
@@ -61,9 +61,9 @@ const IDLE: VolumeActivity = {
 
 /** The activity of each volume by name, from one call. Undefined when no peer that keeps the history answers. */
 export async function volumeActivities(
-  admin: CommandContext['admin'],
+  admin: Admin,
 ): Promise<(volume: string) => VolumeActivity | undefined> {
-  const load = await admin<PresentLoad>('GET', '/v1/load').catch((error: unknown) => {
+  const load = await admin('GET /v1/load').catch((error: unknown) => {
     if (codeOf(error) !== 'UNREACHABLE') throw error;
   });
   if (load === undefined) return () => undefined;

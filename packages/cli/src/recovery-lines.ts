@@ -1,5 +1,5 @@
 /** What `holdfast cluster recover` prints for people. */
-import type { RecoveryReport } from '@holdfast/node';
+import type { RecoveryReport } from '@holdfast/api/shapes/recovery';
 import { countText } from '@holdfast/protocol';
 import { table } from './output.ts';
 

@@ -1,5 +1,4 @@
 /** Says so when a volume is to have more copies than the cluster has peers. */
-import type { ClusterStatus } from '@holdfast/node';
 import type { VolumePolicy } from '@holdfast/protocol';
 import type { CommandContext } from './context.ts';
 
@@ -9,7 +8,7 @@ export async function tellOfTooFewPeers(
   { replicas }: Partial<VolumePolicy>,
 ): Promise<void> {
   if (replicas === undefined) return;
-  const status = await admin<ClusterStatus>('GET', '/v1/status').catch(() => undefined);
+  const status = await admin('GET /v1/status').catch(() => undefined);
   const peers = status?.nodes.filter(({ isDrained, isWitness }) => !isDrained && !isWitness).length;
   if (peers !== undefined && peers < replicas)
     output.progress(`each copy needs a peer of its own: it has ${peers} until more peers join`);

@@ -1,22 +1,18 @@
 /** What the commands for schedules share. */
+import type { Admin } from '@holdfast/api/client';
 import { askAnew, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type CommandContext, contextOf } from './context.ts';
+import { contextOf } from './context.ts';
 import { sinceRevision } from './since.ts';
-
-/** The route of a volume in the admin API. */
-export function volumeRoute(volume: string): string {
-  return `/v1/volumes/${encodeURIComponent(volume)}`;
-}
 
 /** Changes a volume's policy; answers what it is then. NOT_FOUND, BAD_REQUEST. */
 export async function changePolicy(
-  admin: CommandContext['admin'],
+  admin: Admin,
   name: string,
   policy: Partial<VolumePolicy>,
 ): Promise<VolumeRecord> {
-  const { volume } = await askAnew<{ volume: VolumeRecord }>(async () =>
-    admin('PATCH', `${volumeRoute(name)}${await sinceRevision(admin)}`, { policy }),
+  const { volume } = await askAnew(async () =>
+    admin('PATCH /v1/volumes/{name}', { name, policy, since: await sinceRevision(admin) }),
   );
   return volume;
 }
@@ -43,7 +39,7 @@ export function addShowAndRemove(schedule: Command, kind: ScheduleKind): void {
     .description(kind.show)
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { volume } = await admin<{ volume: VolumeRecord }>('GET', volumeRoute(name));
+      const { volume } = await admin('GET /v1/volumes/{name}', { name });
       output.result(kind.shownOf(volume), () => kind.linesOf(volume, Date.now()));
     });
   schedule

@@ -1,4 +1,5 @@
 /** Puts the driver together and starts it. */
+import type { Admin } from '@holdfast/api/client';
 import type { Attachments } from '@holdfast/attachment';
 import type { ClusterClient } from '@holdfast/client';
 import { notingEvents } from '@holdfast/history/events/log-events';
@@ -8,7 +9,7 @@ import type { ContainerUse } from '@holdfast/history/reports/report';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
 import type { Log } from '@holdfast/runtime';
 import { watchCopies } from './controller/abandoned-copies.ts';
-import { type CallAdmin, ClusterVolumes } from './controller/cluster-volumes.ts';
+import { ClusterVolumes } from './controller/cluster-volumes.ts';
 import { controllerAnswers } from './controller/controller.ts';
 import { identityAnswers, registrationAnswers } from './identity.ts';
 import { CSI_USER, nodeAnswers } from './node/node.ts';
@@ -26,7 +27,7 @@ export interface CsiDriverOptions {
   /** Makes this host's attachments for a user. */
   readonly attachmentsOf: (options: { user: string; log: Log }) => Attachments;
   /** Only the Controller needs it, so a host without a peer can serve Node. */
-  readonly admin: CallAdmin;
+  readonly admin: Admin;
   readonly socketPath: string;
   /** A socket in the kubelet's plugins_registry. Default: no kubelet is told of the driver. */
   readonly registrationPath?: string;

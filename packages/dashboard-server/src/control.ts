@@ -1,7 +1,11 @@
 /** How `holdfast ui` reaches the dashboard's server on its host: by a socket that only root may open. */
+
 import { join } from 'node:path';
+import { callJson } from '@holdfast/api/http-transport';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
+import { HoldfastError } from '@holdfast/protocol';
+import type { HttpCall } from '@holdfast/runtime/http';
 import type { DashboardSession } from './access/sessions.ts';
-import { callLocally, type LocalServer } from './local-call.ts';
 
 /** A link that signs in once. */
 export interface DashboardLink {
@@ -11,23 +15,28 @@ export interface DashboardLink {
 }
 
 /** Where the server of a data directory listens for commands. */
-export function controlSocket(dataDirectory: string): LocalServer {
-  return {
-    socketPath: join(dataDirectory, 'ui.sock'),
-    absent:
-      "no dashboard answers on this host; run this as root on a host with a peer, where 'holdfast run' starts it, and look for the part 'dashboard' in that log",
-  };
+export function controlSocket(dataDirectory: string): string {
+  return join(dataDirectory, DATA_NAMES.dashboardSocket);
+}
+
+const ABSENT =
+  "no dashboard answers on this host; run this as root on a host with a peer, where 'holdfast run' starts it, and look for the part 'dashboard' in that log";
+
+function callControl(dataDirectory: string, call: HttpCall): Promise<unknown> {
+  const silent = (cause: unknown) => new HoldfastError('UNREACHABLE', ABSENT, { cause });
+  return callJson({ at: { socketPath: controlSocket(dataDirectory) }, silent }, call);
 }
 
 /** Makes a link. `lifeMs` is that of its session, 12 hours by default. Throws UNREACHABLE, BAD_REQUEST. */
-export function requestLink(
+export async function requestLink(
   dataDirectory: string,
   body: Pick<DashboardSession, 'name' | 'role'> & { readonly lifeMs?: number },
 ): Promise<DashboardLink> {
-  return callLocally(controlSocket(dataDirectory), { method: 'POST', path: '/links', body });
+  const call = { method: 'POST', path: '/links', body };
+  return (await callControl(dataDirectory, call)) as DashboardLink;
 }
 
 /** The valid sessions that began on this host, oldest first. Throws UNREACHABLE. */
-export function requestSessions(dataDirectory: string): Promise<readonly DashboardSession[]> {
-  return callLocally(controlSocket(dataDirectory), { path: '/sessions' });
+export async function requestSessions(dataDirectory: string): Promise<readonly DashboardSession[]> {
+  return (await callControl(dataDirectory, { path: '/sessions' })) as DashboardSession[];
 }

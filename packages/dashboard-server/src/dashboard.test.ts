@@ -1,19 +1,18 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import type { Listening } from '@holdfast/node/http/api';
 import { adminDocument } from '@holdfast/node/http/server';
-import { createLog } from '@holdfast/node/log';
 import { TestCluster } from '@holdfast/node/testing/peers';
 import { mapInParallel } from '@holdfast/runtime';
+import { createLog } from '@holdfast/runtime/create-log';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { requestLink, requestSessions } from './control.ts';
 import type { LiveMessage } from './live/live-state.ts';
-import { callLocally } from './local-call.ts';
+import { anyCaller, PeerSocket } from './local-peer.ts';
 import { dashboardDocument } from './routes/routes.ts';
 import { startDashboard } from './start.ts';
 
@@ -150,8 +149,8 @@ describe('every route', () => {
         'GET /v1/trash',
         'GET /v1/volumes',
         'GET /v1/volumes/{name}',
-        'GET /v1/volumes/{name}/snapshots',
         'GET /v1/volumes/{name}/tiers',
+        'GET /v1/volumes/{volume}/snapshots',
         'GET /v1/what-if',
       ].sort(),
     );
@@ -275,10 +274,8 @@ describe('the file that a failed restore names', () => {
 describe('the stream', () => {
   it('sends 1,000 volumes once, and then only the one that changes', async () => {
     const names = Array.from({ length: 1_000 }, (_, index) => `v${index}`);
-    const peer = { socketPath: join(cluster.data('n1'), 'admin.sock'), absent: 'no peer' };
-    await mapInParallel(names, 32, (name) =>
-      callLocally(peer, { method: 'POST', path: '/v1/volumes', body: { name } }),
-    );
+    const root = new PeerSocket(cluster.data('n1')).adminFor(anyCaller('admin'));
+    await mapInParallel(names, 32, (name) => root('POST /v1/volumes', { name }));
     const stream = await send('GET', '/ui/live', { key: viewer });
     const sent: string[][] = [];
     for await (const message of messagesOf(stream)) {

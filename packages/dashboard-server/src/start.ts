@@ -1,10 +1,11 @@
 /** Starts the dashboard's server on a host with a peer. */
+
 import { X509Certificate } from 'node:crypto';
 import { chmod, readFile } from 'node:fs/promises';
 import type { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
-import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
+import { identityPath } from '@holdfast/data-directory/names';
 import { loadConfig } from '@holdfast/node/config';
 import type { Api, Listening } from '@holdfast/node/http/api';
 import { answerErrors, LIMITED } from '@holdfast/node/http/failures';
@@ -51,12 +52,12 @@ export interface DashboardOptions extends Pick<DashboardParts, 'fill' | 'mounts'
 export async function startDashboard(options: DashboardOptions): Promise<Listening> {
   const { dataDirectory, fill, log } = options;
   const { host, port, origin } = await placeOf(options);
-  const identity = (name: string) => readFile(join(dataDirectory, 'identity', name), 'utf8');
-  const authority = { cert: await identity('ca.pem'), key: await identity('ca-key.pem') };
+  const identity = (file: 'ca' | 'caKey') => readFile(identityPath(dataDirectory, file), 'utf8');
+  const authority = { cert: await identity('ca'), key: await identity('caKey') };
   const secret = authoritySecret(authority, 'dashboard sessions');
   const peer = new PeerSocket(dataDirectory);
   const liveFor = (role: DashboardSession['role']): LiveState =>
-    new LiveState((path, signal) => peer.get(anyCaller(role), path, signal));
+    new LiveState((path, signal) => peer.adminFor(anyCaller(role))(`GET ${path}`, {}, { signal }));
   const parts: DashboardParts = {
     signIns: await SignIns.open(dataDirectory, secret, log),
     peer,
@@ -111,8 +112,8 @@ async function placeOf({ dataDirectory, bind, http }: DashboardOptions) {
 }
 
 async function readCertificate({ dataDirectory, cert, key }: DashboardOptions) {
-  const own = (name: string): string => join(dataDirectory, 'identity', name);
-  const paths = { cert: cert ?? own('cert.pem'), key: key ?? cert ?? own('key.pem') };
+  const own = (file: 'cert' | 'key'): string => identityPath(dataDirectory, file);
+  const paths = { cert: cert ?? own('cert'), key: key ?? cert ?? own('key') };
   try {
     const tls = { cert: await readFile(paths.cert), key: await readFile(paths.key) };
     createSecureContext(tls);
@@ -159,7 +160,7 @@ async function listenControl(
   parts: DashboardParts,
   linkOf: (code: string) => DashboardLink,
 ): Promise<Listening> {
-  const { socketPath: path } = controlSocket(dataDirectory);
+  const path = controlSocket(dataDirectory);
   await claimSocket(path);
   const api = fastify(LIMITED) as unknown as Api;
   api.setValidatorCompiler(validatorCompiler);

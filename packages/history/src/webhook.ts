@@ -1,6 +1,8 @@
 /** Posts events to the cluster's webhook. Its URL is a secret: no error and no log line has more of it than the origin. */
+
 import { HoldfastError } from '@holdfast/protocol';
 import { pause, Rounds } from '@holdfast/runtime';
+import { sendHttp } from '@holdfast/runtime/http';
 import type { ReportedEvent } from './events/event.ts';
 
 /** Milliseconds that the receiver has to answer. */
@@ -53,28 +55,21 @@ export async function postEvents(
   signal: AbortSignal,
 ): Promise<void> {
   const origin = webhookOrigin(url);
-  const { Agent, request } = await (origin.startsWith('https:')
-    ? import('node:https')
-    : import('node:http'));
   const headers = {
-    'content-type': 'application/json',
     // With these, ntfy shows the two fields instead of the whole body.
     'x-template': 'yes',
     'x-title': '{{.title}}',
     'x-message': '{{.message}}',
   };
   const bounded = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]);
-  const problem = await new Promise<string | undefined>((resolve, reject) => {
-    const agent = new Agent({ proxyEnv: process.env });
-    request(url, { method: 'POST', headers, agent, signal: bounded }, (response) => {
-      const { statusCode = 0 } = response;
-      response.destroy();
-      resolve(statusCode >= 200 && statusCode < 300 ? undefined : `answered with ${statusCode}`);
-    })
-      .on('error', reject)
-      .end(JSON.stringify(bodyOf(message.cluster, message.events)));
-  }).catch(({ code, name }: NodeJS.ErrnoException) =>
-    bounded.aborted ? 'did not answer in time' : `cannot be reached (${code ?? name})`,
+  const body = bodyOf(message.cluster, message.events);
+  const problem = await sendHttp({ url }, { method: 'POST', headers, body, signal: bounded }).then(
+    (response) => {
+      const { statusCode = 0 } = response.destroy();
+      return statusCode >= 200 && statusCode < 300 ? undefined : `answered with ${statusCode}`;
+    },
+    ({ code, name }: NodeJS.ErrnoException) =>
+      bounded.aborted ? 'did not answer in time' : `cannot be reached (${code ?? name})`,
   );
   if (problem !== undefined)
     throw new HoldfastError('UNREACHABLE', `the webhook at ${origin} ${problem}`);

@@ -2,6 +2,7 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { claimSocket } from '@holdfast/runtime/claim-socket';
 import type { WatchedDriver } from '@holdfast/volume-driver/driver-watch';
 import { DriverFront } from '@holdfast/volume-driver/front';
@@ -41,7 +42,7 @@ export function innerDriverSocket(): string {
 
 /** Where the driver keeps what it knows. */
 export function driverStateDirectory(dataDirectory: string): string {
-  return join(dataDirectory, 'volume-driver');
+  return join(dataDirectory, DATA_NAMES.volumeDriver);
 }
 
 /** Answers the engine from now on. PORT_IN_USE when another process does. */

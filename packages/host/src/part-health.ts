@@ -1,5 +1,5 @@
 /** Judges whether a part of `holdfast run` works, from its probes, its ends and its log. It reads no clock itself. */
-import type { HostPart } from '@holdfast/node';
+import type { HostPart } from '@holdfast/api/shapes/peer';
 import type { PartLogEntry } from './part-log.ts';
 
 /** Milliseconds that a part may take for its first start. */

@@ -1,5 +1,5 @@
 /** The peer's end of the channel on which `holdfast run` reports the parts of the host (see supervisor.ts). */
-import type { HostPart } from '@holdfast/node';
+import type { HostPart } from '@holdfast/api/shapes/peer';
 
 const SUPERVISOR_GONE: HostPart = {
   name: 'supervisor',

@@ -2,10 +2,12 @@
  * Reads the settings of a peer: flags first, then HOLDFAST_* variables, the file, what `init` or `join` wrote,
  * defaults.
  */
+
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { TIER_LIMITS } from '@holdfast/chunk-store/tier-limits';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { HoldfastError, parseDuration, parseSize } from '@holdfast/protocol';
 import { forgottenUnit } from '@holdfast/protocol/quantities';
 import { savedText } from '@holdfast/protocol/saved-text';
@@ -14,7 +16,6 @@ import { checkOwnAddress, DEFAULT_PORT, splitAddress } from '@holdfast/rpc';
 import { distance } from 'fastest-levenshtein';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
-import { DATA_NAMES } from './membership/data-directory.ts';
 import type { PeerSettings } from './membership/identity.ts';
 import type { Seed } from './membership/peer-search.ts';
 

@@ -1,9 +1,9 @@
+import { Liveness, type LivenessOptions } from '@holdfast/control/health/liveness';
 import { HoldfastError } from '@holdfast/protocol';
 import { Workers } from '@holdfast/runtime';
+import { Registry, type RegistryOptions } from '@holdfast/shard/system/registry';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Controller, type ControllerOptions } from './controller.ts';
-import { Liveness, type LivenessOptions } from './membership/liveness.ts';
-import { Registry, type RegistryOptions } from './membership/registry.ts';
 
 afterEach(() => {
   vi.useRealTimers();

@@ -4,17 +4,16 @@
  */
 
 import type { ShardHost } from '@holdfast/consensus';
+import type { Liveness } from '@holdfast/control/health/liveness';
+import type { VolumeLifecycle } from '@holdfast/control/volumes/volumes';
 import { type ClusterMap, HoldfastError, levelOf, SYSTEM_SHARD } from '@holdfast/protocol';
 import { nextShardChange } from '@holdfast/registry';
-import type { Rounds, Workers } from '@holdfast/runtime';
+import type { Log, Rounds, Workers } from '@holdfast/runtime';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { Registry } from '@holdfast/shard/system/registry';
 import { type AddedShardParts, openAddedShard } from './leaders/added-shard.ts';
 import type { Leadership } from './leaders/leadership.ts';
 import type { ShardGroups } from './leaders/shard-groups.ts';
-import type { Liveness } from './membership/liveness.ts';
-import type { MapCache } from './membership/map-cache.ts';
-import type { Registry } from './membership/registry.ts';
-import type { Log } from './process/log.ts';
-import type { VolumeLifecycle } from './volumes/volumes.ts';
 
 /** Milliseconds between rounds. */
 const ROUND_MS = 500;

@@ -3,44 +3,42 @@
 import { setMaxListeners } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { HostPart } from '@holdfast/api/shapes/peer';
 import type { DiskSet } from '@holdfast/chunk-store';
 import { shardLogs } from '@holdfast/consensus';
+import { Liveness } from '@holdfast/control/health/liveness';
+import { observePeer, observeWorkers } from '@holdfast/control/health/metrics';
+import {
+  type ConditionSource,
+  type StatusParts,
+  shardStatuses,
+  volumeCountHere,
+} from '@holdfast/control/health/peer-answer';
+import { notReady } from '@holdfast/control/health/readiness';
+import { observeSpace } from '@holdfast/control/space/metrics';
+import { serveFreezes } from '@holdfast/control/volumes/freezes';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
 import { LoadMeter } from '@holdfast/history/reports/load-meter';
-import {
-  HoldfastError,
-  type PeerNumber,
-  type PeerRecord,
-  type ShardId,
-  SYSTEM_SHARD,
-} from '@holdfast/protocol';
-import { ChunkPeers, chunkPeersOf, type FsckParts, fsck } from '@holdfast/repair';
-import { isOwnAddress, multiaddrHost, PORT_OFFSETS, splitAddress } from '@holdfast/rpc';
-import { authoritySecret, certificateDigest } from '@holdfast/rpc/certificates';
-import { sharingRuns, Workers, withDeadline } from '@holdfast/runtime';
+import { HoldfastError, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
+import type { Log } from '@holdfast/runtime';
+import { Workers, withDeadline } from '@holdfast/runtime';
+import { createLog } from '@holdfast/runtime/create-log';
 import { localSocketOf, type TlsMaterial } from '@holdfast/wire';
-import { notingChanges } from './api/calls/call-events.ts';
-import { serveMembership } from './api/calls/membership-service.ts';
-import { serveRegistry } from './api/calls/registry-service.ts';
-import { listenProbes } from './api/http/probes.ts';
-import type { AdminOperations, HistoryOperations } from './api/http/routes.ts';
-import { listenSocket, listenTls } from './api/http/server.ts';
-import { wireGate } from './api/rights/wire-rules.ts';
-import { BucketSettings } from './bucket/bucket-settings.ts';
-import type { KnownBucket } from './bucket/known-bucket.ts';
 import type { PeerConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { bindOf, buildCore, type Core } from './core.ts';
-import { BackupJobs } from './jobs/backup-jobs.ts';
-import { BackupWatch } from './jobs/overdue-backups.ts';
-import { SnapshotSchedules } from './jobs/snapshot-schedules.ts';
-import { TrashKeeper } from './jobs/trash-keeper.ts';
-import { spacesOf } from './jobs/trash-space.ts';
-import { serveShards } from './leaders/shard-calls.ts';
+import { serveMembership } from './doors/grpc.ts';
+import { listenProbes } from './doors/http/probes.ts';
+import type { AdminParts } from './doors/http/server.ts';
+import { listenSocket, listenTls } from './doors/http/server.ts';
+import { wireGate } from './doors/rights/wire-rules.ts';
+import { serveCalls } from './doors/wire.ts';
+import { serveCallBacks, watchOwnReach } from './leaders/call-backs.ts';
 import { ShardLevels } from './leaders/shard-levels.ts';
-import { DATA_NAMES, inspectDirectory, lockDirectory } from './membership/data-directory.ts';
-import { type Discovery, EventualDiscovery, LAST_KNOWN_ADDRESSES } from './membership/discovery.ts';
+import { inspectDirectory, lockDirectory } from './membership/claim-directory.ts';
+import type { Discovery } from './membership/discovery.ts';
 import { refuseDuplicateIdentity, serveTwinSearch } from './membership/duplicate-identity.ts';
 import { found } from './membership/first-start.ts';
 import { HeartbeatSender } from './membership/heartbeat.ts';
@@ -55,45 +53,22 @@ import {
 } from './membership/identity.ts';
 import { copyIdentity } from './membership/identity-copy.ts';
 import { factsOf } from './membership/join.ts';
-import { Liveness } from './membership/liveness.ts';
 import { searchPeers } from './membership/peer-search.ts';
 import { extendIfEnded, renewPeer } from './membership/renewal.ts';
-import { createToken } from './membership/tokens.ts';
 import { openChunks } from './open-chunks.ts';
-import { openHistory } from './open-history.ts';
-import { createLog, type Log } from './process/log.ts';
-import { Teardown } from './process/teardown.ts';
+import { openControl } from './open-control.ts';
+import { beginDiscovery } from './open-discovery.ts';
+import { recoveryHandlers } from './recovery/calls.ts';
 import { setOldMetadataAside } from './recovery/catch-up.ts';
 import { keepCopy } from './recovery/kept-copy.ts';
 import { refuseLeftBehind } from './recovery/left-behind.ts';
 import { PastGuard } from './recovery/past-guard.ts';
 import { Recovery } from './recovery/recovery.ts';
 import { Survivor } from './recovery/survivor.ts';
-import { observeSpace } from './space/metrics.ts';
-import { SpaceSurvey } from './space/space-survey.ts';
-import { AbsentDataWatch } from './status/absent-data-watch.ts';
-import { serveCallBacks, watchOwnReach } from './status/call-backs.ts';
-import { clusterStatus, peerSpaces } from './status/gather.ts';
-import { HealthMetrics, type HealthMetricsParts } from './status/health-metrics.ts';
-import type { HostPart } from './status/host-parts.ts';
-import { LeftVolumesWatch } from './status/left-volumes-watch.ts';
-import { observePeer, observeWorkers } from './status/metrics.ts';
-import {
-  answerHere,
-  type ConditionSource,
-  shardStatuses,
-  volumeCountHere,
-} from './status/peer-answer.ts';
-import { whoMisses } from './status/reachability.ts';
-import { notReady } from './status/readiness.ts';
-import { RepairMeter } from './status/repair-meter.ts';
-import type { ClusterStatus } from './status/status.ts';
-import { serveFreezes } from './volumes/freezes.ts';
+import { Teardown } from './teardown.ts';
 
 /** Milliseconds between looks at our own certificate. */
 const RENEWAL_LOOK_MS = 3_600_000;
-/** Milliseconds between attempts to reach the peers of the map for discovery; those connected are not dialed again. */
-const MEET_MS = 30_000;
 /** Milliseconds that a stop waits for leadership to be taken over. */
 const HAND_OVER_MS_MAX = 3_000;
 
@@ -152,11 +127,8 @@ export async function startPeer(
     const workers = new Workers(log);
     const input = { config, identity, settings, log, workers, teardown, stopping, onFatal };
     const core = await buildCore({ ...input, outbox, meter: new LoadMeter() });
-    serveTwinSearch(core);
-    const survivor = new Survivor(core);
-    await survivor.applyPlan();
-    survivor.register(core.rpc);
-    const recovery = new Recovery(core, survivor);
+    serveTwinSearch({ rpc: core.rpc, peers: core.peers, book: core.book });
+    const { survivor, recovery } = await openRecovery(core);
     const renewAdmin = await serve(core, recovery, o.hostParts ?? (() => []));
     await foundCluster(core);
     await keepLevels(core);
@@ -256,68 +228,100 @@ async function serve(
   recovery: Recovery,
   hostParts: ConditionSource['hostParts'],
 ): Promise<(tls: TlsMaterial) => void> {
-  const { rpc, teardown, config } = core;
+  const { self, config, map, book, peers, registry, rpc, wire, log, workers, teardown } = core;
+  const { raft: host, groups, leadership, volumes, freezes, stopping } = core;
   const liveness = newLiveness(core);
   const chunks = await openChunks(core);
-  const { store, repair, orphans, copies, findAbsent } = chunks;
+  const { store, repair, orphans, copies, tierPolicies, bucketWork } = chunks;
+  const guard = newPastGuard(core);
+  const heartbeat = newHeartbeat(core, { liveness, store, discovery: () => discovery });
+  const facts = {
+    hostParts,
+    conflicts: () => guard.reasons(),
+    refusal: () => heartbeat.refusal,
+    silences: () => liveness.silences(),
+  };
+  const control = openControl(core, chunks, facts, recoveryHandlers(recovery));
+  const { dispatcher, status, statusParts } = control;
+  const { clusterId, clusterName, authority, name: hostName } = core.identity;
   serveMembership(rpc, {
-    ...core,
-    clusterId: core.identity.clusterId,
-    clusterName: core.identity.clusterName,
-    authority: core.identity.authority,
+    self,
+    clusterId,
+    clusterName,
+    authority,
+    registry,
+    map,
+    wire,
     liveness,
-    findAbsent,
+    log,
+    findAbsent: chunks.findAbsent,
     shards: async () => (await status()).shards,
     isFounding: () => isFounding(config.dataDirectory),
   });
-  const schedules = new SnapshotSchedules({ ...core, now: Date.now });
-  const jobs = new BackupJobs({ ...core, now: Date.now, clock: () => performance.now() });
-  const backups = new BackupWatch({ ...core, now: Date.now, jobs });
-  const absent = new AbsentDataWatch({ ...core, findAbsent, badCopies: () => badCopiesOf(store) });
-  const left = new LeftVolumesWatch(core);
-  let heartbeat: HeartbeatSender | undefined;
-  const guard = new PastGuard(core);
-  const source = {
-    hostParts,
-    failingWorkers: () => core.workers.failing(),
-    conflicts: () => guard.reasons(),
-    repair: () => repair.status(),
-    repairMeter: new RepairMeter(),
-    copies: () => copies.progress(),
-    absentData: () => absent.status(),
-    isDataChecked: () => absent.isChecked,
-    hiddenVolumes: () => past.hiddenVolumes(),
-    troubledImages: () => past.troubledImages(),
-    leftVolumes: (countMax: number) => left.status(countMax),
-    ...conditionOf(chunks),
-    refusal: () => heartbeat?.refusal,
-    silences: () => liveness.silences(),
-    schedules: () => schedules.status(),
-    backups: () => backups.status(),
-    repositories: () => jobs.repositories(),
-    trash: () => trash.status(),
-  };
-  const status = sharingRuns(() => clusterStatus(core, source));
-  const spaces: AdminOperations['spaces'] = async () => spacesOf(await peerSpaces(core, source));
-  const trash = new TrashKeeper({ ...core, now: Date.now, spaces });
-  serveShards(rpc, core.shardCalls, (how) => answerHere(core, source, how));
-  serveCallBacks(rpc, core);
-  serveFreezes(rpc, core);
-  const space = new SpaceSurvey(core, store);
-  serveRegistry(notingChanges(core), { ...core, jobs, status });
-  const past = openHistory(core, store, status);
+  serveCallBacks(rpc, { book, peers });
+  serveFreezes(rpc, { registry, freezes });
+  serveCalls(wire, dispatcher, map);
   await takePart(core, guard);
   repair.start();
-  startAll(teardown, { tierPolicies: chunks.tierPolicies, bucket: chunks.bucketWork });
-  const discovery = beginDiscovery(core);
-  heartbeat = beginHeartbeat(core, { liveness, discovery, store });
+  teardown.start({ tierPolicies, bucketWork });
+  const discovery: Discovery = beginDiscovery(core);
+  teardown.start({ heartbeat });
   guard.start(heartbeat);
-  void watchOwnReach(core, core.leadership.reach);
-  const controller = new Controller({ ...core, liveness });
-  startAll(teardown, { controller, schedules, jobs, trash, orphans, copies, absent, left, past });
-  const operations = adminOperations(core, { heartbeat, source, space, spaces, ...chunks });
-  observe(core, { heartbeat, status, space, source });
-  return listenAdmin(core, { ...operations, ...past.operations, recovery });
+  void watchOwnReach({ self, map, peers, log, stopping }, leadership.reach);
+  const { runInShard, queryShard } = core;
+  const ofShards = { host, groups, leadership, runInShard, queryShard };
+  const controller = new Controller({
+    ...ofShards,
+    registry,
+    map,
+    liveness,
+    volumes,
+    log,
+    workers,
+  });
+  teardown.start({ controller, orphans, copies, ...control.services });
+  observe(core, { store, statusParts, heartbeat });
+  const whyNotReady = () => [
+    ...guard.reasons().filter(({ code }) => code === 'peer.went-back'),
+    ...notReady(statusParts, { isHeard: heartbeat.isHeard, diskFailure: store.failure?.message }),
+  ];
+  const probes = { metrics: core.metrics, hostParts, notReady: whyNotReady };
+  return listenAdmin(core, { ...probes, dispatcher, hostName });
+}
+
+function observe(
+  { metrics, map, workers }: Core,
+  o: { store: DiskSet; statusParts: StatusParts; heartbeat: HeartbeatSender },
+): void {
+  const { store, statusParts, heartbeat } = o;
+  observeSpace(metrics, () => store.space());
+  observeWorkers(metrics, workers);
+  observePeer(metrics, {
+    map: () => map.current,
+    shards: () => shardStatuses(statusParts),
+    volumes: () => volumeCountHere(statusParts) ?? 0,
+    isHeard: () => heartbeat.isHeard,
+  });
+}
+
+function newPastGuard(core: Core): PastGuard {
+  const { self, config, map, book, peers, registry, incarnation, generations } = core;
+  const { raft: host, rpc, log, workers, onFatal } = core;
+  const ofCluster = { map, book, peers, registry, incarnation, generations };
+  return new PastGuard({ ...ofCluster, self, config, host, rpc, log, workers, onFatal });
+}
+
+/** Applies the plan of a recovery, if one is stored, and answers the peers that run one. */
+async function openRecovery(core: Core): Promise<{ survivor: Survivor; recovery: Recovery }> {
+  const { self, config, identity, map, incarnation, generations, wal, raft: host, wire } = core;
+  const { systemShard, log, peers, book, registry, volumes, queryShard, stopping } = core;
+  const common = { self, map, incarnation };
+  const own = { config, identity, generations, wal, host, wire, systemShard, log };
+  const survivor = new Survivor({ ...common, ...own });
+  await survivor.applyPlan();
+  survivor.register(core.rpc);
+  const others = { peers, book, registry, volumes, queryShard, stopping };
+  return { survivor, recovery: new Recovery({ ...common, ...others }, survivor) };
 }
 
 /** Listens for peers, and then for mounts. No shard is opened before the others could say that this peer went back in time. */
@@ -332,62 +336,12 @@ async function takePart(core: Core, guard: PastGuard): Promise<void> {
   await listenWire(core);
 }
 
-/** What the status needs of this peer's disks and bucket. */
-function conditionOf({
-  store,
-  encryption,
-  bucket,
-  bucketWork,
-}: Awaited<ReturnType<typeof openChunks>>) {
-  return {
-    space: () => store.space(),
-    disks: () => store.report(),
-    diskFailure: () => store.failure,
-    encryption: () => encryption.of(store.report()),
-    bucketFailure: () => bucket.failure,
-    unclaimedObjects: () => bucketWork.keptObjects(),
-  };
-}
-
-/** A disk that is out counts as one, which makes the peer look for data that nobody has now. */
-function badCopiesOf({ damaged, disks }: DiskSet): number {
-  return damaged.size + disks.all.length - disks.members.length;
-}
-
-function observe(
-  core: Core,
-  o: Pick<HealthMetricsParts, 'status' | 'space'> & {
-    readonly heartbeat: HeartbeatSender;
-    readonly source: ConditionSource;
-  },
-): void {
-  const { heartbeat, status, space, source } = o;
-  startAll(core.teardown, { health: new HealthMetrics({ ...core, status, space }) });
-  observeSpace(core.metrics, source.space);
-  observeWorkers(core.metrics, core.workers);
-  observePeer(core.metrics, {
-    map: () => core.map.current,
-    shards: () => shardStatuses(core),
-    volumes: () => volumeCountHere(core) ?? 0,
-    isHeard: () => heartbeat.isHeard,
-  });
-}
-
-function startAll(
-  teardown: Teardown,
-  all: Record<string, { start(): void; close(): Promise<void> }>,
-): void {
-  for (const [name, work] of Object.entries(all)) {
-    work.start();
-    teardown.add(name, () => work.close());
-  }
-}
-
 /** The shards of a new cluster have its feature level before the peer has started. */
 async function keepLevels(core: Core): Promise<void> {
-  const levels = new ShardLevels(core);
+  const { raft: host, map, registry, shardCalls, shardLevel, log, workers } = core;
+  const levels = new ShardLevels({ host, map, registry, shardCalls, shardLevel, log, workers });
   if (core.identity.founding !== undefined) await levels.raise(core.stopping);
-  startAll(core.teardown, { levels });
+  core.teardown.start({ levels });
 }
 
 async function foundCluster({
@@ -420,153 +374,35 @@ async function openShards({ groups, wal, map, identity, self }: Core): Promise<v
   for (const record of map.current?.shards ?? []) await groups.openIfMember(record);
 }
 
-function beginHeartbeat(
-  core: Core,
-  {
-    liveness,
-    discovery,
-    store,
-  }: { readonly liveness: Liveness; readonly discovery: Discovery; readonly store: DiskSet },
+function newHeartbeat(
+  { self, config, identity, settings, registry, peers, map, book, log }: Core,
+  o: { readonly liveness: Liveness; readonly discovery: () => Discovery; readonly store: DiskSet },
 ): HeartbeatSender {
-  const { self, registry, peers, map, log, identity, settings } = core;
   const { name: _, ...sign } = factsOf(identity.name, settings, identity.incarnation);
-  const heartbeat = new HeartbeatSender({
+  const finder = { self, identity, map, book, peers, log };
+  return new HeartbeatSender({
     self,
     registry,
     peers,
     map,
     log,
-    downAfterMs: core.config.downAfterMs,
+    downAfterMs: config.downAfterMs,
     facts: () => ({
       ...sign,
-      discoveryAddress: discovery.address,
-      ...(store.failure === undefined ? {} : { isDiskFailed: true }),
+      discoveryAddress: o.discovery().address,
+      ...(o.store.failure === undefined ? {} : { isDiskFailed: true }),
     }),
     heardHere: async (facts) => {
       // A new cluster's first peer leads before there is a map to be in.
-      if (registry.isLeader && map.current !== undefined) await liveness.heard(self, facts);
+      if (registry.isLeader && map.current !== undefined) await o.liveness.heard(self, facts);
     },
-    search: () => searchPeers(core.config.seeds, discovery, core),
+    search: () => searchPeers(config.seeds, o.discovery(), finder),
   });
-  startAll(core.teardown, { heartbeat });
-  return heartbeat;
-}
-
-/** Begun behind everything else: a peer works without it. */
-function beginDiscovery(core: Core): Discovery {
-  const { config, identity, settings, ports, map, log, self } = core;
-  if (!config.discovery) return LAST_KNOWN_ADDRESSES;
-  const options = {
-    self,
-    log,
-    clusterId: identity.clusterId,
-    secret: authoritySecret(identity.authority, 'discovery'),
-    tls: () => identity.tls,
-    isRevoked: (serial: string) => map.isRevoked(serial),
-    directory: join(config.dataDirectory, DATA_NAMES.discovery),
-    bind: bindOf(core),
-    port: ports.discovery,
-    address: settings.address,
-  };
-  const discovery = new EventualDiscovery(
-    async () => (await import('./membership/kad-discovery.ts')).startKadDiscovery(options),
-    (error) => log.warn({ event: 'discovery.absent', error }),
-  );
-  core.teardown.add('discovery', () => discovery.close());
-  const { grpcAddress, wireAddress, adminAddress } = factsOf(
-    identity.name,
-    settings,
-    identity.incarnation,
-  );
-  discovery.publish({ grpcAddress, wireAddress, adminAddress });
-  const meet = (): void => {
-    const others = (map.current?.peers ?? []).filter(({ number }) => number !== identity.number);
-    discovery.meet(others.map((peer) => peer.discoveryAddress || likelyDiscovery(peer)));
-  };
-  meet();
-  map.onChange(meet);
-  const timer = setInterval(meet, MEET_MS);
-  core.teardown.add('discovery timer', () => clearInterval(timer));
-  return discovery;
-}
-
-/** Where a peer listens for others if it has taken the usual ports: it has not said so yet. */
-function likelyDiscovery({ grpcAddress }: PeerRecord): string {
-  const { host, port } = splitAddress(grpcAddress);
-  return `${multiaddrHost(host)}/tcp/${port - PORT_OFFSETS.grpc + PORT_OFFSETS.discovery}`;
-}
-
-/** With what others see of this peer. The status that they are asked for is without that, or two would ask each other for ever. */
-function statusForAdmins(core: Core, source: ConditionSource): () => Promise<ClusterStatus> {
-  const { self, map, settings, teardown } = core;
-  const others = new ChunkPeers(chunkPeersOf(core));
-  teardown.add('status of others', () => others.close());
-  const parts = { self, isOwn: isOwnAddress(settings.address), call: others.call };
-  return sharingRuns(() =>
-    clusterStatus(core, source, whoMisses({ ...parts, peers: map.current?.peers ?? [] })),
-  );
-}
-
-function adminOperations(
-  core: Core,
-  o: {
-    readonly heartbeat: HeartbeatSender;
-    readonly source: ConditionSource;
-    readonly space: SpaceSurvey;
-    readonly spaces: AdminOperations['spaces'];
-    readonly store: DiskSet;
-    readonly findAbsent: AdminOperations['findAbsent'];
-    readonly fsckParts: FsckParts;
-    readonly bucket: KnownBucket;
-    readonly encryption: AdminOperations['encryption'];
-  },
-): Omit<AdminOperations, 'recovery' | keyof HistoryOperations> {
-  const { registry, volumes, snapshots, map, identity } = core;
-  const digest = certificateDigest(identity.authority.cert);
-  return {
-    registry,
-    volumes,
-    snapshots,
-    look: core.queryShard,
-    status: statusForAdmins(core, o.source),
-    space: o.space,
-    store: o.store,
-    config: core.config,
-    spaces: o.spaces,
-    findAbsent: o.findAbsent,
-    bucket: new BucketSettings({
-      ...core,
-      known: o.bucket,
-      peers: async () => (await clusterStatus(core, o.source)).nodes,
-    }),
-    encryption: o.encryption,
-    fsck: (request, { onProgress, signal }) =>
-      fsck(o.fsckParts, request, { onProgress, signal: AbortSignal.any([signal, core.stopping]) }),
-    map: () => {
-      if (map.current === undefined)
-        throw new HoldfastError('NO_QUORUM', 'this peer has no map of the cluster yet');
-      return map.current;
-    },
-    createToken: async (role, expiresAt, terms) => {
-      const { text, record } = createToken(digest, role, expiresAt, terms);
-      const { token } = await registry.execute({ op: 'create-token', token: record });
-      return { token: text, record: token ?? { ...record, revoked: false, createdAt: '' } };
-    },
-    metrics: core.metrics,
-    hostParts: o.source.hostParts,
-    notReady: () => [
-      ...o.source.conflicts().filter(({ code }) => code === 'peer.went-back'),
-      ...notReady(core, {
-        isHeard: o.heartbeat.isHeard,
-        diskFailure: o.store.failure?.message,
-      }),
-    ],
-  };
 }
 
 async function listenWire(core: Core): Promise<void> {
   const { wire, config, identity, self, map, teardown } = core;
-  wire.restrict(wireGate(core));
+  wire.restrict(wireGate({ identity, host: core.raft, replicaState: core.replicaState }));
   await wire.listen();
   teardown.add('wire', () => wire.close());
   const local = localSocketOf(config.dataDirectory, {
@@ -580,7 +416,7 @@ async function listenWire(core: Core): Promise<void> {
 /** The answer puts a renewed certificate in use. */
 async function listenAdmin(
   core: Core,
-  operations: AdminOperations,
+  operations: AdminParts,
 ): Promise<(tls: TlsMaterial) => void> {
   const { config, identity, ports, incarnation, teardown } = core;
   const { tls, clusterId } = identity;

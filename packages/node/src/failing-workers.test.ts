@@ -1,7 +1,7 @@
+import { withoutCauses } from '@holdfast/api/rights/viewer-answers';
+import type { ClusterStatus } from '@holdfast/control/health/status';
 import { WireClient } from '@holdfast/wire';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { withoutCauses } from './api/rights/viewer-answers.ts';
-import type { ClusterStatus } from './status/status.ts';
 import { eventually, TestCluster } from './testing/peers.ts';
 
 const flags = { 'down-after': '60s' };

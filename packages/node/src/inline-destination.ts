@@ -2,14 +2,14 @@
 
 import { ChunkReader, ChunkWriter } from '@holdfast/chunks';
 import { volumesWithTrash } from '@holdfast/protocol';
+import type { Log } from '@holdfast/runtime';
+import { InlineMetrics } from '@holdfast/shard/inline/metrics';
+import type { InlineDestination } from '@holdfast/shard/inline/options';
+import { VolumePolicies } from '@holdfast/shard/inline/policies';
+import type { Registry } from '@holdfast/shard/system/registry';
 import type { Registry as MetricsRegistry } from 'prom-client';
-import { InlineMetrics } from './inline/metrics.ts';
-import type { InlineDestination } from './inline/options.ts';
-import { VolumePolicies } from './inline/policies.ts';
-import type { Registry } from './membership/registry.ts';
 import { PeerCluster, type PeerClusterOptions } from './peer-cluster.ts';
-import type { Log } from './process/log.ts';
-import type { Teardown } from './process/teardown.ts';
+import type { Teardown } from './teardown.ts';
 
 /** What {@link openInlineDestination} works with. */
 export interface InlineParts {

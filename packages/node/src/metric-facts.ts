@@ -2,21 +2,21 @@
 
 import { ChunkMetrics } from '@holdfast/chunk-store';
 import { ConsensusMetrics } from '@holdfast/consensus';
+import { HealthMetrics } from '@holdfast/control/health/health-metrics';
+import { observePeer, observeWorkers } from '@holdfast/control/health/metrics';
+import { BackupJobMetrics } from '@holdfast/control/jobs/backup-job-metrics';
+import { BackupWatch } from '@holdfast/control/jobs/overdue-backups';
+import { ScheduleMetrics } from '@holdfast/control/jobs/schedule-metrics';
+import { registerTrashMetrics } from '@holdfast/control/jobs/trash-metrics';
+import { observeSpace } from '@holdfast/control/space/metrics';
 import type { PeerNumber } from '@holdfast/protocol';
 import { RegistryState } from '@holdfast/registry';
 import { OrphanMetrics, RepairMetrics } from '@holdfast/repair';
 import { Workers } from '@holdfast/runtime';
+import { createLog } from '@holdfast/runtime/create-log';
+import { InlineMetrics } from '@holdfast/shard/inline/metrics';
+import { StateGuard } from '@holdfast/shard/integrity/state-guard';
 import { type Metric, Registry } from 'prom-client';
-import { InlineMetrics } from './inline/metrics.ts';
-import { BackupJobMetrics } from './jobs/backup-job-metrics.ts';
-import { BackupWatch } from './jobs/overdue-backups.ts';
-import { ScheduleMetrics } from './jobs/schedule-metrics.ts';
-import { registerTrashMetrics } from './jobs/trash-metrics.ts';
-import { createLog } from './process/log.ts';
-import { StateGuard } from './shards/integrity/state-guard.ts';
-import { observeSpace } from './space/metrics.ts';
-import { HealthMetrics } from './status/health-metrics.ts';
-import { observePeer, observeWorkers } from './status/metrics.ts';
 
 /** A metric as it is registered. */
 export interface MetricFacts {

@@ -1,7 +1,13 @@
 /** Puts together the chunk store, its service and repair. */
 
+import { EventEmitter } from 'node:events';
 import { join } from 'node:path';
 import { DiskSet, serveChunks } from '@holdfast/chunk-store';
+import { type BucketWork, openBucketWork } from '@holdfast/cold-tier/bucket-work';
+import { KnownBucket, type KnownBucketParts } from '@holdfast/cold-tier/known-bucket';
+import { TierPolicies } from '@holdfast/cold-tier/tier-policies';
+import { HostEncryption } from '@holdfast/control/space/host-encryption';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import {
   type ChunkId,
   type DiskReport,
@@ -27,24 +33,18 @@ import {
   serveFsck,
 } from '@holdfast/repair';
 import { REPAIR_LIMITS } from '@holdfast/repair/limits';
-import type { BulkGate, Workers } from '@holdfast/runtime';
+import type { BulkGate, Log, Workers } from '@holdfast/runtime';
+import type { QueryShard, RunInShard } from '@holdfast/shard/calls/shard-calls';
+import { ChunkCollector } from '@holdfast/shard/gc/chunk-collector';
+import { type AskReplica, askReplicas, knownToAny } from '@holdfast/shard/gc/replica-answers';
+import type { AddressBook } from '@holdfast/shard/system/address-book';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { Registry } from '@holdfast/shard/system/registry';
 import type { WireServer } from '@holdfast/wire';
 import type { Registry as MetricsRegistry } from 'prom-client';
-import { KnownBucket, type KnownBucketParts } from './bucket/known-bucket.ts';
-import type { QueryShard, RunInShard } from './leaders/shard-calls.ts';
-import type { AddressBook } from './membership/address-book.ts';
-import { DATA_NAMES } from './membership/data-directory.ts';
 import type { Identity } from './membership/identity.ts';
 import type { Incarnation } from './membership/incarnation.ts';
-import type { MapCache } from './membership/map-cache.ts';
-import type { Registry } from './membership/registry.ts';
-import { type BucketWork, openBucketWork } from './open-bucket.ts';
-import type { Log } from './process/log.ts';
-import type { Teardown } from './process/teardown.ts';
-import { ChunkCollector } from './shards/gc/chunk-collector.ts';
-import { type AskReplica, askReplicas, knownToAny } from './shards/gc/replica-answers.ts';
-import { HostEncryption } from './space/host-encryption.ts';
-import { TierPolicies } from './space/tier-policies.ts';
+import type { Teardown } from './teardown.ts';
 
 /** What of a peer its chunks need. */
 export interface ChunkParts {
@@ -79,7 +79,8 @@ export interface ChunkParts {
   readonly onFatal: (error: unknown) => void;
 }
 
-interface OpenChunks {
+/** The chunks of a peer, and what looks after them. */
+export interface OpenChunks {
   readonly store: DiskSet;
   readonly repair: Repair;
   readonly orphans: Orphans;
@@ -98,23 +99,25 @@ interface OpenChunks {
  * Throws as DiskSet.open.
  */
 export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
-  const { self, map, config, registry, metrics, log, teardown, wire } = parts;
-  const holder: { repair?: Repair; store?: DiskSet } = {};
+  const { self, identity, map, config, registry, queryShard, wire } = parts;
+  const { log, workers, teardown, stopping } = parts;
   // Here too, when the map places them elsewhere: these may be the last bytes that there are.
   const freedChunkReview = openFreedChunkReview(parts, async (chunks) =>
-    holder.store?.undelete(chunks),
+    (await opening).undelete(chunks),
   );
-  const directory = join(config.dataDirectory, DATA_NAMES.chunks);
+  // What is found while the disks are opened needs no listener: repair begins with a round.
+  const trouble = new EventEmitter<{ found: [] }>();
   const encryption = new HostEncryption(config.dataDirectory);
-  const store = await openDisks(parts, encryption, freedChunkReview, () => holder.repair?.wake());
-  holder.store = store;
+  const opening = openDisks(parts, encryption, freedChunkReview, () => trouble.emit('found'));
+  const store = await opening;
   store.mover.start();
   teardown.add('chunks', () => store.close());
   const hasStubs = () =>
     store.hasDiskOut || store.report().some(({ archivedBytes }) => archivedBytes > 0);
   const peers = new ChunkPeers(chunkPeersOf(parts));
   teardown.add('chunk peers', () => peers.close());
-  const bucket = await KnownBucket.open({ ...parts, hasStubs, call: peers.call });
+  const common = { self, config, map, log, workers, call: peers.call };
+  const bucket = await KnownBucket.open({ ...common, identity, registry, stopping, hasStubs });
   serveChunks(
     wire,
     store,
@@ -122,28 +125,15 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     { fetch: (chunk) => bucket.fetch(chunk), send: peers.sendChunk },
   );
   const review = freedChunkReview.review.bind(freedChunkReview);
-  const repair = new Repair({
-    self,
-    store,
-    directory,
-    map: () => map.current,
-    call: peers.call,
-    bulk: parts.bulk,
-    report: ({ epoch, partitions }) =>
-      registry.execute({ op: 'partitions-synced', peer: self, epoch: epoch as Epoch, partitions }),
-    review,
-    registry: metrics,
-    log,
-    workers: parts.workers,
-    limits: { intervalMs: config.repairIntervalMs, bytesPerSecond: config.repairBytesPerSecond },
-  });
-  holder.repair = repair;
+  const repair = openRepair(parts, { store, call: peers.call, review });
+  trouble.on('found', () => repair.wake());
   serveFsck(wire, { store, transfer: repair.transfer, review });
   teardown.add('repair', () => repair.close());
   const stopListening = map.onChange((newest) => repair.mapChanged(newest));
   teardown.add('repair maps', stopListening);
   const fsckParts = {
-    ...parts,
+    registry,
+    queryShard,
     map: () => map.current,
     call: peers.call,
     isObjectLost: async (chunk: ChunkId, readData: boolean) =>
@@ -155,10 +145,12 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     repair,
     orphans,
     bucket,
-    bucketWork: openBucketWork({ ...parts, known: bucket, store, orphans, call: peers.call }),
+    bucketWork: openBucketWork({ ...common, wire, known: bucket, store, orphans }),
     copies: followCopies(parts, store, repair),
     tierPolicies: new TierPolicies({
-      ...parts,
+      registry,
+      queryShard,
+      workers,
       tiering: store.tiering,
       hasBucket: () => bucket.current !== undefined,
     }),
@@ -166,6 +158,25 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
     fsckParts,
     encryption,
   };
+}
+
+function openRepair(
+  { self, map, config, registry, bulk, metrics, log, workers }: ChunkParts,
+  own: Pick<ConstructorParameters<typeof Repair>[0], 'store' | 'call' | 'review'>,
+): Repair {
+  return new Repair({
+    ...own,
+    self,
+    directory: join(config.dataDirectory, DATA_NAMES.chunks),
+    map: () => map.current,
+    bulk,
+    report: ({ epoch, partitions }) =>
+      registry.execute({ op: 'partitions-synced', peer: self, epoch: epoch as Epoch, partitions }),
+    registry: metrics,
+    log,
+    workers,
+    limits: { intervalMs: config.repairIntervalMs, bytesPerSecond: config.repairBytesPerSecond },
+  });
 }
 
 function logDisk(log: Log, disk: Pick<DiskReport, 'path' | 'problem'> & { state: string }): void {

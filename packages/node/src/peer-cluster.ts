@@ -2,7 +2,7 @@
 import type { ChunkCluster, ChunkConnection } from '@holdfast/chunks';
 import { type ClusterMap, HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { ChunkPeers, type ChunkPeersOptions } from '@holdfast/repair';
-import type { MapCache } from './membership/map-cache.ts';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
 
 /** Milliseconds that a write tries: it is background work, and a later round tries again. */
 const WRITE_MS_MAX = 5_000;

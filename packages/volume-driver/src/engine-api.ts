@@ -1,8 +1,10 @@
 /** Calls of the Docker Engine's API, on the engine's own socket. */
-import { type IncomingMessage, request } from 'node:http';
-import { pipeline, Readable } from 'node:stream';
+
+import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
 import { type ErrorCode, HoldfastError } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/runtime';
+import { sendHttp } from '@holdfast/runtime/http';
 
 /** Where the engine answers, unless it is told otherwise. */
 export const ENGINE_SOCKET = '/run/docker.sock';
@@ -88,20 +90,15 @@ export class EngineApi {
     signal: AbortSignal,
     body: unknown,
   ): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      const type = body instanceof Readable ? 'application/x-tar' : 'application/json';
-      const headers = { host: 'docker', ...(body !== undefined && { 'content-type': type }) };
-      const options = { socketPath: this.#socketPath, method, path, signal, headers };
-      const asked = request(options, resolve);
-      asked.once('error', (cause) => {
-        const isDenied = (cause as NodeJS.ErrnoException).code === 'EACCES';
-        const advice = isDenied ? DENIED : 'is Docker running on this host?';
+    const ofTar = body instanceof Readable && { 'content-type': 'application/x-tar' };
+    const call = { method, path, signal, body, headers: { host: 'docker', ...ofTar } };
+    return sendHttp({ socketPath: this.#socketPath }, call).catch(
+      (cause: NodeJS.ErrnoException) => {
+        const advice = cause.code === 'EACCES' ? DENIED : 'is Docker running on this host?';
         const message = `the engine at ${this.#socketPath} does not answer (${cause.message}); ${advice}`;
-        reject(new HoldfastError('UNREACHABLE', message, { cause }));
-      });
-      if (body instanceof Readable) pipeline(body, asked, () => {});
-      else asked.end(body === undefined ? undefined : JSON.stringify(body));
-    });
+        throw new HoldfastError('UNREACHABLE', message, { cause });
+      },
+    );
   }
 }
 

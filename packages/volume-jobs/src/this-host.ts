@@ -1,6 +1,4 @@
 /** Connects commands to the cluster that this host belongs to. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import type { ClusterClient } from '@holdfast/client';
 
 /** Bytes of chunks that a command keeps: it reads what it reads once, four files beside each other. */
@@ -19,11 +17,6 @@ export async function connectToCluster(
   const client = await ClusterClient.connect({ dataDirectory, cacheBytes: CACHE_BYTES });
   if (!triesAgain) client.cluster.shareWaits();
   return client;
-}
-
-/** Whether this host belongs to a cluster, as peer or client. */
-export function isMember(dataDirectory: string): boolean {
-  return existsSync(join(dataDirectory, 'identity', 'identity.json'));
 }
 
 /** The id of this host's cluster, for commands that also work without one. Undefined when it cannot be read. */

@@ -1,6 +1,8 @@
 /** Checks certificate and key files before they are used. */
+
 import { createPrivateKey, type KeyObject, sign, verify, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
+import { IDENTITY_NAMES } from '@holdfast/data-directory/names';
 import { HoldfastError } from '@holdfast/protocol';
 import type { TlsMaterial } from './identity.ts';
 
@@ -10,11 +12,11 @@ import type { TlsMaterial } from './identity.ts';
  * refuse every connection. Throws CORRUPT, naming the file.
  */
 export function checkTlsMaterial({ ca, cert, key }: TlsMaterial, directory: string): void {
-  const authority = whole(join(directory, 'ca.pem'), () => readAuthority(ca));
-  const own = whole(join(directory, 'cert.pem'), () => new X509Certificate(cert));
+  const authority = whole(join(directory, IDENTITY_NAMES.ca), () => readAuthority(ca));
+  const own = whole(join(directory, IDENTITY_NAMES.cert), () => new X509Certificate(cert));
   if (!own.verify(authority))
-    throw damaged(`${join(directory, 'cert.pem')} was not signed by ca.pem beside it`);
-  checkKey(key, { path: join(directory, 'key.pem'), cert, certName: 'cert.pem' });
+    throw damaged(`${join(directory, IDENTITY_NAMES.cert)} was not signed by ca.pem beside it`);
+  checkKey(key, { path: join(directory, IDENTITY_NAMES.key), cert, certName: IDENTITY_NAMES.cert });
 }
 
 /** An authority has signed itself, so that any change of its certificate shows. */

@@ -1,7 +1,7 @@
 /** `pnpm bench --simulate`: sizes, messages and costs of a simulated cluster, at rest and when its members change. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { whatIf } from '../../../packages/node/src/status/what-if.ts';
+import { whatIf } from '../../../packages/control/src/health/what-if.ts';
 import {
   type ClusterMap,
   encode,

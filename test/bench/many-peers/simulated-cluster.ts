@@ -2,11 +2,12 @@
  * Many peers in one process, in simulated seconds. The registry, placement, liveness, the choice of shards, the sending of maps and
  * the status are the real code. Disks, Raft and the network are left out: a peer just reports its copies after a while.
  */
-import { Liveness } from '../../../packages/node/src/membership/liveness.ts';
-import { describeCluster } from '../../../packages/node/src/status/describe.ts';
-import type { ShardStatus } from '../../../packages/node/src/status/peer-answer.ts';
-import { mergeShards } from '../../../packages/node/src/status/shard-members.ts';
-import type { ClusterStatus } from '../../../packages/node/src/status/status.ts';
+
+import { describeCluster } from '../../../packages/control/src/health/describe.ts';
+import { Liveness } from '../../../packages/control/src/health/liveness.ts';
+import type { ShardStatus } from '../../../packages/control/src/health/peer-answer.ts';
+import { mergeShards } from '../../../packages/control/src/health/shard-members.ts';
+import type { ClusterStatus } from '../../../packages/control/src/health/status.ts';
 import {
   type ClusterMap,
   decode,

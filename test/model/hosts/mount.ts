@@ -14,7 +14,7 @@ import { OpenVolumes } from '../../../packages/client/src/volume/open-volumes.ts
 import { wallClockNs } from '../../../packages/client/src/wall-clock.ts';
 import { DirtyChunks } from '../../../packages/client/src/write-back/data/dirty-chunks.ts';
 import { ChangeLog } from '../../../packages/client/src/write-back/journal/change-log.ts';
-import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
+import type { SessionNoticeHeader } from '../../../packages/shard/src/sessions/leases.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { ModelChunks } from './model-chunks.ts';
 import { Wire } from './network.ts';

@@ -2,8 +2,8 @@
 import type { IntentSink } from '@holdfast/intent-log/stream';
 import { HoldfastError, type IntentLogId, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import { BoundedWait, followLeader } from '@holdfast/runtime';
-import type { SessionNoticeHeader } from '../../../packages/node/src/shards/sessions/leases.ts';
-import type { VolumeService } from '../../../packages/node/src/shards/volume-service.ts';
+import type { SessionNoticeHeader } from '../../../packages/shard/src/sessions/leases.ts';
+import type { VolumeService } from '../../../packages/shard/src/volume-service.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { TestShard } from './shard.ts';
 import { pause } from './virtual-time.ts';

@@ -10,8 +10,8 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { VolumeShard } from '../../../packages/node/src/shards/shard.ts';
-import { VolumeService } from '../../../packages/node/src/shards/volume-service.ts';
+import { VolumeShard } from '../../../packages/shard/src/shard.ts';
+import { VolumeService } from '../../../packages/shard/src/volume-service.ts';
 import type { Random } from '../../simulation/random.ts';
 import { ValueState } from '../value-state.ts';
 import { PeersIntents } from './intents.ts';

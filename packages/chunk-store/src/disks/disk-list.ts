@@ -1,10 +1,10 @@
 /** The file in a data directory that lists the peer's disks. A peer with only its data directory has none. */
+
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import { DISK_CLASSES, HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
-
-const NAME = 'disks.json';
 
 /** Sixteen hexadecimal digits, drawn when the disk is first added. */
 export const DISK_ID = z.string().regex(/^[0-9a-f]{16}$/);
@@ -27,7 +27,7 @@ export type DiskList = z.infer<typeof LIST>;
 
 /** Throws CORRUPT, and as read(2). */
 export async function readDiskList(dataDirectory: string): Promise<DiskList> {
-  const path = join(dataDirectory, NAME);
+  const path = join(dataDirectory, DATA_NAMES.disks);
   const text = await readIfPresent(path);
   if (text === undefined) return { home: { class: 'ssd', isDraining: false }, added: [] };
   try {
@@ -43,5 +43,5 @@ export async function readDiskList(dataDirectory: string): Promise<DiskList> {
 
 /** Durable when it resolves. */
 export function writeDiskList(dataDirectory: string, list: DiskList): Promise<void> {
-  return writeDurably(join(dataDirectory, NAME), sealedJson(list), 0o600);
+  return writeDurably(join(dataDirectory, DATA_NAMES.disks), sealedJson(list), 0o600);
 }

@@ -21,11 +21,10 @@ export function addPeriod(backup: Command): void {
     )
     .action(async (name: string, text: string | undefined, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const path = `/v1/volumes/${encodeURIComponent(name)}`;
       const policy = text === undefined ? undefined : { backupPeriodMs: parsePeriod(text) };
       const volume =
         policy === undefined
-          ? (await admin<{ volume: VolumeRecord }>('GET', path)).volume
+          ? (await admin('GET /v1/volumes/{name}', { name })).volume
           : await changePolicy(admin, name, policy);
       const { lastBackup, lastVerification } = volume;
       const facts = { periodMs: volume.policy.backupPeriodMs ?? 0, lastBackup, lastVerification };

@@ -145,19 +145,15 @@ function addAdd(repository: Command): void {
       const isNamed = ['s3Ca', 'azureCa'].some(
         (name) => command.getOptionValueSource(name) === 'cli',
       );
-      const { repository: known } = await admin<{ repository: RepositoryRecord }>(
-        'POST',
-        '/v1/repositories',
-        {
-          ...rest,
-          ...(isNamed && ca !== undefined && { ca }),
-          name,
-          id: opened.config.id,
-          hosts: await hostsOf(options, dataDirectory),
-          password,
-          replace: options.replace === true,
-        },
-      );
+      const { repository: known } = await admin('POST /v1/repositories', {
+        ...rest,
+        ...(isNamed && ca !== undefined && { ca }),
+        name,
+        id: opened.config.id,
+        hosts: await hostsOf(options, dataDirectory),
+        password,
+        replace: options.replace === true,
+      });
       output.result(known, () => [`repository '${name}' is known: ${known.place}`]);
     });
 }
@@ -191,8 +187,7 @@ function addKnown(repository: Command): void {
     .description('list the repositories that the cluster knows by name')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const path = '/v1/repositories';
-      const { repositories } = await admin<{ repositories: RepositoryRecord[] }>('GET', path);
+      const { repositories } = await admin('GET /v1/repositories');
       output.result(repositories, () => table(['NAME', 'PLACE', 'ON'], repositories.map(row)));
     });
   repository
@@ -202,8 +197,7 @@ function addKnown(repository: Command): void {
     )
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const path = `/v1/repositories/${encodeURIComponent(name)}`;
-      const { repository: known } = await admin<{ repository: RepositoryRecord }>('GET', path);
+      const { repository: known } = await admin('GET /v1/repositories/{name}', { name });
       output.result(known, () => describe(known));
     });
   repository
@@ -211,7 +205,7 @@ function addKnown(repository: Command): void {
     .description('remove a repository and its password from the cluster; the backups in it stay')
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('DELETE', `/v1/repositories/${encodeURIComponent(name)}`);
+      await admin('DELETE /v1/repositories/{name}', { name });
       output.result({ removed: name }, () => [`repository '${name}' is forgotten`]);
     });
 }
@@ -244,10 +238,9 @@ function addUpkeep(repository: Command): void {
         ...(verify !== undefined && { verifySchedule: verify }),
         ...(verifyParts !== undefined && { verifyParts }),
       };
-      const path = `/v1/repositories/${encodeURIComponent(name)}`;
       const { repository: known } = await (Object.keys(upkeep).length === 0
-        ? admin<{ repository: RepositoryRecord }>('GET', path)
-        : admin<{ repository: RepositoryRecord }>('PATCH', path, upkeep));
+        ? admin('GET /v1/repositories/{name}', { name })
+        : admin('PATCH /v1/repositories/{name}', { name, ...upkeep }));
       output.result(known, () => upkeepLines(known, Date.now()));
     });
   repository
@@ -257,7 +250,7 @@ function addUpkeep(repository: Command): void {
       const { admin, output } = contextOf(command);
       if (kind !== 'prune' && kind !== 'verify')
         throw new HoldfastError('BAD_REQUEST', `say prune or verify, not '${kind}'`);
-      await admin('POST', `/v1/repositories/${encodeURIComponent(name)}/${kind}`);
+      await admin('POST /v1/repositories/{name}/{kind}', { name, kind });
       output.result({ name, kind, asked: true }, () => [`${kind} of '${name}' is due now`]);
     });
 }

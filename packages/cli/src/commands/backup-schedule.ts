@@ -2,7 +2,7 @@ import { countText, HoldfastError, type JobRuns, type VolumeRecord } from '@hold
 import { dueJob, jobProgress, Schedule } from '@holdfast/schedule';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { addShowAndRemove, changePolicy, volumeRoute } from '../volume-schedules.ts';
+import { addShowAndRemove, changePolicy } from '../volume-schedules.ts';
 import { addKeepOptions, type KeepOptions, keepText } from './backup-keep.ts';
 import { backupText } from './backup-period.ts';
 
@@ -24,7 +24,7 @@ export function addBackupSchedule(backup: Command): void {
     .description('ask for a run of the schedule at once; see how it goes with show')
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('POST', `${volumeRoute(name)}/backup`);
+      await admin('POST /v1/volumes/{name}/backup', { name });
       output.result({ volume: name, asked: true }, () => [`a backup of ${name} is due now`]);
     });
   addShowAndRemove(schedule, {

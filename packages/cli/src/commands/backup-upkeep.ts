@@ -7,11 +7,12 @@ import {
   type VerifyResult,
   verify,
 } from '@holdfast/backup';
+import { isMember } from '@holdfast/data-directory/names';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import { noteVerification, verificationOf } from '@holdfast/volume-jobs/backup/backup-reports';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
-import { connectToCluster, isMember } from '@holdfast/volume-jobs/this-host';
+import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { withPlace } from '../place-options.ts';

@@ -23,7 +23,7 @@ export function addWorker(backup: Command): void {
       const signal = stopReason((name) => `stopped by ${name}`);
       setPriority(NICE); // before it loads its modules: the peer starts at the same time
       const [{ createLog }, { BackupWorker }] = await Promise.all([
-        import('@holdfast/node/log'),
+        import('@holdfast/runtime/create-log'),
         import('@holdfast/volume-jobs/worker/worker'),
       ]);
       await runsForLong();

@@ -1,4 +1,4 @@
-import type { ShownBucket } from '@holdfast/node';
+import type { AdminAnswer } from '@holdfast/api/client';
 import {
   type PlaceOptions,
   storeOptionsOf,
@@ -9,7 +9,8 @@ import { contextOf } from '../context.ts';
 import { credentialsIn } from '../credentials-file.ts';
 import { withStoreOptions } from '../place-options.ts';
 
-const PATH = '/v1/bucket';
+type ShownBucket = NonNullable<AdminAnswer<'GET /v1/bucket'>['bucket']>;
+
 /** A new place is listed whole, at some thousand objects a second. */
 const SET_MS_MAX = 3_600_000;
 
@@ -50,11 +51,7 @@ export function addBucket(program: Command): void {
       const s3Ca = command.getOptionValueSource('s3Ca') === 'cli' ? (options.s3Ca ?? '') : '';
       const store = await storeOptionsOf({ ...options, s3Ca, repo: place });
       const access = { place, credentials, ...store, ...(options.force && { force: true }) };
-      const answer = await admin<{ bucket: ShownBucket; keepsVersions: boolean }>(
-        'POST',
-        PATH,
-        access,
-      );
+      const answer = await admin('POST /v1/bucket', access);
       output.result(answer, () => [
         ...bucketLines(answer.bucket),
         ...(answer.keepsVersions ? [VERSIONS_ADVICE] : []),
@@ -66,7 +63,7 @@ export function addBucket(program: Command): void {
     .description('show where the bucket is')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const answer = await admin<{ bucket?: ShownBucket }>('GET', PATH);
+      const answer = await admin('GET /v1/bucket');
       output.result(answer, () =>
         answer.bucket === undefined
           ? ["the cluster has no bucket; 'holdfast bucket set PLACE' sets one"]
@@ -79,7 +76,7 @@ export function addBucket(program: Command): void {
     .addHelpText('after', ABOUT_CLAIM)
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('POST', `${PATH}/claim`);
+      await admin('POST /v1/bucket/claim');
       output.result({}, () => ['objects that this cluster does not need will be deleted']);
     });
   bucket
@@ -87,7 +84,7 @@ export function addBucket(program: Command): void {
     .description('stop using the bucket, once all data has come back; its objects stay')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('DELETE', PATH);
+      await admin('DELETE /v1/bucket');
       output.result({}, () => ['the cluster has no bucket any more; you can delete its objects']);
     });
 }

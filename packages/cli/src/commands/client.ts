@@ -1,4 +1,3 @@
-import type { ClientRecord } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
@@ -11,7 +10,7 @@ export function addClient(program: Command): void {
     .description('list the clients, with their tokens and rights')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { clients } = await admin<{ clients: ClientRecord[] }>('GET', '/v1/clients');
+      const { clients } = await admin('GET /v1/clients');
       output.result(clients, () =>
         table(
           ['NAME', 'TOKEN', 'VOLUMES', 'JOINED'],
@@ -24,7 +23,7 @@ export function addClient(program: Command): void {
     .description("revoke a client's certificate: its connections are cut, and its name is free")
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('DELETE', `/v1/clients/${encodeURIComponent(name)}`);
+      await admin('DELETE /v1/clients/{name}', { name });
       output.result({ removed: name }, () => [
         `client '${name}' removed; with an empty data directory, it can join again while its token is valid`,
       ]);

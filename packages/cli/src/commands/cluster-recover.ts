@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import type { RecoveryReport } from '@holdfast/node';
+import type { RecoveryReport } from '@holdfast/api/shapes/recovery';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
@@ -29,7 +29,7 @@ export function addRecover(cluster: Command): void {
       const context = contextOf(command);
       const { output, startingAdmin } = context;
       output.progress('asking all peers what they have');
-      const report = await startingAdmin<RecoveryReport>('GET', '/v1/recovery');
+      const report = await startingAdmin('GET /v1/recovery');
       if (options.yes !== true) {
         const next =
           report.stage === 'finished'
@@ -49,12 +49,12 @@ async function recover(context: CommandContext, report: RecoveryReport): Promise
   if (stage !== 'finished') {
     output.progress('storing the plan on each survivor');
     const survivors = report.survivors.map(({ number }) => number);
-    await admin('POST', '/v1/recovery', { survivors }).catch(stoppedHalfway);
+    await admin('POST /v1/recovery', { survivors }).catch(stoppedHalfway);
   }
   output.progress('waiting for the peers to restart, and for all shards to serve');
   const lostVolumes = await untilResumed(context).catch(stoppedHalfway);
   const check = await checkAll(context).catch(stoppedHalfway);
-  await admin('POST', '/v1/recovery/finish', { incarnation }).catch(stoppedHalfway);
+  await admin('POST /v1/recovery/finish', { incarnation }).catch(stoppedHalfway);
   output.result({ ...report, stage: 'finished', isRecovered: true, lostVolumes, check }, () => [
     ...reportLines(check),
     '',
@@ -67,7 +67,7 @@ async function untilResumed({ admin, output }: CommandContext): Promise<readonly
   const beganMs = performance.now();
   for (let toldMs = beganMs; ; await setTimeout(LOOK_MS)) {
     try {
-      return (await admin<{ lostVolumes: string[] }>('POST', '/v1/recovery/resume')).lostVolumes;
+      return (await admin('POST /v1/recovery/resume')).lostVolumes;
     } catch (error) {
       const nowMs = performance.now();
       const isOutage = error instanceof HoldfastError && error.kind === 'outage';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ShownStatus } from '@holdfast/node';
+import type { ShownStatus } from '@holdfast/api/shapes/status';
 import { HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { buildLines } from '../build-lines.ts';
@@ -25,12 +25,12 @@ export function addClusterUpgrade(cluster: Command): void {
     .action(async (options: { finish?: boolean }, command: Command) => {
       const context = contextOf(command);
       const { admin, output } = context;
-      const { level, builds } = await admin<ShownStatus>('GET', '/v1/status');
+      const { level, builds } = await admin('GET /v1/status');
       if (options.finish !== true) {
         output.result({ ...level, builds }, () => [...levelLines(level), ...buildLines(builds)]);
         return;
       }
-      const raised = await shardsRaised(context, await admin<LevelStatus>('POST', '/v1/level'));
+      const raised = await shardsRaised(context, await admin('POST /v1/level'));
       const isRaised = raised.current > level.current;
       output.result({ ...raised, isRaised }, () =>
         isRaised ? [`the cluster is at feature level ${raised.current} now`] : levelLines(raised),
@@ -63,7 +63,7 @@ async function shardsRaised(
     if (shards !== told) output.progress(`waiting for shard ${shards}`);
     told = shards;
     await sleep(CHECK_MS);
-    ({ level } = await admin<ShownStatus>('GET', '/v1/status'));
+    ({ level } = await admin('GET /v1/status'));
   }
   return level;
 }

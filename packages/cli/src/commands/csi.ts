@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { THIS_BUILD } from '@holdfast/durable/this-build';
 import { requireMember } from '@holdfast/host/data-directory';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
-import { createLog } from '@holdfast/node/log';
+import { createLog } from '@holdfast/runtime/create-log';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
@@ -62,7 +62,7 @@ export function addCsi(program: Command): void {
           connect: () => connectToCluster(dataDirectory),
           attachmentsOf: (user) =>
             hostAttachments({ client, mountPath: options.mountPath, ...user }),
-          admin: (method, path, body) => context.admin(method, path, body),
+          admin: context.admin,
           version: THIS_BUILD.version,
           log,
           ...socketsOf(options),

@@ -1,9 +1,13 @@
-import type { DividedSpace, SpaceBreakdown, SpaceParts } from '@holdfast/node';
+import type { ShownSpace } from '@holdfast/api/shapes/space';
 import { bytesText, countText, durationText } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { tiersText } from '../disk-lines.ts';
 import { table } from '../output.ts';
+
+type SpaceParts = ShownSpace['parts'];
+
+type DividedSpace = NonNullable<ShownSpace['hosts'][number]['space']>;
 
 type Part = keyof SpaceParts;
 
@@ -36,13 +40,13 @@ export function addDf(program: Command): void {
     .option('--all', `list all volumes, not only the ${VOLUMES_SHOWN} largest`)
     .action(async (options: { all?: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
-      const space = await admin<SpaceBreakdown>('GET', '/v1/space');
+      const space = await admin('GET /v1/space');
       output.result(space, () => spaceLines(space, options.all === true, Date.now()));
     });
 }
 
 /** What `holdfast df` prints. */
-function spaceLines(space: SpaceBreakdown, isAll: boolean, nowMs: number): string[] {
+function spaceLines(space: ShownSpace, isAll: boolean, nowMs: number): string[] {
   const { totalBytes, parts, hosts } = space;
   const share = (bytes: number): string =>
     `${((100 * bytes) / Math.max(1, totalBytes)).toFixed(1)} %`;
@@ -99,7 +103,7 @@ function partsTable(
 }
 
 /** What the figures leave out. */
-function notes({ hosts, volumes, countedAt, tiers }: SpaceBreakdown, nowMs: number): string[] {
+function notes({ hosts, volumes, countedAt, tiers }: ShownSpace, nowMs: number): string[] {
   const silent = hosts.filter(({ space }) => space === undefined).map(({ name }) => name);
   const uncounted = volumes.filter(({ space }) => space === undefined).length;
   const ageMs = countedAt === undefined ? 0 : nowMs - Date.parse(countedAt);

@@ -1,11 +1,9 @@
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ShownStatus } from '@holdfast/node';
 import {
   bytesText,
   DISK_CLASSES,
   type DiskClass,
-  type DiskReport,
   HoldfastError,
   isDiskOut,
 } from '@holdfast/protocol';
@@ -49,7 +47,7 @@ export function addDisk(program: Command): void {
           'a key is given on the host that has the disk; leave out --host',
         );
       const body = { path: resolve(path), class: options.class, capacityBytes: options.capacity };
-      const added = await admin<DiskReport>('POST', '/v1/disks', body);
+      const added = await admin('POST /v1/disks', body);
       output.result(added, () => [
         `${added.path} takes data as ${added.class}: ${bytesText(added.freeBytes)} free`,
       ]);
@@ -60,7 +58,7 @@ export function addDisk(program: Command): void {
     .description('list the disks of all hosts')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { nodes } = await admin<ShownStatus>('GET', '/v1/status');
+      const { nodes } = await admin('GET /v1/status');
       const silent = nodes.filter(({ disks }) => disks === undefined).map(({ name }) => name);
       output.result({ disks: disksOf(nodes) }, () => [
         ...diskLines(nodes),
@@ -81,7 +79,7 @@ function addDrain(disk: Command): void {
     .action(async (given: string, options: { force?: true; wait: boolean }, command: Command) => {
       const context = contextOf(command);
       const body = { path: resolve(given), force: options.force === true };
-      const { path } = await context.admin<{ path: string }>('POST', '/v1/disks/drain', body);
+      const { path } = await context.admin('POST /v1/disks/drain', body);
       const state = options.wait || body.force ? await untilDrained(context, path) : 'draining';
       const said = {
         removed: body.force ? 'is forgotten; its files are left' : 'is empty, and can be unmounted',
@@ -98,7 +96,7 @@ async function untilDrained(
   path: string,
 ): Promise<'removed' | 'drained'> {
   for (let told = ''; ; await sleep(LOOK_MS)) {
-    const { disks } = await admin<{ disks: DiskReport[] }>('GET', '/v1/disks');
+    const { disks } = await admin('GET /v1/disks');
     const disk = disks.find((one) => one.path === path);
     if (disk === undefined) return 'removed';
     if (disk.state === 'drained') return 'drained';

@@ -16,7 +16,7 @@ export function addDockerSocket(program: Command): void {
         const check = await openCreateCheck();
         const stopped = stopSignal();
         // Not sooner: when the host boots, Docker waits for the sockets.
-        const { createLog } = await import('@holdfast/node/log');
+        const { createLog } = await import('@holdfast/runtime/create-log');
         createLog('info', 'docker-socket').info({ event: 'socket.listening' });
         await stopped;
         check.close();

@@ -12,8 +12,7 @@ import {
   mountsOf,
 } from '@holdfast/host/mounts/mount-point';
 import { isMounted } from '@holdfast/host/mounts/mount-target';
-import type { ClusterStatus } from '@holdfast/node';
-import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
+import { HoldfastError } from '@holdfast/protocol';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
 import { LocalVolumes } from '@holdfast/volume-driver/local-volumes';
 import type { Command } from 'commander';
@@ -89,9 +88,7 @@ async function hiddenVolumes(context: CommandContext, engine: string): Promise<F
   const local = await new LocalVolumes(new EngineApi(engine)).names();
   if (local.length === 0) return [];
   // The check of the cluster tells why it does not answer.
-  const { volumes } = await context
-    .admin<{ volumes: VolumeRecord[] }>('GET', '/v1/volumes')
-    .catch(() => ({ volumes: [] }));
+  const { volumes } = await context.admin('GET /v1/volumes').catch(() => ({ volumes: [] }));
   return volumes
     .filter(({ name }) => local.includes(name))
     .map(({ name }) => {
@@ -102,7 +99,7 @@ async function hiddenVolumes(context: CommandContext, engine: string): Promise<F
 
 async function cluster(context: CommandContext, earlier: readonly Finding[]): Promise<Finding> {
   try {
-    const { health, reasons } = await context.admin<ClusterStatus>('GET', '/v1/status');
+    const { health, reasons } = await context.admin('GET /v1/status');
     const lines = reasons.flatMap(({ message, fix }) => [message, `  next: ${fix}`]);
     const text = [`health ${health}`, ...lines].join('\n');
     if (health === 'warning') return warning('cluster', text);

@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Admin } from '@holdfast/api/client';
 import type { ClusterEvent } from '@holdfast/history/events/event';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { EventPage } from '@holdfast/history/questions';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
-import { clockText, queryOf, TIMES_HELP } from '../history-query.ts';
+import { clockText, TIMES_HELP } from '../history-query.ts';
 
 /** Events that are shown without --since. */
 const NEWEST = 50;
@@ -50,7 +51,7 @@ export function addEvents(program: Command): void {
       const filter = { ...options, host: node };
       const { events, cursor } =
         since === undefined
-          ? await admin<EventPage>('GET', `/v1/events${queryOf({ ...filter, limit: NEWEST })}`)
+          ? await admin('GET /v1/events', { ...filter, limit: NEWEST })
           : await allAfter(admin, { ...filter, since }, 0);
       if (follow) return followEvents(context, filter, { events, cursor });
       output.result(events, () => (events.length === 0 ? ['no events'] : events.map(lineOf)));
@@ -60,15 +61,11 @@ export function addEvents(program: Command): void {
 type Found = Pick<EventPage, 'events' | 'cursor'>;
 
 /** All pages after a cursor, oldest first. */
-async function allAfter(
-  admin: CommandContext['admin'],
-  filter: Filter,
-  after: number,
-): Promise<Found> {
+async function allAfter(admin: Admin, filter: Filter, after: number): Promise<Found> {
   const byId = new Map<string, ClusterEvent>();
   for (let cursor = after; ;) {
-    const query = queryOf({ ...filter, after: cursor, limit: HISTORY_LIMITS.answeredEventsMax });
-    const page = await admin<EventPage>('GET', `/v1/events${query}`);
+    const query = { ...filter, after: cursor, limit: HISTORY_LIMITS.answeredEventsMax };
+    const page = await admin('GET /v1/events', query);
     for (const event of page.events) byId.set(event.id, event);
     cursor = page.cursor;
     if (!page.hasMore)

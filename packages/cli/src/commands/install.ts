@@ -8,9 +8,9 @@ import {
 import { PLUGIN_NAME, startPlugin } from '@holdfast/host/container/managed-plugin';
 import { stopSignal, withoutInterruption } from '@holdfast/host/stop-signal';
 import { isUpgradeUnfinished, upgradeContainer } from '@holdfast/host/upgrade/container-upgrade';
-import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
 import { savedText } from '@holdfast/protocol/saved-text';
+import { createLog } from '@holdfast/runtime/create-log';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';

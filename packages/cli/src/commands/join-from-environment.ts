@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isMember } from '@holdfast/data-directory/names';
 import { refuseNonMember } from '@holdfast/host/data-directory';
-import type { Log } from '@holdfast/node';
 import { HoldfastError } from '@holdfast/protocol';
-import { isMember } from '@holdfast/volume-jobs/this-host';
+import type { Log } from '@holdfast/runtime';
 import type { Command } from 'commander';
 import { joinHere } from './join.ts';
 

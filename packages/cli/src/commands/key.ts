@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { dataOfAddedDisks } from '@holdfast/control/space/host-directories';
 import { changeKey, encryptionOf, unlockDirectory } from '@holdfast/encryption';
 import { isLocked } from '@holdfast/encryption/locked';
-import { dataOfAddedDisks } from '@holdfast/node/host-directories';
 import { HoldfastError } from '@holdfast/protocol';
 import { unseenNote } from '@holdfast/volume-jobs/container-files';
 import type { Command } from 'commander';

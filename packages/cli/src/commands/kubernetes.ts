@@ -43,7 +43,7 @@ async function join(
   const [{ KubernetesApi }, { becomeMember }, { createLog }] = await Promise.all([
     import('@holdfast/host/kubernetes/api'),
     import('@holdfast/host/kubernetes/membership'),
-    import('@holdfast/node/log'),
+    import('@holdfast/runtime/create-log'),
   ]);
   const host = { ...peerFields(options), dataDirectory };
   const log = createLog('info', 'join');
@@ -70,7 +70,7 @@ async function controlDrains(_options: unknown, command: Command): Promise<void>
     await Promise.all([
       import('@holdfast/host/kubernetes/api'),
       import('@holdfast/host/kubernetes/drain-controller'),
-      import('@holdfast/node/log'),
+      import('@holdfast/runtime/create-log'),
       import('@holdfast/volume-jobs/this-host'),
     ]);
   const controller = new DrainController({

@@ -2,7 +2,7 @@ import type { LoadHistory, PresentLoad } from '@holdfast/history/questions';
 import { countText } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { clockText, queryOf, TIMES_HELP } from '../history-query.ts';
+import { clockText, TIMES_HELP } from '../history-query.ts';
 import { HOST_HEADINGS, hostCells, VOLUME_HEADINGS, volumeCells } from '../load-lines.ts';
 import { table } from '../output.ts';
 import { parseCount } from '../sizes.ts';
@@ -31,7 +31,7 @@ export function addLoad(program: Command): void {
     .addHelpText('after', COLUMNS_HELP)
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const load = await admin<PresentLoad>('GET', '/v1/load');
+      const load = await admin('GET /v1/load');
       output.result(load, () => [...hostLines(load), '', ...volumeLines(load)]);
     });
   program
@@ -45,8 +45,8 @@ export function addLoad(program: Command): void {
     .addHelpText('after', `\n${TIMES_HELP}\n${COLUMNS_HELP}`)
     .action(async ({ node, rows, ...options }: HistoryOptions, command: Command) => {
       const { admin, output } = contextOf(command);
-      const query = queryOf({ ...options, host: node, points: rows });
-      const history = await admin<LoadHistory>('GET', `/v1/history${query}`);
+      const query = { ...options, host: node, points: rows };
+      const history = await admin('GET /v1/history', query);
       output.result(history, () => historyLines(history, options.volume !== undefined));
     });
 }

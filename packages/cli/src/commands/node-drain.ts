@@ -1,4 +1,4 @@
-import type { ClusterStatus, PeerStatus } from '@holdfast/node';
+import type { ShownPeer } from '@holdfast/api/shapes/peer';
 import { HoldfastError, holdingsText, isEmpty, isLeftVoting } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -25,7 +25,7 @@ export function addDrain(node: Command): void {
       const context = contextOf(command);
       const { admin, output } = context;
       const { number, name } = await findPeer(context, peer);
-      await admin('POST', `/v1/nodes/${number}/drain`, { force: options.force === true });
+      await admin('POST /v1/nodes/{number}/drain', { number, force: options.force === true });
       const outcome = options.wait ? await untilEmpty(context, number) : 'under-way';
       const said = {
         empty: `is empty: stop it, or have it forgotten with 'holdfast node rm ${name}'`,
@@ -47,19 +47,19 @@ export function addDrain(node: Command): void {
     .action(async (peer: string, _options: unknown, command: Command) => {
       const context = contextOf(command);
       const { number, name } = await findPeer(context, peer);
-      await context.admin('POST', `/v1/nodes/${number}/activate`);
+      await context.admin('POST /v1/nodes/{number}/activate', { number });
       context.output.result({ peer: name, number }, () => [`peer ${name} gets data again`]);
     });
 }
 
 /** A peer by its number or name. NOT_FOUND, with those that there are. BAD_REQUEST when it could mean two. */
-export async function findPeer({ admin }: Context, peer: string): Promise<PeerStatus> {
-  const { nodes } = await admin<ClusterStatus>('GET', '/v1/status');
+export async function findPeer({ admin }: Context, peer: string): Promise<ShownPeer> {
+  const { nodes } = await admin('GET /v1/status');
   return peerIn(nodes, peer);
 }
 
 /** As {@link findPeer}, in a status that is known. */
-export function peerIn(nodes: readonly PeerStatus[], peer: string): PeerStatus {
+export function peerIn(nodes: readonly ShownPeer[], peer: string): ShownPeer {
   const meant = nodes.filter(({ number, name }) =>
     [name, `${number}`, `#${number}`].includes(peer),
   );
@@ -76,7 +76,7 @@ export function peerIn(nodes: readonly PeerStatus[], peer: string): PeerStatus {
 }
 
 /** A peer that died after the draining had begun: what it has is compared before anything counts as moved. */
-function waitsFor(nodes: readonly PeerStatus[]): string {
+function waitsFor(nodes: readonly ShownPeer[]): string {
   const down = nodes.filter(({ state }) => state === 'down').map(({ name }) => name);
   return down.length === 0 ? '' : `; waits for ${down.join(', ')}, which is down: start it`;
 }
@@ -91,7 +91,7 @@ async function untilEmpty(
   let isHeard = false;
   let told = '';
   for (;;) {
-    const { nodes, shards } = await context.admin<ClusterStatus>('GET', '/v1/status');
+    const { nodes, shards } = await context.admin('GET /v1/status');
     const { left, name, state, isDrained } = peerIn(nodes, `#${number}`);
     if (isDrained === true && left !== undefined) {
       if (isEmpty(left)) return 'empty';

@@ -1,5 +1,5 @@
+import type { ShownPeer } from '@holdfast/api/shapes/peer';
 import { joinBySsh } from '@holdfast/host/join-by-ssh';
-import type { ClusterStatus, PeerStatus } from '@holdfast/node';
 import { countText, hostPortForShell } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -33,11 +33,11 @@ export function addReplace(node: Command): void {
     .action(async (peer: string, options: ReplaceOptions, command: Command) => {
       const context = contextOf(command);
       const { admin, output } = context;
-      const { nodes, answeredBy } = await admin<ClusterStatus>('GET', '/v1/status');
+      const { nodes, answeredBy } = await admin('GET /v1/status');
       const { number, name, isWitness } = peerIn(nodes, peer);
       const flags = isWitness ? ['--witness'] : [];
       const force = options.force === true;
-      const made = await admin<{ token: string }>('POST', `/v1/nodes/${number}/replace`, { force });
+      const made = await admin('POST /v1/nodes/{number}/replace', { number, force });
       const by = nodes.find((other) => other.number === answeredBy)?.grpcAddress ?? 'HOST:7400';
       if (options.ssh === undefined)
         tellJoin(context, name, [...flags, made.token, '--peer', hostPortForShell(by)].join(' '));
@@ -73,7 +73,7 @@ async function untilReplaced(
   const countdown = new Countdown();
   let told = '';
   for (;;) {
-    const { nodes, partitions } = await admin<ClusterStatus>('GET', '/v1/status');
+    const { nodes, partitions } = await admin('GET /v1/status');
     const isGone = nodes.every(({ number }) => number !== replaced);
     const successor = isGone ? nodes.find(({ number }) => !known.includes(number)) : undefined;
     if (successor !== undefined && isWhole(successor) && partitions.moving === 0)
@@ -85,12 +85,12 @@ async function untilReplaced(
   }
 }
 
-function isWhole({ state, repair }: PeerStatus): boolean {
+function isWhole({ state, repair }: ShownPeer): boolean {
   return state === 'up' && repair?.missingChunks === 0 && repair.behindPartitions === 0;
 }
 
 function progressLine(
-  successor: PeerStatus | undefined,
+  successor: ShownPeer | undefined,
   moving: number,
   countdown: Countdown,
 ): string {

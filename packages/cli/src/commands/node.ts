@@ -1,9 +1,10 @@
 import { watchFile } from 'node:fs';
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { UnsupervisedMounts } from '@holdfast/host/mounts/unsupervised-mounts';
 import { receivePartReports } from '@holdfast/host/part-reports';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
-import type { RunningPeer, ShownStatus } from '@holdfast/node';
+import type { RunningPeer } from '@holdfast/node';
 import { type Command, Option } from 'commander';
 import { buildLines } from '../build-lines.ts';
 import { contextOf } from '../context.ts';
@@ -73,7 +74,7 @@ export function addNode(program: Command): void {
     .description('list the peers, and the version of every part of every host')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { nodes, builds } = await admin<ShownStatus>('GET', '/v1/status');
+      const { nodes, builds } = await admin('GET /v1/status');
       const withBuilds = nodes.map((peer) => ({
         ...peer,
         builds: builds.filter(({ host }) => host === peer.name),
@@ -90,8 +91,7 @@ export function addNode(program: Command): void {
       const context = contextOf(command);
       const { admin, output } = context;
       const found = await findPeer(context, peer);
-      const query = options.force === true ? '?force=true' : '';
-      await admin('DELETE', `/v1/nodes/${found.number}${query}`);
+      await admin('DELETE /v1/nodes/{number}', { number: found.number, force: options.force });
       output.result({ removed: found.name, number: found.number }, () => [
         `peer ${found.name} is removed; volumes are no longer in use there`,
         'if that host is still there, stop Holdfast on it: the cluster refuses it from now on',
@@ -116,7 +116,8 @@ async function runPeer(start: () => Promise<RunningPeer>): Promise<void> {
 
 /** Notes the membership now, and whenever the cluster has changed. */
 async function keepHostNote(dataDirectory: string): Promise<void> {
-  const { createLog, noteMembership } = await import('@holdfast/node');
+  const { noteMembership } = await import('@holdfast/node');
+  const { createLog } = await import('@holdfast/runtime/create-log');
   const log = createLog('info');
   const note = (): Promise<void> =>
     noteMembership(dataDirectory).catch((error: unknown) =>
@@ -124,7 +125,7 @@ async function keepHostNote(dataDirectory: string): Promise<void> {
     );
   await note();
   const look = { interval: MAP_LOOK_MS, persistent: false };
-  watchFile(join(dataDirectory, 'map.json'), look, () => void note());
+  watchFile(join(dataDirectory, DATA_NAMES.map), look, () => void note());
 }
 
 /** Commander's names back to the configuration's; `--no-discovery` is `discovery: false`. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
+import { processUsing } from '@holdfast/data-directory/process-using';
 import { lastingEngineSocket } from '@holdfast/host/container/engine-socket';
-import { processUsing } from '@holdfast/host/data-directory';
 import {
   driverStateDirectory,
   innerDriverSocket,
@@ -16,10 +16,10 @@ import { driverProbe, mountProbe, type PartProbe } from '@holdfast/host/part-pro
 import { watchRejoin } from '@holdfast/host/rejoin-watch';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
-import { createLog } from '@holdfast/node/log';
 import { HoldfastError } from '@holdfast/protocol';
+import { createLog } from '@holdfast/runtime/create-log';
 import { type Command, Option } from 'commander';
-import { callAdmin } from '../admin.ts';
+import { adminAt } from '../admin.ts';
 import { contextOf } from '../context.ts';
 import { type UiOptions, uiArguments, withUiOptions } from '../dashboard-options.ts';
 import { awaitKey } from '../key-options.ts';
@@ -253,11 +253,7 @@ function mayHaveBackups(dataDirectory: string): () => Promise<boolean> {
   let heardMs = performance.now();
   return async () => {
     try {
-      const { repositories } = await callAdmin<{ repositories: readonly unknown[] }>(
-        { dataDirectory },
-        'GET',
-        '/v1/repositories',
-      );
+      const { repositories } = await adminAt({ dataDirectory })('GET /v1/repositories');
       heardMs = performance.now();
       return repositories.length > 0;
     } catch {

@@ -2,7 +2,6 @@ import { parseWholeSnapshotName } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { sinceGeneration } from '../since.ts';
-import type { ShownSnapshot } from '../snapshots.ts';
 
 /** `holdfast snapshot rollback` */
 export function addRollback(snapshot: Command): void {
@@ -19,11 +18,9 @@ export function addRollback(snapshot: Command): void {
       async (text: string, { force = false }: { readonly force?: boolean }, command: Command) => {
         const { admin, output } = contextOf(command);
         const { volume, name } = parseWholeSnapshotName(text);
-        const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots/${encodeURIComponent(name)}`;
-        const { snapshot: kept } = await admin<{ snapshot: ShownSnapshot }>(
-          'POST',
-          `${path}/rollback${await sinceGeneration(admin, volume)}`,
-          { force },
+        const { snapshot: kept } = await admin(
+          'POST /v1/volumes/{volume}/snapshots/{name}/rollback',
+          { ...(await sinceGeneration(admin, volume)), name, force },
         );
         output.result({ rolledBackTo: `${volume}@${name}`, kept }, () => [
           `volume ${volume} is what it was in ${volume}@${name}`,

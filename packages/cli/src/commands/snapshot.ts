@@ -13,7 +13,7 @@ import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
 import { sinceGeneration } from '../since.ts';
 import { differenceLines, differenceValues } from '../snapshot-differences.ts';
-import { listSnapshots, ownText, type ShownSnapshot, snapshotRow } from '../snapshots.ts';
+import { listSnapshots, ownText, snapshotRow } from '../snapshots.ts';
 import { addCopy } from './snapshot-copy.ts';
 import { addRollback } from './snapshot-rollback.ts';
 import { addSchedule } from './snapshot-schedule.ts';
@@ -47,10 +47,13 @@ function addCreate(snapshot: Command): void {
     .action(async (text: string, options: CommandOptions, command: Command) => {
       const { admin, output } = contextOf(command);
       const { volume, name } = parseSnapshotName(text);
-      const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots`;
-      const body = name === undefined ? {} : { name };
       const take = (): Promise<{ snapshot: { name: string } }> =>
-        askAnew(async () => admin('POST', `${path}${await sinceGeneration(admin, volume)}`, body));
+        askAnew(async () =>
+          admin('POST /v1/volumes/{volume}/snapshots', {
+            ...(await sinceGeneration(admin, volume)),
+            name,
+          }),
+        );
       const signal = (): AbortSignal =>
         stopReason((name) => `stopped by ${name}; no snapshot is taken`);
       const { snapshot: made } = await between(options, { volume, signal }, take);
@@ -86,14 +89,17 @@ function addRemove(snapshot: Command): void {
     .action(async (text: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
       const { volume, name } = parseWholeSnapshotName(text);
-      const path = `/v1/volumes/${encodeURIComponent(volume)}/snapshots/${encodeURIComponent(name)}`;
-      const query = await sinceGeneration(admin, volume);
-      const { snapshot: gone } = await admin<{ snapshot: ShownSnapshot }>('DELETE', path + query);
-      output.result({ removed: `${volume}@${name}`, clones: gone.clones }, () => [
+      const request = { ...(await sinceGeneration(admin, volume)), name };
+      const { snapshot: gone } = await admin(
+        'DELETE /v1/volumes/{volume}/snapshots/{name}',
+        request,
+      );
+      const clones = gone?.clones ?? 0;
+      output.result({ removed: `${volume}@${name}`, clones }, () => [
         `snapshot ${volume}@${name} removed`,
-        ...(gone.clones === 0
+        ...(clones === 0
           ? []
-          : [`its space comes back when its clones are gone; it has ${gone.clones}`]),
+          : [`its space comes back when its clones are gone; it has ${clones}`]),
       ]);
     });
 }

@@ -1,9 +1,10 @@
-import type { ClusterStatus, PeerStatus } from '@holdfast/node';
+import type { ShownPeer } from '@holdfast/api/shapes/peer';
+import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { Epoch, PeerNumber, ShardId } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { nodeLines, statusLines } from './status.ts';
 
-const told: PeerStatus = {
+const told: ShownPeer = {
   number: 1 as PeerNumber,
   name: 'n1',
   grpcAddress: '10.0.0.1:7400',
@@ -20,9 +21,9 @@ const told: PeerStatus = {
   repair: { behindPartitions: 3, missingChunks: 40 },
 };
 const { epoch: _e, silentMs: _s, space: _p, repair: _r, ...record } = told;
-const silent: PeerStatus = { ...record, number: 2 as PeerNumber, name: 'n2', state: 'down' };
+const silent: ShownPeer = { ...record, number: 2 as PeerNumber, name: 'n2', state: 'down' };
 
-const status: ClusterStatus = {
+const status: ShownStatus = {
   clusterId: 'c',
   clusterName: 'c',
   health: 'warning',

@@ -1,6 +1,8 @@
-import { processUsing } from '@holdfast/host/data-directory';
+import type { ShownPeer } from '@holdfast/api/shapes/peer';
+import type { ShownStatus } from '@holdfast/api/shapes/status';
+import { rated } from '@holdfast/api/status/reason';
+import { processUsing } from '@holdfast/data-directory/process-using';
 import { UnsupervisedMounts } from '@holdfast/host/mounts/unsupervised-mounts';
-import type { JobStatus, ShownPeer, ShownStatus } from '@holdfast/node';
 import {
   bytesText,
   countText,
@@ -18,6 +20,8 @@ import { diskLines } from '../disk-lines.ts';
 import { EXIT } from '../failures.ts';
 import { table } from '../output.ts';
 
+type JobStatus = NonNullable<ShownStatus['backups'][number]['job']>;
+
 /** `holdfast status` */
 export function addStatus(program: Command): void {
   program
@@ -29,9 +33,7 @@ export function addStatus(program: Command): void {
     .action(async (options: { wait?: boolean }, command: Command) => {
       const context = contextOf(command);
       const told =
-        options.wait === true
-          ? await soundStatus(context)
-          : await context.admin<ShownStatus>('GET', '/v1/status');
+        options.wait === true ? await soundStatus(context) : await context.admin('GET /v1/status');
       const status = await withDeadMounts(told, context.dataDirectory);
       context.output.result(status, () => statusLines(status));
       if (status.health === 'error') process.exitCode = EXIT.unhealthy;
@@ -43,8 +45,8 @@ async function withDeadMounts(status: ShownStatus, dataDirectory: string): Promi
   const mounts = new UnsupervisedMounts(dataDirectory);
   await mounts.look();
   if (mounts.down.length === 0 || processUsing(dataDirectory) !== undefined) return status;
-  const [{ downParts, rated }, { loadIdentity }] = await Promise.all([
-    import('@holdfast/node'),
+  const [{ downParts }, { loadIdentity }] = await Promise.all([
+    import('@holdfast/control/health/host-parts'),
     import('@holdfast/client/identity'),
   ]);
   const { name } = await loadIdentity(dataDirectory);
@@ -61,7 +63,7 @@ async function soundStatus({ startingAdmin, output }: CommandContext): Promise<S
   const deadline = performance.now() + WAIT_MS_MAX;
   let told = '';
   for (;;) {
-    const status = await startingAdmin<ShownStatus>('GET', '/v1/status');
+    const status = await startingAdmin('GET /v1/status');
     if (status.health === 'ok') return status;
     const reasons = status.reasons.map(({ message }) => message).join('; ');
     if (performance.now() > deadline)

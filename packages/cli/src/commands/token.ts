@@ -28,11 +28,7 @@ export function addToken(program: Command): void {
     )
     .action(async (options: object, command: Command) => {
       const { startingAdmin, output } = contextOf(command);
-      const made = await startingAdmin<{ token: string; id: string }>(
-        'POST',
-        '/v1/tokens',
-        options,
-      );
+      const made = await startingAdmin('POST /v1/tokens', options);
       output.result(made, () => [made.token]);
     });
   token
@@ -40,7 +36,7 @@ export function addToken(program: Command): void {
     .description('list the tokens, without their secrets')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { tokens } = await admin<{ tokens: TokenRecord[] }>('GET', '/v1/tokens');
+      const { tokens } = await admin('GET /v1/tokens');
       output.result(tokens, () =>
         table(
           ['ID', 'ROLE', 'CREATED', 'EXPIRES', 'STATE', 'VOLUMES'],
@@ -62,12 +58,12 @@ export function addToken(program: Command): void {
     )
     .action(async (id: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('DELETE', `/v1/tokens/${encodeURIComponent(id)}`);
+      await admin('DELETE /v1/tokens/{id}', { id });
       output.result({ revoked: id }, () => [`token ${id} revoked`]);
     });
 }
 
-function stateOf({ revoked, expiresAt }: TokenRecord): string {
+function stateOf({ revoked, expiresAt }: Pick<TokenRecord, 'revoked' | 'expiresAt'>): string {
   if (revoked) return 'revoked';
   return expiresAt !== '' && Date.parse(expiresAt) <= Date.now() ? 'expired' : 'valid';
 }

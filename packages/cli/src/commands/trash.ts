@@ -1,10 +1,5 @@
-import {
-  bytesText,
-  countText,
-  HoldfastError,
-  type TrashRecord,
-  type VolumeRecord,
-} from '@holdfast/protocol';
+import type { Admin, AdminAnswer } from '@holdfast/api/client';
+import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { EXIT } from '../failures.ts';
@@ -13,10 +8,7 @@ import { sinceRevision } from '../since.ts';
 import { parseCount } from '../sizes.ts';
 
 /** A removed volume as the API shows it. */
-type TrashedVolume = Pick<VolumeRecord, 'number' | 'name' | 'createdAt'> &
-  Omit<TrashRecord, 'revision'>;
-
-type Admin = ReturnType<typeof contextOf>['admin'];
+type TrashedVolume = AdminAnswer<'GET /v1/trash'>['volumes'][number];
 
 interface Choice {
   readonly number?: number;
@@ -58,9 +50,11 @@ function addRestore(trash: Command): void {
     .action(async (name: string, options: Choice & { as?: string }, command: Command) => {
       const { admin, output } = contextOf(command);
       const [chosen] = chooseFrom(await listTrash(admin), name, options);
-      const path = `/v1/trash/${chosen.number}/restore${await sinceRevision(admin)}`;
-      const body = { name: options.as ?? name };
-      const { volume } = await admin<{ volume: VolumeRecord }>('POST', path, body);
+      const { volume } = await admin('POST /v1/trash/{number}/restore', {
+        number: chosen.number,
+        name: options.as ?? name,
+        since: await sinceRevision(admin),
+      });
       output.result(volume, () => [
         `volume ${volume.name} is back${withSnapshots(chosen.snapshots)}, as it was at ${chosen.removedAt}`,
       ]);
@@ -101,7 +95,7 @@ function addEmpty(trash: Command): void {
 }
 
 async function listTrash(admin: Admin): Promise<readonly TrashedVolume[]> {
-  return (await admin<{ volumes: TrashedVolume[] }>('GET', '/v1/trash')).volumes;
+  return (await admin('GET /v1/trash')).volumes;
 }
 
 /** Those of a name, the one removed last first; at least one. NOT_FOUND. */
@@ -136,7 +130,7 @@ async function deleteAll(
     const kept: { volume: TrashedVolume; reason: string }[] = [];
     for (const volume of left) {
       try {
-        await admin('DELETE', `/v1/trash/${volume.number}${since}`);
+        await admin('DELETE /v1/trash/{number}', { number: volume.number, since });
         deleted.push(volume);
       } catch (error) {
         if (!(error instanceof HoldfastError) || error.code !== 'EBUSY') throw error;

@@ -63,7 +63,7 @@ export function addUi(program: Command): void {
     .description('end a session on all hosts')
     .action(async (serial: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('DELETE', `/v1/certificates/${encodeURIComponent(serial)}`);
+      await admin('DELETE /v1/certificates/{serial}', { serial });
       output.result({ revoked: serial }, () => [`session ${serial} revoked`]);
     });
   withUiOptions(ui.command('serve'))
@@ -119,7 +119,7 @@ async function serve({ dataDirectory }: CommandContext, options: UiOptions): Pro
   process.umask(0o077);
   const [{ startDashboard }, { createLog }] = await Promise.all([
     import('@holdfast/dashboard-server/start'),
-    import('@holdfast/node/log'),
+    import('@holdfast/runtime/create-log'),
   ]);
   const fills = new FillProcesses(dataDirectory, '');
   const dashboard = await startDashboard({

@@ -47,7 +47,7 @@ export function addVolumeDriver(program: Command): void {
       const { dataDirectory } = contextOf(command);
       const [{ createLog }, { startVolumeDriver }, { ClusterBackend }, { attachmentsDirectory }] =
         await Promise.all([
-          import('@holdfast/node/log'),
+          import('@holdfast/runtime/create-log'),
           import('@holdfast/volume-driver'),
           import('@holdfast/volume-driver/cluster-backend'),
           import('@holdfast/host/mounts/attachments'),

@@ -18,7 +18,7 @@ export function addVolumeFill(volume: Command): void {
       const [{ restoreClaimed }, { localVolumesAt }, { createLog }] = await Promise.all([
         import('@holdfast/volume-jobs/restore/volume-restorer'),
         import('./volume-take-over.ts'),
-        import('@holdfast/node/log'),
+        import('@holdfast/runtime/create-log'),
       ]);
       const log = createLog('info', 'volume-fill');
       const client = await connectToCluster(dataDirectory, { triesAgain: true });

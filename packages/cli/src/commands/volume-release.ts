@@ -1,4 +1,3 @@
-import type { VolumeRecord } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { sinceRevision } from '../since.ts';
@@ -16,10 +15,16 @@ export function addVolumeRelease(volume: Command): void {
     )
     .action(async (name: string, options: { from: string; force?: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
-      const host = encodeURIComponent(options.from);
-      const query = `${await sinceRevision(admin)}${options.force === true ? '&force=true' : ''}`;
-      const path = `/v1/volumes/${encodeURIComponent(name)}/attachments/${host}${query}`;
-      const { volume: released } = await admin<{ volume: VolumeRecord }>('DELETE', path);
+      const request = {
+        name,
+        host: options.from,
+        force: options.force,
+        since: await sinceRevision(admin),
+      };
+      const { volume: released } = await admin(
+        'DELETE /v1/volumes/{name}/attachments/{host}',
+        request,
+      );
       const users = released.attachedTo.join(', ') || 'no host';
       output.result(released, () => [
         `volume ${name} is released from ${options.from}; used on: ${users}`,

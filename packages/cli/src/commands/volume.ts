@@ -1,7 +1,9 @@
 import { resolve } from 'node:path';
+import type { AdminAnswer } from '@holdfast/api/client';
+import type { ShownStatus } from '@holdfast/api/shapes/status';
+import type { ShownVolume } from '@holdfast/api/shapes/volume';
 import { staleFilesOf, staleFilesText } from '@holdfast/fuse-mount/stale-files';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
-import type { ClusterStatus, UsedVolume, VolumeTierBytes } from '@holdfast/node';
 import {
   askAnew,
   backupSourceText,
@@ -14,7 +16,6 @@ import {
   policyField,
   type RemovedVolume,
   restoreText,
-  type SharedMemoryUse,
   sharedMemoryText,
   type VolumeOrigin,
   type VolumeRecord,
@@ -41,6 +42,8 @@ import { addVolumeFill } from './volume-fill.ts';
 import { addVolumeRelease } from './volume-release.ts';
 import { addVolumeSet } from './volume-set.ts';
 import { addVolumeStream } from './volume-stream.ts';
+
+type VolumeTierBytes = AdminAnswer<'GET /v1/volumes/{name}/tiers'>;
 
 /** Shards are numbered in 16 bits. */
 const SHARD_MAX = 65_534;
@@ -73,8 +76,7 @@ export function addVolume(program: Command): void {
     .description('list the volumes, with what they use')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      type Listing = { volumes: UsedVolume[]; isCurrent: boolean };
-      const { volumes, isCurrent } = await admin<Listing>('GET', '/v1/volumes');
+      const { volumes, isCurrent } = await admin('GET /v1/volumes');
       if (!isCurrent)
         output.progress(
           "no quorum confirms this list, so it may be out of date; see 'holdfast status'",
@@ -96,9 +98,8 @@ export function addVolume(program: Command): void {
     .option('--force', 'also when it has files or snapshots, which are removed too')
     .action(async (name: string, options: { force?: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
-      const query = `${await sinceRevision(admin)}${options.force === true ? '&force=true' : ''}`;
-      const path = `/v1/volumes/${encodeURIComponent(name)}${query}`;
-      const removed = await admin<RemovedVolume>('DELETE', path);
+      const request = { name, force: options.force, since: await sinceRevision(admin) };
+      const removed = await admin('DELETE /v1/volumes/{name}', request);
       output.result({ removed: name, ...removed }, () => removedLines(name, removed));
     });
 }
@@ -109,13 +110,12 @@ function addInspect(volume: Command): void {
     .description('show one volume, with its snapshots')
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, dataDirectory, output } = contextOf(command);
-      const path = `/v1/volumes/${encodeURIComponent(name)}`;
-      const { volume: found } = await admin<{ volume: UsedVolume }>('GET', path);
+      const { volume: found } = await admin('GET /v1/volumes/{name}', { name });
       const snapshots = await listSnapshots(admin, name, {
         isMeasured: true,
         onProgress: (line) => output.progress(line),
       });
-      const { copyChanges, nodes } = await admin<ClusterStatus>('GET', '/v1/status');
+      const { copyChanges, nodes } = await admin('GET /v1/status');
       const copying = copyChanges.find(({ volume: changed }) => changed === name);
       const { number } = found;
       const voidFiles = staleFilesOf(mountsDirectory(), resolve(dataDirectory), number);
@@ -123,10 +123,10 @@ function addInspect(volume: Command): void {
       // A shard that has just not answered is not asked again: the other facts are still wanted.
       const sharedMemory =
         completeness.unchecked === undefined
-          ? (await admin<{ files: SharedMemoryUse[] }>('GET', `${path}/shared-memory`)).files
+          ? (await admin('GET /v1/volumes/{name}/shared-memory', { name })).files
           : [];
       const activity = (await volumeActivities(admin))(name);
-      const tiers = await admin<VolumeTierBytes>('GET', `${path}/tiers`);
+      const tiers = await admin('GET /v1/volumes/{name}/tiers', { name });
       const all = {
         tiers,
         ...found,
@@ -169,7 +169,7 @@ function copyingText({
   missingBytes,
   surplusBytes,
   uncounted,
-}: ClusterStatus['copyChanges'][number]): string {
+}: ShownStatus['copyChanges'][number]): string {
   const parts = [
     ...(missingBytes > 0 ? [`${bytesText(missingBytes)} still to be copied`] : []),
     ...(surplusBytes > 0 ? [`${bytesText(surplusBytes)} of copies still to be removed`] : []),
@@ -231,8 +231,8 @@ function addCreate(volume: Command): void {
       ...(options.from !== undefined && { from: options.from }),
       ...(options.shard !== undefined && { shard: options.shard }),
     };
-    const { volume: made } = await askAnew<{ volume: VolumeRecord }>(async () =>
-      startingAdmin('POST', `/v1/volumes${await sinceRevision(startingAdmin)}`, body),
+    const { volume: made } = await askAnew(async () =>
+      startingAdmin('POST /v1/volumes', { ...body, since: await sinceRevision(startingAdmin) }),
     );
     output.result(made, () => [
       `volume ${made.name} is ready (number ${made.number}, shard ${made.shard})`,
@@ -277,7 +277,7 @@ function originText({ volumeName, snapshot, shard }: VolumeOrigin): string {
 }
 
 function describe(
-  volume: UsedVolume,
+  volume: ShownVolume,
   completeness: Completeness,
   activity: VolumeActivity | undefined,
 ): string[] {
@@ -306,7 +306,7 @@ function describe(
   return Object.entries(facts).map(([fact, value]) => `${`${fact}:`.padEnd(FACT_COLUMNS)}${value}`);
 }
 
-function usageText({ usedBytes, usedInodes }: UsedVolume): string {
+function usageText({ usedBytes, usedInodes }: ShownVolume): string {
   if (usedBytes === undefined || usedInodes === undefined)
     return 'not known: its shard does not answer';
   return `${bytesText(usedBytes)} in ${countText(usedInodes, 'inode')}`;
@@ -329,7 +329,7 @@ function stateText({ state, restore, isLost }: VolumeRecord): string {
   return state === 'ready' && !isComplete ? restoreText(restore) : state;
 }
 
-function row(volume: UsedVolume & Completeness): string[] {
+function row(volume: ShownVolume & Completeness): string[] {
   return [
     volume.name,
     String(volume.shard),

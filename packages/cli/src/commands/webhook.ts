@@ -3,8 +3,6 @@ import { savedText } from '@holdfast/protocol/saved-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 
-const PATH = '/v1/webhook';
-
 const ABOUT = `
 The cluster posts JSON that Slack, Mattermost, Gotify and ntfy show as it is. The URL is kept as a secret, and is
 never shown again. With '-' it is read from standard input, which keeps it out of the shell's history.`;
@@ -23,10 +21,10 @@ export function addWebhook(program: Command): void {
       const { admin, output } = contextOf(command);
       const url =
         given === '-' ? savedText(await buffer(process.stdin), 'the input').trim() : given;
-      const { origin } = await admin<{ origin: string }>('POST', PATH, { url });
+      const { origin } = await admin('POST /v1/webhook', { url });
       if (options.test) {
         output.progress('the webhook is set; sending a test message');
-        await admin('POST', `${PATH}/test`);
+        await admin('POST /v1/webhook/test');
       }
       output.result({ origin }, () => [
         `the webhook at ${origin} is set${options.test ? ', and has taken a test message' : ''}`,
@@ -37,7 +35,7 @@ export function addWebhook(program: Command): void {
     .description('show whether there is a webhook, and at which host')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { origin } = await admin<{ origin?: string }>('GET', PATH);
+      const { origin } = await admin('GET /v1/webhook');
       output.result({ origin }, () => [
         origin === undefined
           ? "there is no webhook; 'holdfast webhook set URL' sets one"
@@ -49,7 +47,7 @@ export function addWebhook(program: Command): void {
     .description('send a test message from this host')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const { origin } = await admin<{ origin: string }>('POST', `${PATH}/test`);
+      const { origin } = await admin('POST /v1/webhook/test');
       output.result({ origin }, () => [`the webhook at ${origin} has taken a test message`]);
     });
   webhook
@@ -57,7 +55,7 @@ export function addWebhook(program: Command): void {
     .description('remove the webhook')
     .action(async (_options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      await admin('DELETE', PATH);
+      await admin('DELETE /v1/webhook');
       output.result({}, () => ['there is no webhook any more']);
     });
 }

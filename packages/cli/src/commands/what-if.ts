@@ -1,8 +1,10 @@
-import type { Forecast, VolumeFate } from '@holdfast/node';
+import type { ShownForecast } from '@holdfast/api/shapes/forecast';
 import { countText } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
+
+type VolumeFate = ShownForecast['volumes'][number];
 
 const ABOUT = `
 Hosts that do not answer now count as gone too, so without options it shows how things stand.
@@ -32,14 +34,14 @@ export function addWhatIf(program: Command): void {
     .action(async (options: { without?: string[]; zone?: string[] }, command: Command) => {
       const { admin, output } = contextOf(command);
       const { without = [], zone = [] } = options;
-      const query = new URLSearchParams({ without: without.join(), zone: zone.join() });
-      const forecast = await admin<Forecast>('GET', `/v1/what-if?${query.toString()}`);
+      const query = { without: without.join(), zone: zone.join() };
+      const forecast = await admin('GET /v1/what-if', query);
       output.result(forecast, () => forecastLines(forecast));
     });
 }
 
 /** What `holdfast what-if` prints. */
-export function forecastLines(forecast: Forecast): string[] {
+export function forecastLines(forecast: ShownForecast): string[] {
   const { without, alreadyAway, volumes, healing } = forecast;
   const when = without.length === 0 ? 'as things stand' : `without ${without.join(', ')}`;
   const rows = volumes.map((one) => [one.name, FATE_TEXTS[one.fate], usersText(one), one.why]);
@@ -64,7 +66,7 @@ function usersText({ services, containers, attachedTo }: VolumeFate): string {
   );
 }
 
-function verdict({ keepsWorking, volumes, stoppedShards }: Forecast): string {
+function verdict({ keepsWorking, volumes, stoppedShards }: ShownForecast): string {
   if (keepsWorking) return 'all volumes keep working';
   const harmed = volumes.filter(({ fate }) => fate !== 'safe' && fate !== 'fewer-copies').length;
   if (harmed === 0) return `${countText(stoppedShards.length, 'shard')} would stand still`;

@@ -25,12 +25,13 @@ export async function checkVolumes(
 ): Promise<FsckReport> {
   const volumes: CheckedVolume[] = [];
   let isComplete = false;
-  await context.adminLines<FsckEvent>('POST', '/v1/fsck', request, (event) => {
+  const onLine = (event: FsckEvent): void => {
     if ('progress' in event) context.output.progress(progressText(event.progress));
     if ('checked' in event) volumes.push(event.checked);
     if ('error' in event) throw fromWireError(event.error as WireError);
     isComplete = 'end' in event;
-  });
+  };
+  await context.admin('POST /v1/fsck', request, { onLine });
   if (!isComplete)
     throw new HoldfastError('UNREACHABLE', 'the peer stopped during the check; run it again');
   const named: CheckedVolume[] = [];

@@ -1,9 +1,11 @@
 /** Runs command lines in the process of a test. */
+
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { onTestFinished, vi } from 'vitest';
 import { Output } from '../output.ts';
 import { makeProgram } from '../program.ts';
@@ -33,6 +35,6 @@ export async function answering(...answers: object[]): Promise<string> {
     response.writeHead('code' in answer ? 409 : 200).end(JSON.stringify(answer));
   });
   onTestFinished(() => void server.close());
-  await once(server.listen(join(dataDirectory, 'admin.sock')), 'listening');
+  await once(server.listen(join(dataDirectory, DATA_NAMES.adminSocket)), 'listening');
   return dataDirectory;
 }

@@ -1,13 +1,15 @@
 /** Takes scheduled backup runs from the cluster, and reports their progress. */
-import { type JobOrder, type RunEnd, type RunReport, SYSTEM_SHARD } from '@holdfast/protocol';
+
+import type { JobOrder, RunEnd, RunReport } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
+import { type CallRegistry, registryCaller } from './registry-calls.ts';
 
 /** The workers' calls for scheduled runs. FORBIDDEN except for peers and administrators. */
 export class BackupRuns {
-  readonly #cluster: Pick<Cluster, 'callLeader'>;
+  readonly #call: CallRegistry;
 
   constructor(cluster: Pick<Cluster, 'callLeader'>) {
-    this.#cluster = cluster;
+    this.#call = registryCaller(cluster);
   }
 
   /** Assigns a due run to this worker. Returns undefined if there is none for its host. */
@@ -17,7 +19,7 @@ export class BackupRuns {
     signal?: AbortSignal,
   ): Promise<JobOrder | undefined> {
     const header = { worker, host, running };
-    return (await this.#call<{ order?: JobOrder }>('take', header, signal)).order;
+    return (await this.#call('registry.job-take', header, signal)).order;
   }
 
   /** The worker's heartbeat. Returns the keys of jobs that are no longer assigned to it. */
@@ -26,7 +28,7 @@ export class BackupRuns {
     reports: readonly RunReport[],
     signal?: AbortSignal,
   ): Promise<readonly string[]> {
-    return (await this.#call<{ lost: string[] }>('renew', { worker, reports }, signal)).lost;
+    return (await this.#call('registry.job-renew', { worker, reports }, signal)).lost;
   }
 
   /**
@@ -39,11 +41,6 @@ export class BackupRuns {
     why: RunEnd = {},
     signal?: AbortSignal,
   ): Promise<void> {
-    await this.#call('end', { worker, job, due, ...why }, signal);
-  }
-
-  async #call<T>(what: string, header: unknown, signal?: AbortSignal): Promise<T> {
-    const method = `registry.job-${what}`;
-    return (await this.#cluster.callLeader<T>(SYSTEM_SHARD, method, header, signal)).header;
+    await this.#call('registry.job-end', { worker, job, due, ...why }, signal);
   }
 }

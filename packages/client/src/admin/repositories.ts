@@ -1,27 +1,22 @@
 /** The backup repositories that the cluster knows. */
-import {
-  HoldfastError,
-  type RepositoryAccess,
-  type RepositoryRecord,
-  SYSTEM_SHARD,
-} from '@holdfast/protocol';
+
+import { HoldfastError, type RepositoryAccess, type RepositoryRecord } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
+import { type CallRegistry, registryCaller } from './registry-calls.ts';
 
 /** The repositories of backups that the cluster knows by name. */
 export class Repositories {
   readonly #cluster: Pick<Cluster, 'callLeader' | 'identity'>;
+  readonly #call: CallRegistry;
 
   constructor(cluster: Pick<Cluster, 'callLeader' | 'identity'>) {
     this.#cluster = cluster;
+    this.#call = registryCaller(cluster);
   }
 
   /** All repositories, by name, without their credentials. */
   async list(signal?: AbortSignal): Promise<readonly RepositoryRecord[]> {
-    const { repositories } = await this.#call<{ repositories: RepositoryRecord[] }>(
-      'registry.repositories',
-      {},
-      signal,
-    );
+    const { repositories } = await this.#call('registry.repositories', {}, signal);
     return repositories;
   }
 
@@ -36,10 +31,6 @@ export class Repositories {
         `this host is only a client of the cluster, which does not get the password of repository '${name}': give the repository's place instead of its name, and its password`,
       );
     const method = 'registry.repository-access';
-    return (await this.#call<{ access?: RepositoryAccess }>(method, { name }, signal)).access;
-  }
-
-  async #call<T>(method: string, header: unknown, signal?: AbortSignal): Promise<T> {
-    return (await this.#cluster.callLeader<T>(SYSTEM_SHARD, method, header, signal)).header;
+    return (await this.#call(method, { name }, signal)).access;
   }
 }

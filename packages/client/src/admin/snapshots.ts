@@ -1,4 +1,5 @@
 /** Creates, lists, compares, rolls back to and removes snapshots. */
+
 import { randomInt } from 'node:crypto';
 import {
   askAnew,
@@ -10,13 +11,13 @@ import {
   nameAndNumber,
   ROOT_INODE,
   type Snapshot,
-  SYSTEM_SHARD,
   type View,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
+import { type CallRegistry, registryCaller } from './registry-calls.ts';
 import type { Volumes } from './volumes.ts';
 
 /** A linearizable query of a volume in the client's session. */
@@ -45,9 +46,11 @@ export type NamedDifference = InodeDifference & {
 /** The snapshots of volumes. */
 export class Snapshots {
   readonly #options: SnapshotsOptions;
+  readonly #call: CallRegistry;
 
   constructor(options: SnapshotsOptions) {
     this.#options = options;
+    this.#call = registryCaller(options.cluster);
   }
 
   /**
@@ -82,7 +85,7 @@ export class Snapshots {
       const where = await this.#since(meant, signal);
       meant = { name: where.volume, number: where.number };
       const asked = { ...where, ...header };
-      return (await this.#call<{ snapshot: Snapshot }>('create', asked, signal)).snapshot;
+      return (await this.#call('registry.snapshot-create', asked, signal)).snapshot;
     });
   }
 
@@ -94,20 +97,12 @@ export class Snapshots {
     signal: AbortSignal | undefined,
   ): Promise<{ volume: string; number: VolumeNumber; since: number }> {
     const volume = ofVolume(meant);
-    type Answer = { number: VolumeNumber; since: number };
-    return { ...volume, ...(await this.#call<Answer>('since', volume, signal)) };
+    return { ...volume, ...(await this.#call('registry.snapshot-since', volume, signal)) };
   }
 
   /** All snapshots of a volume, oldest first. NOT_FOUND. */
   async list(volume: MeantVolume, signal?: AbortSignal): Promise<readonly Snapshot[]> {
-    const { cluster } = this.#options;
-    const { header } = await cluster.callLeader<{ snapshots: Snapshot[] }>(
-      SYSTEM_SHARD,
-      'registry.snapshots',
-      ofVolume(volume),
-      signal,
-    );
-    return header.snapshots;
+    return (await this.#call('registry.snapshots', ofVolume(volume), signal)).snapshots;
   }
 
   /** One snapshot, with the bytes that removing it would free. NOT_FOUND. */
@@ -116,8 +111,7 @@ export class Snapshots {
     name: string,
     signal?: AbortSignal,
   ): Promise<Snapshot & ViewAnswers['snapshot-space']> {
-    type Answer = { snapshot: Snapshot & ViewAnswers['snapshot-space'] };
-    return (await this.#call<Answer>('measure', { volume, name }, signal)).snapshot;
+    return (await this.#call('registry.snapshot-measure', { volume, name }, signal)).snapshot;
   }
 
   /** Removes the snapshot that has the name now; while it has clones, its space stays with them. NOT_FOUND. */
@@ -126,7 +120,7 @@ export class Snapshots {
     const given = nameAndNumber(meant);
     const volume = given.number === undefined ? await this.#record(given.name, signal) : given;
     const { generation } = named(await this.list(volume, signal), volume.name, name);
-    await this.#call('remove', { ...ofVolume(volume), name, generation }, signal);
+    await this.#call('registry.snapshot-remove', { ...ofVolume(volume), name, generation }, signal);
   }
 
   async #record(volume: string, signal: AbortSignal | undefined): Promise<VolumeRecord> {
@@ -149,13 +143,7 @@ export class Snapshots {
   ): Promise<Snapshot> {
     const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
     const header = { ...(await this.#since(volume, signal)), name, force, byFiller, timeNs };
-    return (await this.#call<{ snapshot: Snapshot }>('rollback', header, signal)).snapshot;
-  }
-
-  async #call<T>(what: string, header: unknown, signal?: AbortSignal): Promise<T> {
-    const { cluster } = this.#options;
-    const method = `registry.snapshot-${what}`;
-    return (await cluster.callLeader<T>(SYSTEM_SHARD, method, header, signal)).header;
+    return (await this.#call('registry.snapshot-rollback', header, signal)).snapshot;
   }
 
   /**

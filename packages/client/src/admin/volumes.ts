@@ -1,5 +1,8 @@
 /** Creates, lists and removes volumes, and notes which hosts use them. */
+
 import { randomUUID } from 'node:crypto';
+import type { RegistryRequest } from '@holdfast/api/client';
+import type { VolumePage } from '@holdfast/api/shapes/volume';
 import type { Database } from '@holdfast/protocol';
 import {
   askAnew,
@@ -16,13 +19,13 @@ import {
   type PopulateClaim,
   type RemovedVolume,
   type RestoreProgress,
-  SYSTEM_SHARD,
   type VolumeNumber,
   type VolumePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/runtime';
 import type { Cluster } from '../cluster/cluster.ts';
+import { type CallRegistry, registryCaller } from './registry-calls.ts';
 
 /**
  * Milliseconds after which a policy in use is refreshed, early enough that a writer never waits.
@@ -33,7 +36,7 @@ const POLICY_WAIT_MS = 2_000;
 
 /** The cluster's volumes: list, create, remove, and who has them attached. */
 export class Volumes {
-  readonly #cluster: Pick<Cluster, 'callLeader'>;
+  readonly #call: CallRegistry;
   readonly #byName = new Map<string, VolumeRecord>();
   readonly #byNumber = new Map<VolumeNumber, VolumeRecord>();
   /** When each volume's last finished policy query began, and the queries in flight. */
@@ -46,7 +49,7 @@ export class Volumes {
   #listing: Promise<unknown> | undefined;
 
   constructor(cluster: Pick<Cluster, 'callLeader'>) {
-    this.#cluster = cluster;
+    this.#call = registryCaller(cluster);
   }
 
   /** All volumes, linearizable for each page of 1,024. Volumes being removed are left out. */
@@ -76,11 +79,7 @@ export class Volumes {
 
   /** One volume, linearizable; undefined when there is none of that name. */
   async get(name: string, signal?: AbortSignal): Promise<VolumeRecord | undefined> {
-    const { volume } = await this.#call<{ volume?: VolumeRecord }>(
-      'registry.volume',
-      { name },
-      signal,
-    );
+    const { volume } = await this.#call('registry.volume', { name }, signal);
     if (volume === undefined || volume.state !== 'ready') {
       this.#forget(name);
       return undefined;
@@ -140,8 +139,7 @@ export class Volumes {
     signal?: AbortSignal,
   ): Promise<VolumeRecord> {
     const method = 'registry.restore-claim';
-    return (await this.#call<{ volume: VolumeRecord }>(method, { volume, ...claim }, signal))
-      .volume;
+    return (await this.#call(method, { volume, ...claim }, signal)).volume;
   }
 
   /** Renews the claim, and reports progress. Throws NOT_FOUND, and CONFLICT if it is another's. */
@@ -185,10 +183,13 @@ export class Volumes {
     await this.#call('registry.restore-policy', { volume, by, policy }, signal);
   }
 
-  async #make(header: object, signal: AbortSignal | undefined): Promise<VolumeRecord> {
+  async #make(
+    header: RegistryRequest<'registry.volume-create'>,
+    signal: AbortSignal | undefined,
+  ): Promise<VolumeRecord> {
     const { volume } = await askAnew(async () => {
       const asked = { ...header, since: await this.#revision(signal) };
-      return this.#call<{ volume: VolumeRecord }>('registry.volume-create', asked, signal);
+      return this.#call('registry.volume-create', asked, signal);
     });
     this.#remember(volume);
     return volume;
@@ -198,7 +199,7 @@ export class Volumes {
    * The revision that all tries of a change carry, so that a delayed one undoes no later change.
    */
   async #revision(signal: AbortSignal | undefined): Promise<number> {
-    return (await this.#call<{ revision: number }>('registry.revision', {}, signal)).revision;
+    return (await this.#call('registry.revision', {}, signal)).revision;
   }
 
   /**
@@ -214,7 +215,7 @@ export class Volumes {
     const since = await this.#revision(signal);
     // All tries carry the same header, so a late one cannot remove a new volume of that name.
     const header = { ...nameAndNumber(volume), force, forGood, request: randomUUID(), since };
-    const removed = await this.#call<RemovedVolume>('registry.volume-remove', header, signal);
+    const removed = await this.#call('registry.volume-remove', header, signal);
     this.#forget(header.name);
     return removed;
   }
@@ -231,7 +232,7 @@ export class Volumes {
    * have no effect.
    */
   async attach(name: string, host: string, signal?: AbortSignal): Promise<number> {
-    const answer = await this.#call<{ use: number }>(
+    const answer = await this.#call(
       'registry.volume-attach',
       () => ({ name, host, attempt: { by: this.#by, count: ++this.#attempts } }),
       signal,
@@ -249,11 +250,7 @@ export class Volumes {
     signal?: AbortSignal,
   ): Promise<VolumeRecord> {
     const header = { name, host, use };
-    const answer = await this.#call<{ volume: VolumeRecord }>(
-      'registry.volume-detach',
-      header,
-      signal,
-    );
+    const answer = await this.#call('registry.volume-detach', header, signal);
     return answer.volume;
   }
 
@@ -268,7 +265,7 @@ export class Volumes {
     database: Database,
     { signal, ...where }: { runsOn?: string; signal?: AbortSignal | undefined } = {},
   ): Promise<VolumeRecord> {
-    const { volume } = await this.#call<{ volume: VolumeRecord }>(
+    const { volume } = await this.#call(
       'registry.database-note',
       { name, database, ...where },
       signal,
@@ -284,7 +281,7 @@ export class Volumes {
     signal?: AbortSignal,
   ): Promise<boolean> {
     const method = 'registry.populate-claim';
-    return (await this.#call<{ isGranted: boolean }>(method, { name, ...claim }, signal)).isGranted;
+    return (await this.#call(method, { name, ...claim }, signal)).isGranted;
   }
 
   /** Ends that claim; success when it has ended already. */
@@ -294,10 +291,7 @@ export class Volumes {
 
   /** Reports the block volumes that this host has mounted, and waits up to 4 s for what it is to do with them. */
   async pollImages(report: ImageReport, signal: AbortSignal): Promise<ImageNews> {
-    const method = 'registry.images-poll';
-    const how = { isLongPoll: true };
-    return (await this.#cluster.callLeader<ImageNews>(SYSTEM_SHARD, method, report, signal, how))
-      .header;
+    return this.#call('registry.images-poll', report, signal, { isLongPoll: true });
   }
 
   /** Notes a backup of the volume that has succeeded. */
@@ -422,21 +416,16 @@ export class Volumes {
     this.#policyAskedMs.delete(volume.number);
   }
 
-  async #allPages(method: string, signal: AbortSignal | undefined): Promise<VolumeRecord[]> {
+  async #allPages(
+    method: 'registry.volumes' | 'registry.trash',
+    signal: AbortSignal | undefined,
+  ): Promise<VolumeRecord[]> {
     const all: VolumeRecord[] = [];
     for (let after: number | undefined = 0; after !== undefined;) {
-      const page: { volumes: VolumeRecord[]; next?: number } = await this.#call(
-        method,
-        { after },
-        signal,
-      );
+      const page: VolumePage = await this.#call(method, { after }, signal);
       all.push(...page.volumes);
       after = page.next;
     }
     return all;
-  }
-
-  async #call<T>(method: string, header: unknown, signal?: AbortSignal): Promise<T> {
-    return (await this.#cluster.callLeader<T>(SYSTEM_SHARD, method, header, signal)).header;
   }
 }

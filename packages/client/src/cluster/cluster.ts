@@ -1,4 +1,5 @@
 /** Keeps the cluster map up to date, and finds the leader of each shard. */
+import type { RegistryReply } from '@holdfast/api/client';
 import { THIS_BUILD } from '@holdfast/durable/this-build';
 import {
   type ClusterMap,
@@ -7,7 +8,6 @@ import {
   isRefusal,
   LIMITS,
   levelOf,
-  type MapUpdate,
   mapQuestion,
   membersOf,
   type PeerNumber,
@@ -196,9 +196,13 @@ export class Cluster {
   /** Resolves when the peer has sent its map, or replied that it has no newer one. */
   async #refreshFrom(client: WireClient): Promise<true> {
     const known = this.#map;
-    const { header } = await client.call<MapUpdate>('registry.map', mapQuestion(known), {
-      deadlineMs: TRY_MS_MAX,
-    });
+    const { header } = await client.call<RegistryReply<'registry.map'>>(
+      'registry.map',
+      mapQuestion(known),
+      {
+        deadlineMs: TRY_MS_MAX,
+      },
+    );
     const newer = updatedMap(known, header);
     if (newer !== undefined && newer.epoch > (this.#map?.epoch ?? 0)) {
       this.#map = newer;

@@ -1,6 +1,8 @@
 /** Reads this host's certificate and the addresses of peers from its data directory. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DATA_NAMES, IDENTITY_NAMES, identityPath } from '@holdfast/data-directory/names';
 import { parseSealedJson } from '@holdfast/durable/sealed-json';
 import {
   type ClusterMap,
@@ -43,15 +45,15 @@ interface IdentityFile {
  * malformed or do not belong together, NEWER_FORMAT, EACCES when they may not be read.
  */
 export async function loadIdentity(dataDirectory: string): Promise<ClientIdentity> {
-  const directory = join(dataDirectory, 'identity');
-  checkDataVersion(dataDirectory, await readText(join(dataDirectory, 'VERSION')));
+  const directory = join(dataDirectory, DATA_NAMES.identity);
+  checkDataVersion(dataDirectory, await readText(join(dataDirectory, DATA_NAMES.version)));
   const [file, ca, cert, key] = await Promise.all([
-    readText(join(directory, 'identity.json')),
-    readText(join(directory, 'ca.pem')),
-    readText(join(directory, 'cert.pem')),
-    readText(join(directory, 'key.pem')),
+    readText(join(directory, IDENTITY_NAMES.identity)),
+    readText(join(directory, IDENTITY_NAMES.ca)),
+    readText(join(directory, IDENTITY_NAMES.cert)),
+    readText(join(directory, IDENTITY_NAMES.key)),
   ]);
-  const identity = parseIdentity(file, join(directory, 'identity.json'));
+  const identity = parseIdentity(file, join(directory, IDENTITY_NAMES.identity));
   checkTlsMaterial({ ca, cert, key }, directory);
   const known = addressesIn(await lastKnownMap(dataDirectory));
   const addresses = new Set([...known, ...(identity.addresses ?? [])]);
@@ -83,14 +85,16 @@ export function addressesIn(map: ClusterMap | undefined): string[] {
 export async function loadMember(
   dataDirectory: string,
 ): Promise<Pick<ClientIdentity, 'clusterId' | 'name' | 'number'>> {
-  const path = join(dataDirectory, 'identity', 'identity.json');
+  const path = identityPath(dataDirectory, DATA_NAMES.identity);
   return parseIdentity(await readText(path), path);
 }
 
 /** Returns undefined if the map is missing or damaged. Any peer can supply a newer one. */
 async function lastKnownMap(dataDirectory: string): Promise<ClusterMap | undefined> {
   try {
-    return parseSealedJson(await readFile(join(dataDirectory, 'map.json'), 'utf8')) as ClusterMap;
+    return parseSealedJson(
+      await readFile(join(dataDirectory, DATA_NAMES.map), 'utf8'),
+    ) as ClusterMap;
   } catch (error) {
     const isAbsent = (error as NodeJS.ErrnoException).code === 'ENOENT';
     if (isAbsent || error instanceof HoldfastError) return undefined;

@@ -1,6 +1,7 @@
 /** Keeps map.json up to date on a host without a peer. The peers that it knew when it joined may all go away. */
 
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { noteLevel } from '@holdfast/durable/data-version';
 import { writeDurably } from '@holdfast/durable/files';
 import { sealedJson } from '@holdfast/durable/sealed-json';
@@ -38,7 +39,7 @@ export class SavedMap {
     const { clusterId, number } = await loadMember(this.#dataDirectory);
     if (clusterId !== this.#clusterId || number !== undefined) return;
     await noteLevel(this.#dataDirectory, levelOf(map));
-    await writeDurably(join(this.#dataDirectory, 'map.json'), sealedJson(map));
+    await writeDurably(join(this.#dataDirectory, DATA_NAMES.map), sealedJson(map));
     this.#addresses = addresses;
     this.#level = levelOf(map);
   }

@@ -1,28 +1,11 @@
 /** The steps of the Controller that need more than one call to the cluster, or rights that only the admin API gives. */
+import type { Admin } from '@holdfast/api/client';
+import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { ClusterClient } from '@holdfast/client';
-import {
-  levelOf,
-  type PeerRecord,
-  type RunningBuild,
-  type Snapshot,
-  type VolumePolicy,
-  type VolumeRecord,
-} from '@holdfast/protocol';
+import { levelOf, type Snapshot, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
 import { findVolume, requireVolume } from '../find-volume.ts';
 import { keptNameOf, parseSnapshotId, type VolumeId } from '../names.ts';
 import { TRASH_MS_MIN } from './wanted-volume.ts';
-
-/** Calls the admin API of a peer. */
-export type CallAdmin = <T>(method: string, path: string, body?: unknown) => Promise<T>;
-
-/** What the Controller reads of the cluster's status. */
-export interface StatusFacts {
-  readonly nodes: readonly Pick<PeerRecord, 'name' | 'state' | 'isWitness'>[];
-  readonly shards: readonly { readonly shard: number; readonly leader: number }[];
-  readonly builds: readonly Pick<RunningBuild, 'host'>[];
-  /** Volumes whose filling was killed. */
-  readonly leftVolumes: readonly { readonly volume: string }[];
-}
 
 /** A snapshot with the volume that has it. */
 export interface OwnedSnapshot {
@@ -33,22 +16,21 @@ export interface OwnedSnapshot {
 /** All methods can be repeated, and throw outages. */
 export class ClusterVolumes {
   readonly client: ClusterClient;
-  readonly #admin: CallAdmin;
+  readonly #admin: Admin;
 
-  constructor(client: ClusterClient, admin: CallAdmin) {
+  constructor(client: ClusterClient, admin: Admin) {
     this.client = client;
     this.#admin = admin;
   }
 
-  status(): Promise<StatusFacts> {
-    return this.#admin('GET', '/v1/status');
+  status(): Promise<ShownStatus> {
+    return this.#admin('GET /v1/status');
   }
 
   /** Whether somebody fills the volume now. */
   async isBeingFilled({ name }: VolumeRecord): Promise<boolean> {
-    const path = `/v1/volumes/${name}/completeness`;
-    if ((await this.#admin<{ incomplete?: string }>('GET', path)).incomplete === undefined)
-      return false;
+    const { incomplete } = await this.#admin('GET /v1/volumes/{name}/completeness', { name });
+    if (incomplete === undefined) return false;
     return (await this.status()).leftVolumes.every(({ volume }) => volume !== name);
   }
 
@@ -80,9 +62,8 @@ export class ClusterVolumes {
 
   /** Changes the policy. NOT_FOUND. */
   async update(volume: VolumeRecord, policy: Partial<VolumePolicy>): Promise<void> {
-    await this.#admin('PATCH', `/v1/volumes/${volume.name}${await this.#whileStill(volume)}`, {
-      policy,
-    });
+    const since = await this.#whileStill(volume);
+    await this.#admin('PATCH /v1/volumes/{name}', { name: volume.name, policy, since });
   }
 
   /** Forgets the uses of hosts that are down. A host without a peer is down when none of its processes is connected. */
@@ -94,8 +75,8 @@ export class ClusterVolumes {
     for (const host of volume.attachedTo) {
       const isPeerUp = nodes.some(({ name, state }) => name === host && state === 'up');
       if (isPeerUp || builds.some((build) => build.host === host)) continue;
-      const path = `/v1/volumes/${volume.name}/attachments/${host}${since}&force=true`;
-      await this.#admin('DELETE', path);
+      const request = { name: volume.name, host, since, force: true };
+      await this.#admin('DELETE /v1/volumes/{name}/attachments/{host}', request);
     }
   }
 
@@ -109,8 +90,8 @@ export class ClusterVolumes {
   async rename(volume: VolumeRecord, name: string): Promise<boolean> {
     if (levelOf(this.client.cluster.map) < 3) return false;
     await this.#allowTrash(volume, TRASH_MS_MIN);
-    const path = `/v1/volumes/${volume.name}/rename${await this.#whileStill(volume)}`;
-    await this.#admin('POST', path, { name });
+    const since = await this.#whileStill(volume);
+    await this.#admin('POST /v1/volumes/{volume}/rename', { volume: volume.name, name, since });
     return true;
   }
 
@@ -121,19 +102,19 @@ export class ClusterVolumes {
 
   /** Brings a volume back from the trash under a name. */
   async untrash({ number }: Pick<VolumeRecord, 'number'>, name: string): Promise<VolumeRecord> {
-    const path = `/v1/trash/${number}/restore${await this.#now()}`;
-    return (await this.#admin<{ volume: VolumeRecord }>('POST', path, { name })).volume;
+    const request = { number, name, since: await this.#revision() };
+    return (await this.#admin('POST /v1/trash/{number}/restore', request)).volume;
   }
 
-  /** The query by which a call that has only the name cannot change another volume. NOT_FOUND. */
-  async #whileStill({ name, number }: VolumeRecord): Promise<string> {
-    const since = await this.#now();
+  /** The `since` by which a call that has only the name cannot change another volume. NOT_FOUND. */
+  async #whileStill({ name, number }: VolumeRecord): Promise<number> {
+    const since = await this.#revision();
     await requireVolume(this.client.volumes, `${name}:${number}`);
     return since;
   }
 
   /** See docs/decisions/0028-late-changes.md. */
-  async #now(): Promise<string> {
-    return `?since=${(await this.#admin<{ turn: number }>('GET', '/v1/turn')).turn}`;
+  async #revision(): Promise<number> {
+    return (await this.#admin('GET /v1/turn')).turn;
   }
 }

@@ -1,7 +1,13 @@
 /** Judges the health of a volume by the status of the cluster. */
+import type { ShownStatus } from '@holdfast/api/shapes/status';
 import { countText, type VolumeRecord } from '@holdfast/protocol';
 import type { VolumeCondition } from '../protocol/messages.ts';
-import type { StatusFacts } from './cluster-volumes.ts';
+
+/** What is read of the cluster's status. */
+interface StatusFacts {
+  readonly nodes: readonly Pick<ShownStatus['nodes'][number], 'name' | 'state' | 'isWitness'>[];
+  readonly shards: readonly { readonly shard: number; readonly leader: number }[];
+}
 
 /** A volume is abnormal when it cannot be read or written, or when its new data gets fewer copies than it should. */
 export function conditionOf(volume: VolumeRecord, status: StatusFacts): VolumeCondition {

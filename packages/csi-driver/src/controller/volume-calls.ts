@@ -1,5 +1,6 @@
 /** Answers the Controller's calls about volumes. */
 
+import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { type VolumeRecord, valueText } from '@holdfast/protocol';
 import { whyUnsupported } from '../capabilities.ts';
@@ -14,7 +15,6 @@ import type {
   VolumeCapability,
 } from '../protocol/messages.ts';
 import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
-import type { StatusFacts } from './cluster-volumes.ts';
 import type { CopyingParts } from './copy-volume.ts';
 import { createVolume } from './create-volume.ts';
 import { deleteVolume } from './delete-volume.ts';
@@ -118,6 +118,6 @@ function described(volume: VolumeRecord): CsiVolume {
   return { volumeId: volumeIdOf(volume), capacityBytes: volume.policy.quotaBytes };
 }
 
-function withStatus(volume: VolumeRecord, status: StatusFacts): object {
+function withStatus(volume: VolumeRecord, status: ShownStatus): object {
   return { volume: described(volume), status: { volumeCondition: conditionOf(volume, status) } };
 }

@@ -1,5 +1,7 @@
 /** Turns links into sessions, and remembers those that began on this host. */
+
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { readIfPresent, writeDurably } from '@holdfast/durable/files';
 import { HoldfastError } from '@holdfast/protocol';
 import { newSerial } from '@holdfast/rpc/certificates';
@@ -47,7 +49,7 @@ export class SignIns {
 
   /** The list on disk is only for people: a session is valid without it. So a damaged one begins anew. */
   static async open(dataDirectory: string, secret: Buffer, log: Log): Promise<SignIns> {
-    const path = join(dataDirectory, 'ui-sessions.json');
+    const path = join(dataDirectory, DATA_NAMES.dashboardSessions);
     const known = await readIfPresent(path)
       .then((text) => z.array(SESSION).parse(JSON.parse(text ?? '[]')))
       .catch((error: unknown) => {

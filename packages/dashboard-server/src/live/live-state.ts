@@ -4,17 +4,19 @@ import { Rounds } from '@holdfast/runtime';
 import { changedRows, type DocumentRows, type RowChanges, rowsOf } from './changed-rows.ts';
 
 /** What the stream carries: paths of the admin API, with the milliseconds between two calls. None recalls a delegation. */
-const SOURCES: Readonly<Record<string, number>> = {
-  '/v1/status': 2_000,
-  '/v1/volumes': 5_000,
-  '/v1/load': 5_000,
-};
+const SOURCES = [
+  ['/v1/status', 2_000],
+  ['/v1/volumes', 5_000],
+  ['/v1/load', 5_000],
+] as const;
+
+type LivePath = (typeof SOURCES)[number][0];
 
 /** One message of the stream: what has changed in the answer of a path, or why there is no answer. */
 export type LiveMessage = { readonly path: string } & (RowChanges | { readonly error: string });
 
 type Watcher = (message: LiveMessage) => void;
-type Read = (path: string, signal: AbortSignal) => Promise<object>;
+type Read = (path: LivePath, signal: AbortSignal) => Promise<object>;
 
 /** The latest answers, and who watches them. Each path is asked by itself, so one that hangs holds up no other. */
 export class LiveState {
@@ -26,7 +28,7 @@ export class LiveState {
 
   constructor(read: Read) {
     this.#read = read;
-    this.#rounds = Object.entries(SOURCES).map(
+    this.#rounds = SOURCES.map(
       ([path, everyMs]) => new Rounds((signal) => this.#ask(path, signal).then(() => everyMs)),
     );
   }
@@ -51,7 +53,7 @@ export class LiveState {
     for (const rounds of this.#rounds) rounds.wake();
   }
 
-  async #ask(path: string, signal: AbortSignal): Promise<void> {
+  async #ask(path: LivePath, signal: AbortSignal): Promise<void> {
     const answer = await this.#read(path, signal).then(rowsOf, describeFailure);
     if (signal.aborted) return;
     if (typeof answer === 'string') {

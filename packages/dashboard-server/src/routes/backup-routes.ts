@@ -1,6 +1,6 @@
 /** Routes for what is in the repositories of backups. */
-import type { Api } from '@holdfast/node/http/api';
-import { answers, NAME, NO_QUERY, NOTHING } from '@holdfast/node/http/schemas';
+import { NOTHING } from '@holdfast/api/shapes/fields';
+import { type Api, answers } from '@holdfast/node/http/api';
 import { z } from 'zod';
 import { reportAction } from '../audit-events.ts';
 import type { DashboardParts } from './parts.ts';
@@ -20,8 +20,8 @@ const backupLists = () => import('../backup-lists.ts');
 export function addBackups(api: Api, { work, fill, live }: DashboardParts): void {
   const list = {
     summary: "The backups of volumes in a repository, like 'holdfast backup ls'",
-    params: NAME,
-    querystring: NO_QUERY,
+    params: z.object({ name: z.string() }),
+    querystring: z.strictObject({}),
     response: answers(z.object({ backups: z.array(BACKUP), damaged: z.int() })),
   };
   const all = '/ui/repositories/:name/backups';
@@ -41,7 +41,7 @@ export function addBackups(api: Api, { work, fill, live }: DashboardParts): void
   });
   const restore = {
     summary: 'Begin to make a volume from a backup; the status tells how far it is',
-    params: NAME.extend({ id: z.string() }),
+    params: z.object({ name: z.string() }).extend({ id: z.string() }),
     body: z.strictObject({
       volume: z.string().describe('that the backup is of'),
       name: z.string().describe('of the new volume'),

@@ -1,8 +1,7 @@
 /** Routes for the files in snapshots. Only admins may see their names. */
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import type { Api } from '@holdfast/node/http/api';
-import { answers } from '@holdfast/node/http/schemas';
+import { type Api, answers } from '@holdfast/node/http/api';
 import { HoldfastError, nameText } from '@holdfast/protocol';
 import { z } from 'zod';
 import { OneTimeCodes } from '../access/one-time-codes.ts';

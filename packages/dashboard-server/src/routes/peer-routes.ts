@@ -17,7 +17,11 @@ export function addAdminApi(api: Api, { peer, live }: DashboardParts): void {
     method: ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'],
     url: '/v1/*',
     handler: async ({ session, method, url: path, body }, reply) => {
-      const answer = await peer.send(session, { method, path, body, signal: untilClosed(reply) });
+      const answer = await peer.forward(
+        session,
+        { method, path, signal: untilClosed(reply) },
+        body,
+      );
       const status = answer.statusCode ?? 500;
       if (method !== 'GET' && status === 200) live.admin.refresh();
       return reply.code(status).type('application/json').send(answer);

@@ -1,6 +1,6 @@
 /** Routes for signing in, and for the sessions that came of it. */
-import type { Api } from '@holdfast/node/http/api';
-import { answers, NO_QUERY, NOTHING } from '@holdfast/node/http/schemas';
+import { NOTHING } from '@holdfast/api/shapes/fields';
+import { type Api, answers } from '@holdfast/node/http/api';
 import { codeOf } from '@holdfast/protocol';
 import { z } from 'zod';
 import { type DashboardSession, SESSION } from '../access/sessions.ts';
@@ -18,7 +18,7 @@ export function addSessions(api: Api, parts: DashboardParts): void {
   }));
   const signOut = {
     summary: "End the caller's own session on all hosts",
-    querystring: NO_QUERY,
+    querystring: z.strictObject({}),
     response: answers(NOTHING),
   };
   api.delete('/ui/session', { schema: signOut, config: { access: 'viewer' } }, async (request) => {
@@ -38,7 +38,7 @@ export function addSessions(api: Api, parts: DashboardParts): void {
   }));
   const list = {
     summary: 'The valid sessions that began on this host',
-    querystring: NO_QUERY,
+    querystring: z.strictObject({}),
     response: answers(z.object({ sessions: z.array(SESSION) })),
   };
   api.get('/ui/sessions', { schema: list }, async () => ({ sessions: await validSessions(parts) }));

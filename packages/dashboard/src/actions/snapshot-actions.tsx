@@ -31,9 +31,11 @@ function TakeForm({ volume }: { volume: Shapes['Volume'] }) {
       effect="The volume is kept as it is at this moment, and containers keep running. The snapshot takes space only as the volume changes."
       command={holdfast('snapshot', 'create', called === '' ? name : `${name}@${called}`)}
       run={async () => {
-        const params = { path: { name }, query: await sinceGeneration(volume) };
+        const params = { path: { volume: name }, query: await sinceGeneration(volume) };
         const body = called === '' ? {} : { name: called };
-        const { snapshot } = await ask(api.POST('/v1/volumes/{name}/snapshots', { params, body }));
+        const { snapshot } = await ask(
+          api.POST('/v1/volumes/{volume}/snapshots', { params, body }),
+        );
         return `Snapshot ${snapshot.name} is taken.`;
       }}
     >
@@ -44,25 +46,25 @@ function TakeForm({ volume }: { volume: Shapes['Volume'] }) {
 
 /** What can be done with one snapshot. */
 export function SnapshotActions(props: OfSnapshot) {
-  const path = { name: props.volume.name, snapshot: props.snapshot.name };
+  const path = { volume: props.volume.name, name: props.snapshot.name };
   return (
     <>
-      <Action label="Clone" title={`Clone ${path.snapshot}`} look="row">
+      <Action label="Clone" title={`Clone ${path.name}`} look="row">
         <CloneForm {...props} />
       </Action>
-      <Action label="Roll back" title={`Roll back to ${path.snapshot}`} look="row">
+      <Action label="Roll back" title={`Roll back to ${path.name}`} look="row">
         <RollBackForm {...props} />
       </Action>
-      <Action label="Remove" title={`Remove ${path.snapshot}`} look="row">
+      <Action label="Remove" title={`Remove ${path.name}`} look="row">
         <ActionForm
           verb="Remove"
           isHarmful
           effect={`The state of ${momentText(props.snapshot.createdAt)} is gone for good. The volume, its other snapshots and its clones stay as they are.`}
-          command={holdfast('snapshot', 'rm', `${path.name}@${path.snapshot}`)}
+          command={holdfast('snapshot', 'rm', `${path.volume}@${path.name}`)}
           run={async () => {
             const params = { path, query: await sinceGeneration(props.volume) };
-            await ask(api.DELETE('/v1/volumes/{name}/snapshots/{snapshot}', { params }));
-            return `Snapshot ${path.snapshot} is removed.`;
+            await ask(api.DELETE('/v1/volumes/{volume}/snapshots/{name}', { params }));
+            return `Snapshot ${path.name} is removed.`;
           }}
         />
       </Action>
@@ -110,11 +112,9 @@ function RollBackForm({ volume, snapshot }: OfSnapshot) {
       effect={`All files of ${name} become what they were on ${momentText(snapshot.createdAt)}. The present state is kept as a new snapshot, so you can undo this.${ofOpenFiles}`}
       command={holdfast('snapshot', 'rollback', `${name}@${snapshot.name}`, force && '--force')}
       run={async () => {
-        const path = { name, snapshot: snapshot.name };
+        const path = { volume: name, name: snapshot.name };
         const request = { params: { path, query: await sinceGeneration(volume) }, body: { force } };
-        const kept = await ask(
-          api.POST('/v1/volumes/{name}/snapshots/{snapshot}/rollback', request),
-        );
+        const kept = await ask(api.POST('/v1/volumes/{volume}/snapshots/{name}/rollback', request));
         return `Volume ${name} is rolled back. Snapshot ${kept.snapshot.name} has what it was before.`;
       }}
     >

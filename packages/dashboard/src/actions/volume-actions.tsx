@@ -187,7 +187,7 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
         run={async () => {
           const params = {
             path: { name },
-            query: { force: 'true', ...(await sinceRevisionOf(volume)) },
+            query: { force: true, ...(await sinceRevisionOf(volume)) },
           };
           const { until } = await ask(api.DELETE('/v1/volumes/{name}', { params }));
           navigate('/volumes');

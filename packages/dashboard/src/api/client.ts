@@ -74,6 +74,8 @@ export async function sinceGeneration({
   name,
   number,
 }: Shapes['Volume']): Promise<{ number: number; since: number }> {
-  const { since } = await ask(api.GET('/v1/volumes/{name}/since', { params: { path: { name } } }));
+  const { since } = await ask(
+    api.GET('/v1/volumes/{volume}/since', { params: { path: { volume: name } } }),
+  );
   return { number, since };
 }

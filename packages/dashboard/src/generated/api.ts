@@ -4,66 +4,6 @@
  */
 
 export interface paths {
-    "/v1/caller": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** Who calls, and in which role */
-        get: {
-            parameters: {
-                query?: never;
-                header?: never;
-                path?: never;
-                cookie?: never;
-            };
-            requestBody?: never;
-            responses: {
-                /** @description Default Response */
-                200: {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": {
-                            name: string;
-                            /** @enum {string} */
-                            role: "node" | "client" | "admin" | "viewer";
-                            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
-                            readonly volumes?: string[];
-                        };
-                    };
-                };
-                /** @description Default Response */
-                "4XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-                /** @description Default Response */
-                "5XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-            };
-        };
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/healthz": {
         parameters: {
             query?: never;
@@ -422,73 +362,6 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/volumes/{name}/tiers": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** Where a volume's bytes lie. What a clone shares counts for its origin */
-        get: {
-            parameters: {
-                query?: never;
-                header?: never;
-                path: {
-                    name: string;
-                };
-                cookie?: never;
-            };
-            requestBody?: never;
-            responses: {
-                /** @description Default Response */
-                200: {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": {
-                            /** @description bytes that all copies take on SSDs */
-                            ssd: number;
-                            /** @description likewise on HDDs */
-                            hdd: number;
-                            /** @description bytes that they would take more without compression */
-                            saved: number;
-                            /** @description bytes that they would take more without the bucket, which keeps one copy */
-                            archived: number;
-                            /** @description hosts that do not answer, or are still counting */
-                            readonly uncounted: string[];
-                        };
-                    };
-                };
-                /** @description Default Response */
-                "4XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-                /** @description Default Response */
-                "5XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-            };
-        };
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
     "/v1/level": {
         parameters: {
             query?: never;
@@ -655,67 +528,12 @@ export interface paths {
         delete: {
             parameters: {
                 query?: {
-                    force?: string;
+                    /** @description even when data may be lost with it */
+                    force?: boolean;
                 };
                 header?: never;
                 path: {
                     number: number;
-                };
-                cookie?: never;
-            };
-            requestBody?: never;
-            responses: {
-                /** @description Default Response */
-                200: {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Nothing"];
-                    };
-                };
-                /** @description Default Response */
-                "4XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-                /** @description Default Response */
-                "5XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-            };
-        };
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/certificates/{serial}": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        post?: never;
-        /** Revoke a certificate by its serial number */
-        delete: {
-            parameters: {
-                query?: never;
-                header?: never;
-                path: {
-                    serial: string;
                 };
                 cookie?: never;
             };
@@ -1452,7 +1270,7 @@ export interface paths {
         post: {
             parameters: {
                 query?: {
-                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    /** @description the revision from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
                     since?: number;
                 };
                 header?: never;
@@ -1572,7 +1390,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** One volume */
+        /** One volume, with what it uses */
         get: {
             parameters: {
                 query?: never;
@@ -1621,9 +1439,10 @@ export interface paths {
         delete: {
             parameters: {
                 query?: {
-                    force?: string;
-                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    /** @description the revision from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
                     since?: number;
+                    /** @description also when it has files */
+                    force?: boolean;
                 };
                 header?: never;
                 path: {
@@ -1675,7 +1494,7 @@ export interface paths {
         patch: {
             parameters: {
                 query?: {
-                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    /** @description the revision from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
                     since?: number;
                 };
                 header?: never;
@@ -1780,7 +1599,7 @@ export interface paths {
         };
         trace?: never;
     };
-    "/v1/volumes/{name}/attachments/{host}": {
+    "/v1/volumes/{volume}/rename": {
         parameters: {
             query?: never;
             header?: never;
@@ -1789,19 +1608,76 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        post?: never;
-        /** Forget that a host uses a volume; refused unless that host is known to be down */
-        delete: {
+        /** Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash */
+        post: {
             parameters: {
                 query?: {
-                    force?: string;
-                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    /** @description the revision from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
                     since?: number;
                 };
                 header?: never;
                 path: {
+                    volume: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        name: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Nothing"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/volumes/{name}/tiers": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Where a volume's bytes lie. What a clone shares counts for its origin */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
                     name: string;
-                    host: string;
                 };
                 cookie?: never;
             };
@@ -1814,7 +1690,16 @@ export interface paths {
                     };
                     content: {
                         "application/json": {
-                            volume: components["schemas"]["Volume"];
+                            /** @description bytes that all copies take on SSDs */
+                            ssd: number;
+                            /** @description likewise on HDDs */
+                            hdd: number;
+                            /** @description bytes that they would take more without compression */
+                            saved: number;
+                            /** @description bytes that they would take more without the bucket, which keeps one copy */
+                            archived: number;
+                            /** @description hosts that do not answer, or are still counting */
+                            readonly uncounted: string[];
                         };
                     };
                 };
@@ -1838,6 +1723,9 @@ export interface paths {
                 };
             };
         };
+        put?: never;
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1902,6 +1790,67 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/volumes/{name}/shared-memory": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The files of SQLite in WAL mode and of LMDB that belong to one host now, at most 32 */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            readonly files: {
+                                path: string;
+                                host: string;
+                            }[];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/fsck": {
         parameters: {
             query?: never;
@@ -1911,10 +1860,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /**
-         * Check and repair the chunks of one volume or all, and name the files that are damaged
-         * @description The answer is JSON lines while the check runs: 'progress', 'checked' for each volume, and at last 'end' or 'error'.
-         */
+        /** Check and repair the chunks of one volume or all, and name the files that are damaged */
         post: {
             parameters: {
                 query?: never;
@@ -1926,13 +1872,16 @@ export interface paths {
                 content: {
                     "application/json": {
                         volume?: string;
-                        /** @default false */
+                        /**
+                         * @description read every copy, too
+                         * @default false
+                         */
                         readData?: boolean;
                     };
                 };
             };
             responses: {
-                /** @description one line of the answer */
+                /** @description one of the JSON lines that come while the check runs: 'progress', 'checked' for each volume, and at last 'end' or 'error' */
                 200: {
                     headers: {
                         [name: string]: unknown;
@@ -1979,20 +1928,29 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/volumes/{name}/shared-memory": {
+    "/v1/volumes/{name}/attachments/{host}": {
         parameters: {
             query?: never;
             header?: never;
             path?: never;
             cookie?: never;
         };
-        /** The files of SQLite in WAL mode and of LMDB that belong to one host now, at most 32 */
-        get: {
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Forget that a host uses a volume; refused unless that host is known to be down */
+        delete: {
             parameters: {
-                query?: never;
+                query?: {
+                    /** @description the revision from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    since?: number;
+                    /** @description also when it may be up */
+                    force?: boolean;
+                };
                 header?: never;
                 path: {
                     name: string;
+                    host: string;
                 };
                 cookie?: never;
             };
@@ -2005,10 +1963,63 @@ export interface paths {
                     };
                     content: {
                         "application/json": {
-                            files: {
-                                path: string;
-                                host: string;
-                            }[];
+                            volume: components["schemas"]["Volume"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/volumes/{volume}/since": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The volume's number and its generation now, for the query of a change of snapshots */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    volume: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            number: number;
+                            since: number;
                         };
                     };
                 };
@@ -2040,7 +2051,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/volumes/{name}/snapshots": {
+    "/v1/volumes/{volume}/snapshots": {
         parameters: {
             query?: never;
             header?: never;
@@ -2053,7 +2064,7 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
-                    name: string;
+                    volume: string;
                 };
                 cookie?: never;
             };
@@ -2095,14 +2106,14 @@ export interface paths {
         post: {
             parameters: {
                 query?: {
-                    /** @description from GET /v1/volumes/{name}/since: no other volume of the name is meant */
+                    /** @description from GET /v1/volumes/{volume}/since: no other volume of the name is meant */
                     number?: number;
                     /** @description from there too: should this call be held up, it undoes nothing that was done since */
                     since?: number;
                 };
                 header?: never;
                 path: {
-                    name: string;
+                    volume: string;
                 };
                 cookie?: never;
             };
@@ -2152,66 +2163,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/volumes/{name}/since": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /** The volume's number and its generation now, for the query of a change of snapshots */
-        get: {
-            parameters: {
-                query?: never;
-                header?: never;
-                path: {
-                    name: string;
-                };
-                cookie?: never;
-            };
-            requestBody?: never;
-            responses: {
-                /** @description Default Response */
-                200: {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": {
-                            number: number;
-                            since: number;
-                        };
-                    };
-                };
-                /** @description Default Response */
-                "4XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-                /** @description Default Response */
-                "5XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-            };
-        };
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/volumes/{name}/snapshots/{snapshot}": {
+    "/v1/volumes/{volume}/snapshots/{name}": {
         parameters: {
             query?: never;
             header?: never;
@@ -2224,8 +2176,8 @@ export interface paths {
                 query?: never;
                 header?: never;
                 path: {
+                    volume: string;
                     name: string;
-                    snapshot: string;
                 };
                 cookie?: never;
             };
@@ -2268,15 +2220,17 @@ export interface paths {
         delete: {
             parameters: {
                 query?: {
-                    /** @description from GET /v1/volumes/{name}/since: no other volume of the name is meant */
+                    /** @description from GET /v1/volumes/{volume}/since: no other volume of the name is meant */
                     number?: number;
                     /** @description from there too: should this call be held up, it undoes nothing that was done since */
                     since?: number;
+                    /** @description only this snapshot is meant; it may be gone already, and is not in the answer */
+                    generation?: number;
                 };
                 header?: never;
                 path: {
+                    volume: string;
                     name: string;
-                    snapshot: string;
                 };
                 cookie?: never;
             };
@@ -2289,7 +2243,7 @@ export interface paths {
                     };
                     content: {
                         "application/json": {
-                            snapshot: components["schemas"]["Snapshot"];
+                            snapshot?: components["schemas"]["Snapshot"];
                         };
                     };
                 };
@@ -2318,7 +2272,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/volumes/{name}/snapshot-sizes": {
+    "/v1/volumes/{volume}/snapshot-sizes": {
         parameters: {
             query?: never;
             header?: never;
@@ -2334,7 +2288,7 @@ export interface paths {
                 };
                 header?: never;
                 path: {
-                    name: string;
+                    volume: string;
                 };
                 cookie?: never;
             };
@@ -2381,7 +2335,7 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
-    "/v1/volumes/{name}/snapshots/{snapshot}/rollback": {
+    "/v1/volumes/{volume}/snapshots/{name}/rollback": {
         parameters: {
             query?: never;
             header?: never;
@@ -2394,15 +2348,15 @@ export interface paths {
         post: {
             parameters: {
                 query?: {
-                    /** @description from GET /v1/volumes/{name}/since: no other volume of the name is meant */
+                    /** @description from GET /v1/volumes/{volume}/since: no other volume of the name is meant */
                     number?: number;
                     /** @description from there too: should this call be held up, it undoes nothing that was done since */
                     since?: number;
                 };
                 header?: never;
                 path: {
+                    volume: string;
                     name: string;
-                    snapshot: string;
                 };
                 cookie?: never;
             };
@@ -2524,7 +2478,7 @@ export interface paths {
         post: {
             parameters: {
                 query?: {
-                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    /** @description the revision from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
                     since?: number;
                 };
                 header?: never;
@@ -2593,7 +2547,7 @@ export interface paths {
         delete: {
             parameters: {
                 query?: {
-                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
+                    /** @description the revision from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
                     since?: number;
                 };
                 header?: never;
@@ -2633,71 +2587,6 @@ export interface paths {
                 };
             };
         };
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/volumes/{name}/rename": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        put?: never;
-        /** Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash */
-        post: {
-            parameters: {
-                query?: {
-                    /** @description from GET /v1/turn: should this call be held up, it undoes nothing that was done since */
-                    since?: number;
-                };
-                header?: never;
-                path: {
-                    name: string;
-                };
-                cookie?: never;
-            };
-            requestBody: {
-                content: {
-                    "application/json": {
-                        name: string;
-                    };
-                };
-            };
-            responses: {
-                /** @description Default Response */
-                200: {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Nothing"];
-                    };
-                };
-                /** @description Default Response */
-                "4XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-                /** @description Default Response */
-                "5XX": {
-                    headers: {
-                        [name: string]: unknown;
-                    };
-                    content: {
-                        "application/json": components["schemas"]["Failure"];
-                    };
-                };
-            };
-        };
-        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -3169,7 +3058,7 @@ export interface paths {
                         pruneSchedule?: string;
                         /** @description when it is verified; '' takes it away */
                         verifySchedule?: string;
-                        /** @description each verification reads one of so many parts in turn */
+                        /** @description each verification reads the next one of so many parts */
                         verifyParts?: number;
                     };
                 };
@@ -3315,6 +3204,66 @@ export interface paths {
                 };
             };
         };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/caller": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Who calls, and in which role; also without a quorum */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            name: string;
+                            /** @enum {string} */
+                            role: "node" | "client" | "admin" | "viewer";
+                            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+                            readonly volumes?: string[];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -3567,6 +3516,63 @@ export interface paths {
                 header?: never;
                 path: {
                     name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Nothing"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/certificates/{serial}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Revoke a certificate by its serial number */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    /** @description hexadecimal */
+                    serial: string;
                 };
                 cookie?: never;
             };
@@ -4610,6 +4616,7 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        NothingInput: Record<string, never>;
         FailureInput: {
             /** @description stable; see docs/reference/errors.md */
             code: string;
@@ -4620,87 +4627,37 @@ export interface components {
                 [key: string]: unknown;
             };
         };
-        NothingInput: Record<string, never>;
-        JobRunsInput: {
-            /** @description when the schedule was set */
-            since: string;
-            /** @description the newest time that was due and is done */
-            due?: string;
-            doneAt?: string;
-            /** @description runs that were done */
-            done: number;
-            /** @description when someone last asked for a run at once */
-            askedAt?: string;
-            /** @description who runs it now */
-            claim?: {
-                due: string;
-                worker: string;
-                host: string;
-                since: string;
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
+        BackupInput: {
+            id: string;
+            /** @description the moment whose content it has, ISO 8601 */
+            at: string;
+            volume: string;
+            /** @description made by this cluster */
+            isOwn: boolean;
         };
-        /** @description how far its schedule is */
-        JobInput: {
-            /** @description five fields of cron in UTC */
-            schedule: string;
-            /** @description past while it waits for a worker */
-            nextAt?: string;
-            doneAt?: string;
-            running?: {
-                host: string;
-                since: string;
-                progress?: {
-                    files: number;
-                    bytes: number;
-                    bytesExpected?: number;
-                };
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
-            retryAt?: string;
-            /** @description why it waits: the volume is incomplete */
-            waits?: string;
+        FileEntryInput: {
+            /** @description for people: what is not UTF-8 becomes U+FFFD */
+            name: string;
+            /** @description from the snapshot's root, as a listing gives it: one character for each byte */
+            path: string;
+            /** @description such as file, directory or symlink */
+            kind: string;
+            size: number;
+            /** @description since 1970 */
+            modifiedMs: number;
+            /** @description of a symbolic link, else '' */
+            target: string;
         };
-        /** @description what it is about */
-        SubjectInput: {
+        SessionInput: {
+            name: string;
             /** @enum {string} */
-            kind: "cluster" | "host" | "shard" | "volume" | "repository";
-            /** @description the number of a shard; absent for the cluster */
-            name?: string;
-        };
-        ReasonInput: {
-            code: string;
-            message: string;
-            /** @description what to do next */
-            fix: string;
-            /**
-             * @description info does not count for the health
-             * @enum {string}
-             */
-            severity: "error" | "warning" | "info";
-            subject: components["schemas"]["SubjectInput"];
-            /** @description all that it concerns, other than its subject */
-            readonly volumes?: string[];
-            /** @description the next step as a command; it never deletes data */
-            command?: string;
-        };
-        WorkInput: {
-            /** @enum {string} */
-            kind: "repair" | "rebalance" | "drain" | "copies" | "backup" | "prune" | "verify" | "restore";
-            subject: components["schemas"]["SubjectInput"];
-            message: string;
-            /** @description the share that is done, 0 to 1; absent if not known */
-            done?: number;
-            /** @description if it goes on as fast as so far; absent if not known */
-            leftMs?: number;
+            role: "admin" | "viewer";
+            /** @description revokes it like a certificate: DELETE /v1/certificates/{serial} */
+            serial: string;
+            /** Format: date-time */
+            createdAt: string;
+            /** Format: date-time */
+            expiresAt: string;
         };
         NodeInput: {
             number: number;
@@ -4830,6 +4787,87 @@ export interface components {
              * @enum {string}
              */
             encryption?: "fscrypt" | "luks";
+        };
+        JobRunsInput: {
+            /** @description when the schedule was set */
+            since: string;
+            /** @description the newest time that was due and is done */
+            due?: string;
+            doneAt?: string;
+            /** @description runs that were done */
+            done: number;
+            /** @description when someone last asked for a run at once */
+            askedAt?: string;
+            /** @description who runs it now */
+            claim?: {
+                due: string;
+                worker: string;
+                host: string;
+                since: string;
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+        };
+        /** @description how far its schedule is */
+        JobInput: {
+            /** @description five fields of cron in UTC */
+            schedule: string;
+            /** @description past while it waits for a worker */
+            nextAt?: string;
+            doneAt?: string;
+            running?: {
+                host: string;
+                since: string;
+                progress?: {
+                    files: number;
+                    bytes: number;
+                    bytesExpected?: number;
+                };
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+            retryAt?: string;
+            /** @description why it waits: the volume is incomplete */
+            waits?: string;
+        };
+        /** @description what it is about */
+        SubjectInput: {
+            /** @enum {string} */
+            kind: "cluster" | "host" | "shard" | "volume" | "repository";
+            /** @description the number of a shard; absent for the cluster */
+            name?: string;
+        };
+        ReasonInput: {
+            code: string;
+            message: string;
+            /** @description what to do next */
+            fix: string;
+            /**
+             * @description info does not count for the health
+             * @enum {string}
+             */
+            severity: "error" | "warning" | "info";
+            subject: components["schemas"]["SubjectInput"];
+            /** @description all that it concerns, other than its subject */
+            readonly volumes?: string[];
+            /** @description the next step as a command; it never deletes data */
+            command?: string;
+        };
+        WorkInput: {
+            /** @enum {string} */
+            kind: "repair" | "rebalance" | "drain" | "copies" | "backup" | "prune" | "verify" | "restore";
+            subject: components["schemas"]["SubjectInput"];
+            message: string;
+            /** @description the share that is done, 0 to 1; absent if not known */
+            done?: number;
+            /** @description if it goes on as fast as so far; absent if not known */
+            leftMs?: number;
         };
         ShardStatusInput: {
             shard: number;
@@ -4999,21 +5037,27 @@ export interface components {
                 isSpaceLow: boolean;
             };
         };
-        MapInput: {
-            clusterId: string;
-            epoch: number;
-            readonly nodes: components["schemas"]["NodeInput"][];
-            readonly shards: {
-                shard: number;
-                readonly members: number[];
-            }[];
-            /** @description by partition number */
-            readonly partitions: {
-                readonly replicas: number[];
-                readonly previous?: number[];
-            }[];
-            /** @description serial numbers of revoked certificates */
-            readonly revoked: string[];
+        TokenInput: {
+            id: string;
+            /** @enum {string} */
+            role: "node" | "client" | "admin";
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
+            /** @description ISO 8601; empty: never */
+            expiresAt: string;
+            revoked: boolean;
+            createdAt: string;
+        };
+        ClientInput: {
+            name: string;
+            /** @description the id of the token that it joined with */
+            token: string;
+            /** @description of its certificate */
+            serial: string;
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
+            /** @description ISO 8601 */
+            joinedAt: string;
         };
         VolumeInput: {
             number: number;
@@ -5229,59 +5273,136 @@ export interface components {
                 problems: number;
             };
         };
-        TokenInput: {
-            id: string;
-            /** @enum {string} */
-            role: "node" | "client" | "admin";
-            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
-            readonly volumes?: string[];
-            /** @description ISO 8601; empty: never */
-            expiresAt: string;
-            revoked: boolean;
-            createdAt: string;
-        };
-        BackupInput: {
-            id: string;
-            /** @description the moment whose content it has, ISO 8601 */
-            at: string;
-            volume: string;
-            /** @description made by this cluster */
-            isOwn: boolean;
-        };
-        FileEntryInput: {
-            /** @description for people: what is not UTF-8 becomes U+FFFD */
+        VolumeFateInput: {
             name: string;
-            /** @description from the snapshot's root, as a listing gives it: one character for each byte */
-            path: string;
-            /** @description such as file, directory or symlink */
-            kind: string;
-            size: number;
-            /** @description since 1970 */
-            modifiedMs: number;
-            /** @description of a symbolic link, else '' */
-            target: string;
+            /**
+             * @description the worst that is true of it
+             * @enum {string}
+             */
+            fate: "safe" | "fewer-copies" | "stops-writing" | "unreadable-data" | "stands-still";
+            why: string;
+            /** @description that its data has while all hosts run */
+            copies: number;
+            /** @description the fewest that some of its data is sure to have */
+            copiesLeft: number;
+            /** @description of its data that may have no copy left, 0 to 1 */
+            unreadableShare: number;
+            canWrite: boolean;
+            /** @description whether it has all its copies in the end, without those hosts */
+            heals: boolean;
+            /** @description hosts whose engine has it mounted */
+            readonly attachedTo: string[];
+            /** @description that use it now, on hosts that report */
+            readonly containers: {
+                name: string;
+                host: string;
+                service?: string;
+            }[];
+            /** @description of Swarm, whose tasks those containers are */
+            readonly services: string[];
         };
-        SessionInput: {
-            name: string;
-            /** @enum {string} */
-            role: "admin" | "viewer";
-            /** @description revokes it like a certificate: DELETE /v1/certificates/{serial} */
-            serial: string;
-            /** Format: date-time */
-            createdAt: string;
-            /** Format: date-time */
-            expiresAt: string;
+        ForecastInput: {
+            /** @description the hosts that were asked about */
+            readonly without: string[];
+            /** @description other hosts that do not answer now, and count as gone too */
+            readonly alreadyAway: string[];
+            /** @description whether every volume can still be read and written */
+            keepsWorking: boolean;
+            readonly stoppedShards: number[];
+            /** @description the worst first */
+            readonly volumes: components["schemas"]["VolumeFateInput"][];
+            healing: {
+                /** @description whether all copies are made again without those hosts */
+                heals: boolean;
+                message: string;
+                /** @description to be copied, roughly */
+                bytes?: number;
+                /** @description from the loss of the hosts */
+                startsInMs?: number;
+                /** @description likewise, at the earliest */
+                endsInMs?: number;
+            };
         };
-        ClientInput: {
-            name: string;
-            /** @description the id of the token that it joined with */
-            token: string;
-            /** @description of its certificate */
-            serial: string;
-            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
-            readonly volumes?: string[];
-            /** @description ISO 8601 */
-            joinedAt: string;
+        /** @description bytes */
+        SpacePartsInput: {
+            /** @description one copy of the files as they are now */
+            files: number;
+            /** @description one copy of what only snapshots show */
+            snapshots: number;
+            /** @description one copy of removed volumes */
+            trash: number;
+            /** @description all further copies */
+            copies: number;
+            /** @description one copy of the unused parts of chunks that are in use */
+            overwritten: number;
+            /** @description deleted chunks, kept for a day or until they are compacted */
+            freed: number;
+            /** @description logs, state and indexes, with small writes that are not packed yet */
+            metadata: number;
+            /** @description unused, but kept free or beyond --capacity */
+            reserve: number;
+            /** @description other files on the same disk */
+            other: number;
+            /** @description chunks that no volume accounts for, such as those written just now */
+            unexplained: number;
+            /** @description free for data */
+            free: number;
+        };
+        DividedSpaceInput: {
+            /** @description the sum of the parts */
+            totalBytes: number;
+            parts: components["schemas"]["SpacePartsInput"];
+        };
+        TierBytesInput: {
+            /** @description bytes that all copies take on SSDs */
+            ssd: number;
+            /** @description likewise on HDDs */
+            hdd: number;
+            /** @description bytes that they would take more without compression */
+            saved: number;
+            /** @description bytes that they would take more without the bucket, which keeps one copy */
+            archived: number;
+        };
+        /** @description the disks of all hosts that answer */
+        SpaceInput: {
+            /** @description the sum of the parts */
+            totalBytes: number;
+            parts: components["schemas"]["SpacePartsInput"];
+            tiers: components["schemas"]["TierBytesInput"];
+            readonly hosts: {
+                number: number;
+                name: string;
+                zone: string;
+                /** @description its disk, with its chunks divided in the cluster's proportions; absent if it does not answer */
+                space?: components["schemas"]["DividedSpaceInput"];
+            }[];
+            readonly volumes: {
+                number: number;
+                name: string;
+                /** @enum {string} */
+                state: "creating" | "ready" | "trashed" | "removing";
+                copies: number;
+                /** @description what its chunks take on all disks before compression; absent until they are counted */
+                space?: components["schemas"]["DividedSpaceInput"];
+            }[];
+            /** @description ISO 8601: when the oldest count of chunks began */
+            countedAt?: string;
+        };
+        MapInput: {
+            clusterId: string;
+            epoch: number;
+            readonly nodes: components["schemas"]["NodeInput"][];
+            readonly shards: {
+                shard: number;
+                readonly members: number[];
+            }[];
+            /** @description by partition number */
+            readonly partitions: {
+                readonly replicas: number[];
+                readonly previous?: number[];
+            }[];
+            /** @description serial numbers of revoked certificates */
+            readonly revoked: string[];
         };
         VolumeLoadInput: {
             /** @description that the kernel read; not what its cache answered */
@@ -5526,121 +5647,6 @@ export interface components {
             /** @description false: what came free lately is not gone through yet, and it may be more */
             isSettled: boolean;
         };
-        /** @description bytes */
-        SpacePartsInput: {
-            /** @description one copy of the files as they are now */
-            files: number;
-            /** @description one copy of what only snapshots show */
-            snapshots: number;
-            /** @description one copy of removed volumes */
-            trash: number;
-            /** @description all further copies */
-            copies: number;
-            /** @description one copy of the unused parts of chunks that are in use */
-            overwritten: number;
-            /** @description deleted chunks, kept for a day or until they are compacted */
-            freed: number;
-            /** @description logs, state and indexes, with small writes that are not packed yet */
-            metadata: number;
-            /** @description unused, but kept free or beyond --capacity */
-            reserve: number;
-            /** @description other files on the same disk */
-            other: number;
-            /** @description chunks that no volume accounts for, such as those written just now */
-            unexplained: number;
-            /** @description free for data */
-            free: number;
-        };
-        DividedSpaceInput: {
-            /** @description the sum of the parts */
-            totalBytes: number;
-            parts: components["schemas"]["SpacePartsInput"];
-        };
-        TierBytesInput: {
-            /** @description bytes that all copies take on SSDs */
-            ssd: number;
-            /** @description likewise on HDDs */
-            hdd: number;
-            /** @description bytes that they would take more without compression */
-            saved: number;
-            /** @description bytes that they would take more without the bucket, which keeps one copy */
-            archived: number;
-        };
-        /** @description the disks of all hosts that answer */
-        SpaceInput: {
-            /** @description the sum of the parts */
-            totalBytes: number;
-            parts: components["schemas"]["SpacePartsInput"];
-            tiers: components["schemas"]["TierBytesInput"];
-            readonly hosts: {
-                number: number;
-                name: string;
-                zone: string;
-                /** @description its disk, with its chunks divided in the cluster's proportions; absent if it does not answer */
-                space?: components["schemas"]["DividedSpaceInput"];
-            }[];
-            readonly volumes: {
-                number: number;
-                name: string;
-                /** @enum {string} */
-                state: "creating" | "ready" | "trashed" | "removing";
-                copies: number;
-                /** @description what its chunks take on all disks before compression; absent until they are counted */
-                space?: components["schemas"]["DividedSpaceInput"];
-            }[];
-            /** @description ISO 8601: when the oldest count of chunks began */
-            countedAt?: string;
-        };
-        VolumeFateInput: {
-            name: string;
-            /**
-             * @description the worst that is true of it
-             * @enum {string}
-             */
-            fate: "safe" | "fewer-copies" | "stops-writing" | "unreadable-data" | "stands-still";
-            why: string;
-            /** @description that its data has while all hosts run */
-            copies: number;
-            /** @description the fewest that some of its data is sure to have */
-            copiesLeft: number;
-            /** @description of its data that may have no copy left, 0 to 1 */
-            unreadableShare: number;
-            canWrite: boolean;
-            /** @description whether it has all its copies in the end, without those hosts */
-            heals: boolean;
-            /** @description hosts whose engine has it mounted */
-            readonly attachedTo: string[];
-            /** @description that use it now, on hosts that report */
-            readonly containers: {
-                name: string;
-                host: string;
-                service?: string;
-            }[];
-            /** @description of Swarm, whose tasks those containers are */
-            readonly services: string[];
-        };
-        ForecastInput: {
-            /** @description the hosts that were asked about */
-            readonly without: string[];
-            /** @description other hosts that do not answer now, and count as gone too */
-            readonly alreadyAway: string[];
-            /** @description whether every volume can still be read and written */
-            keepsWorking: boolean;
-            readonly stoppedShards: number[];
-            /** @description the worst first */
-            readonly volumes: components["schemas"]["VolumeFateInput"][];
-            healing: {
-                /** @description whether all copies are made again without those hosts */
-                heals: boolean;
-                message: string;
-                /** @description to be copied, roughly */
-                bytes?: number;
-                /** @description from the loss of the hosts */
-                startsInMs?: number;
-                /** @description likewise, at the earliest */
-                endsInMs?: number;
-            };
-        };
         TrashedVolumeInput: {
             /** @description tells volumes of one name apart */
             number: number;
@@ -5655,6 +5661,7 @@ export interface components {
             /** @description that deleting it gives back, once for all copies; absent until it is measured */
             bytes?: number;
         };
+        Nothing: Record<string, never>;
         Failure: {
             /** @description stable; see docs/reference/errors.md */
             code: string;
@@ -5665,87 +5672,37 @@ export interface components {
                 [key: string]: unknown;
             };
         };
-        Nothing: Record<string, never>;
-        JobRuns: {
-            /** @description when the schedule was set */
-            since: string;
-            /** @description the newest time that was due and is done */
-            due?: string;
-            doneAt?: string;
-            /** @description runs that were done */
-            done: number;
-            /** @description when someone last asked for a run at once */
-            askedAt?: string;
-            /** @description who runs it now */
-            claim?: {
-                due: string;
-                worker: string;
-                host: string;
-                since: string;
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
+        Backup: {
+            id: string;
+            /** @description the moment whose content it has, ISO 8601 */
+            at: string;
+            volume: string;
+            /** @description made by this cluster */
+            isOwn: boolean;
         };
-        /** @description how far its schedule is */
-        Job: {
-            /** @description five fields of cron in UTC */
-            schedule: string;
-            /** @description past while it waits for a worker */
-            nextAt?: string;
-            doneAt?: string;
-            running?: {
-                host: string;
-                since: string;
-                progress?: {
-                    files: number;
-                    bytes: number;
-                    bytesExpected?: number;
-                };
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
-            retryAt?: string;
-            /** @description why it waits: the volume is incomplete */
-            waits?: string;
+        FileEntry: {
+            /** @description for people: what is not UTF-8 becomes U+FFFD */
+            name: string;
+            /** @description from the snapshot's root, as a listing gives it: one character for each byte */
+            path: string;
+            /** @description such as file, directory or symlink */
+            kind: string;
+            size: number;
+            /** @description since 1970 */
+            modifiedMs: number;
+            /** @description of a symbolic link, else '' */
+            target: string;
         };
-        /** @description what it is about */
-        Subject: {
+        Session: {
+            name: string;
             /** @enum {string} */
-            kind: "cluster" | "host" | "shard" | "volume" | "repository";
-            /** @description the number of a shard; absent for the cluster */
-            name?: string;
-        };
-        Reason: {
-            code: string;
-            message: string;
-            /** @description what to do next */
-            fix: string;
-            /**
-             * @description info does not count for the health
-             * @enum {string}
-             */
-            severity: "error" | "warning" | "info";
-            subject: components["schemas"]["Subject"];
-            /** @description all that it concerns, other than its subject */
-            readonly volumes?: string[];
-            /** @description the next step as a command; it never deletes data */
-            command?: string;
-        };
-        Work: {
-            /** @enum {string} */
-            kind: "repair" | "rebalance" | "drain" | "copies" | "backup" | "prune" | "verify" | "restore";
-            subject: components["schemas"]["Subject"];
-            message: string;
-            /** @description the share that is done, 0 to 1; absent if not known */
-            done?: number;
-            /** @description if it goes on as fast as so far; absent if not known */
-            leftMs?: number;
+            role: "admin" | "viewer";
+            /** @description revokes it like a certificate: DELETE /v1/certificates/{serial} */
+            serial: string;
+            /** Format: date-time */
+            createdAt: string;
+            /** Format: date-time */
+            expiresAt: string;
         };
         Node: {
             number: number;
@@ -5875,6 +5832,87 @@ export interface components {
              * @enum {string}
              */
             encryption?: "fscrypt" | "luks";
+        };
+        JobRuns: {
+            /** @description when the schedule was set */
+            since: string;
+            /** @description the newest time that was due and is done */
+            due?: string;
+            doneAt?: string;
+            /** @description runs that were done */
+            done: number;
+            /** @description when someone last asked for a run at once */
+            askedAt?: string;
+            /** @description who runs it now */
+            claim?: {
+                due: string;
+                worker: string;
+                host: string;
+                since: string;
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+        };
+        /** @description how far its schedule is */
+        Job: {
+            /** @description five fields of cron in UTC */
+            schedule: string;
+            /** @description past while it waits for a worker */
+            nextAt?: string;
+            doneAt?: string;
+            running?: {
+                host: string;
+                since: string;
+                progress?: {
+                    files: number;
+                    bytes: number;
+                    bytesExpected?: number;
+                };
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+            retryAt?: string;
+            /** @description why it waits: the volume is incomplete */
+            waits?: string;
+        };
+        /** @description what it is about */
+        Subject: {
+            /** @enum {string} */
+            kind: "cluster" | "host" | "shard" | "volume" | "repository";
+            /** @description the number of a shard; absent for the cluster */
+            name?: string;
+        };
+        Reason: {
+            code: string;
+            message: string;
+            /** @description what to do next */
+            fix: string;
+            /**
+             * @description info does not count for the health
+             * @enum {string}
+             */
+            severity: "error" | "warning" | "info";
+            subject: components["schemas"]["Subject"];
+            /** @description all that it concerns, other than its subject */
+            readonly volumes?: string[];
+            /** @description the next step as a command; it never deletes data */
+            command?: string;
+        };
+        Work: {
+            /** @enum {string} */
+            kind: "repair" | "rebalance" | "drain" | "copies" | "backup" | "prune" | "verify" | "restore";
+            subject: components["schemas"]["Subject"];
+            message: string;
+            /** @description the share that is done, 0 to 1; absent if not known */
+            done?: number;
+            /** @description if it goes on as fast as so far; absent if not known */
+            leftMs?: number;
         };
         ShardStatus: {
             shard: number;
@@ -6044,21 +6082,27 @@ export interface components {
                 isSpaceLow: boolean;
             };
         };
-        Map: {
-            clusterId: string;
-            epoch: number;
-            readonly nodes: components["schemas"]["Node"][];
-            readonly shards: {
-                shard: number;
-                readonly members: number[];
-            }[];
-            /** @description by partition number */
-            readonly partitions: {
-                readonly replicas: number[];
-                readonly previous?: number[];
-            }[];
-            /** @description serial numbers of revoked certificates */
-            readonly revoked: string[];
+        Token: {
+            id: string;
+            /** @enum {string} */
+            role: "node" | "client" | "admin";
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
+            /** @description ISO 8601; empty: never */
+            expiresAt: string;
+            revoked: boolean;
+            createdAt: string;
+        };
+        Client: {
+            name: string;
+            /** @description the id of the token that it joined with */
+            token: string;
+            /** @description of its certificate */
+            serial: string;
+            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
+            readonly volumes?: string[];
+            /** @description ISO 8601 */
+            joinedAt: string;
         };
         Volume: {
             number: number;
@@ -6274,59 +6318,136 @@ export interface components {
                 problems: number;
             };
         };
-        Token: {
-            id: string;
-            /** @enum {string} */
-            role: "node" | "client" | "admin";
-            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
-            readonly volumes?: string[];
-            /** @description ISO 8601; empty: never */
-            expiresAt: string;
-            revoked: boolean;
-            createdAt: string;
-        };
-        Backup: {
-            id: string;
-            /** @description the moment whose content it has, ISO 8601 */
-            at: string;
-            volume: string;
-            /** @description made by this cluster */
-            isOwn: boolean;
-        };
-        FileEntry: {
-            /** @description for people: what is not UTF-8 becomes U+FFFD */
+        VolumeFate: {
             name: string;
-            /** @description from the snapshot's root, as a listing gives it: one character for each byte */
-            path: string;
-            /** @description such as file, directory or symlink */
-            kind: string;
-            size: number;
-            /** @description since 1970 */
-            modifiedMs: number;
-            /** @description of a symbolic link, else '' */
-            target: string;
+            /**
+             * @description the worst that is true of it
+             * @enum {string}
+             */
+            fate: "safe" | "fewer-copies" | "stops-writing" | "unreadable-data" | "stands-still";
+            why: string;
+            /** @description that its data has while all hosts run */
+            copies: number;
+            /** @description the fewest that some of its data is sure to have */
+            copiesLeft: number;
+            /** @description of its data that may have no copy left, 0 to 1 */
+            unreadableShare: number;
+            canWrite: boolean;
+            /** @description whether it has all its copies in the end, without those hosts */
+            heals: boolean;
+            /** @description hosts whose engine has it mounted */
+            readonly attachedTo: string[];
+            /** @description that use it now, on hosts that report */
+            readonly containers: {
+                name: string;
+                host: string;
+                service?: string;
+            }[];
+            /** @description of Swarm, whose tasks those containers are */
+            readonly services: string[];
         };
-        Session: {
-            name: string;
-            /** @enum {string} */
-            role: "admin" | "viewer";
-            /** @description revokes it like a certificate: DELETE /v1/certificates/{serial} */
-            serial: string;
-            /** Format: date-time */
-            createdAt: string;
-            /** Format: date-time */
-            expiresAt: string;
+        Forecast: {
+            /** @description the hosts that were asked about */
+            readonly without: string[];
+            /** @description other hosts that do not answer now, and count as gone too */
+            readonly alreadyAway: string[];
+            /** @description whether every volume can still be read and written */
+            keepsWorking: boolean;
+            readonly stoppedShards: number[];
+            /** @description the worst first */
+            readonly volumes: components["schemas"]["VolumeFate"][];
+            healing: {
+                /** @description whether all copies are made again without those hosts */
+                heals: boolean;
+                message: string;
+                /** @description to be copied, roughly */
+                bytes?: number;
+                /** @description from the loss of the hosts */
+                startsInMs?: number;
+                /** @description likewise, at the earliest */
+                endsInMs?: number;
+            };
         };
-        Client: {
-            name: string;
-            /** @description the id of the token that it joined with */
-            token: string;
-            /** @description of its certificate */
-            serial: string;
-            /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
-            readonly volumes?: string[];
-            /** @description ISO 8601 */
-            joinedAt: string;
+        /** @description bytes */
+        SpaceParts: {
+            /** @description one copy of the files as they are now */
+            files: number;
+            /** @description one copy of what only snapshots show */
+            snapshots: number;
+            /** @description one copy of removed volumes */
+            trash: number;
+            /** @description all further copies */
+            copies: number;
+            /** @description one copy of the unused parts of chunks that are in use */
+            overwritten: number;
+            /** @description deleted chunks, kept for a day or until they are compacted */
+            freed: number;
+            /** @description logs, state and indexes, with small writes that are not packed yet */
+            metadata: number;
+            /** @description unused, but kept free or beyond --capacity */
+            reserve: number;
+            /** @description other files on the same disk */
+            other: number;
+            /** @description chunks that no volume accounts for, such as those written just now */
+            unexplained: number;
+            /** @description free for data */
+            free: number;
+        };
+        DividedSpace: {
+            /** @description the sum of the parts */
+            totalBytes: number;
+            parts: components["schemas"]["SpaceParts"];
+        };
+        TierBytes: {
+            /** @description bytes that all copies take on SSDs */
+            ssd: number;
+            /** @description likewise on HDDs */
+            hdd: number;
+            /** @description bytes that they would take more without compression */
+            saved: number;
+            /** @description bytes that they would take more without the bucket, which keeps one copy */
+            archived: number;
+        };
+        /** @description the disks of all hosts that answer */
+        Space: {
+            /** @description the sum of the parts */
+            totalBytes: number;
+            parts: components["schemas"]["SpaceParts"];
+            tiers: components["schemas"]["TierBytes"];
+            readonly hosts: {
+                number: number;
+                name: string;
+                zone: string;
+                /** @description its disk, with its chunks divided in the cluster's proportions; absent if it does not answer */
+                space?: components["schemas"]["DividedSpace"];
+            }[];
+            readonly volumes: {
+                number: number;
+                name: string;
+                /** @enum {string} */
+                state: "creating" | "ready" | "trashed" | "removing";
+                copies: number;
+                /** @description what its chunks take on all disks before compression; absent until they are counted */
+                space?: components["schemas"]["DividedSpace"];
+            }[];
+            /** @description ISO 8601: when the oldest count of chunks began */
+            countedAt?: string;
+        };
+        Map: {
+            clusterId: string;
+            epoch: number;
+            readonly nodes: components["schemas"]["Node"][];
+            readonly shards: {
+                shard: number;
+                readonly members: number[];
+            }[];
+            /** @description by partition number */
+            readonly partitions: {
+                readonly replicas: number[];
+                readonly previous?: number[];
+            }[];
+            /** @description serial numbers of revoked certificates */
+            readonly revoked: string[];
         };
         VolumeLoad: {
             /** @description that the kernel read; not what its cache answered */
@@ -6570,121 +6691,6 @@ export interface components {
             inlineBytes: number;
             /** @description false: what came free lately is not gone through yet, and it may be more */
             isSettled: boolean;
-        };
-        /** @description bytes */
-        SpaceParts: {
-            /** @description one copy of the files as they are now */
-            files: number;
-            /** @description one copy of what only snapshots show */
-            snapshots: number;
-            /** @description one copy of removed volumes */
-            trash: number;
-            /** @description all further copies */
-            copies: number;
-            /** @description one copy of the unused parts of chunks that are in use */
-            overwritten: number;
-            /** @description deleted chunks, kept for a day or until they are compacted */
-            freed: number;
-            /** @description logs, state and indexes, with small writes that are not packed yet */
-            metadata: number;
-            /** @description unused, but kept free or beyond --capacity */
-            reserve: number;
-            /** @description other files on the same disk */
-            other: number;
-            /** @description chunks that no volume accounts for, such as those written just now */
-            unexplained: number;
-            /** @description free for data */
-            free: number;
-        };
-        DividedSpace: {
-            /** @description the sum of the parts */
-            totalBytes: number;
-            parts: components["schemas"]["SpaceParts"];
-        };
-        TierBytes: {
-            /** @description bytes that all copies take on SSDs */
-            ssd: number;
-            /** @description likewise on HDDs */
-            hdd: number;
-            /** @description bytes that they would take more without compression */
-            saved: number;
-            /** @description bytes that they would take more without the bucket, which keeps one copy */
-            archived: number;
-        };
-        /** @description the disks of all hosts that answer */
-        Space: {
-            /** @description the sum of the parts */
-            totalBytes: number;
-            parts: components["schemas"]["SpaceParts"];
-            tiers: components["schemas"]["TierBytes"];
-            readonly hosts: {
-                number: number;
-                name: string;
-                zone: string;
-                /** @description its disk, with its chunks divided in the cluster's proportions; absent if it does not answer */
-                space?: components["schemas"]["DividedSpace"];
-            }[];
-            readonly volumes: {
-                number: number;
-                name: string;
-                /** @enum {string} */
-                state: "creating" | "ready" | "trashed" | "removing";
-                copies: number;
-                /** @description what its chunks take on all disks before compression; absent until they are counted */
-                space?: components["schemas"]["DividedSpace"];
-            }[];
-            /** @description ISO 8601: when the oldest count of chunks began */
-            countedAt?: string;
-        };
-        VolumeFate: {
-            name: string;
-            /**
-             * @description the worst that is true of it
-             * @enum {string}
-             */
-            fate: "safe" | "fewer-copies" | "stops-writing" | "unreadable-data" | "stands-still";
-            why: string;
-            /** @description that its data has while all hosts run */
-            copies: number;
-            /** @description the fewest that some of its data is sure to have */
-            copiesLeft: number;
-            /** @description of its data that may have no copy left, 0 to 1 */
-            unreadableShare: number;
-            canWrite: boolean;
-            /** @description whether it has all its copies in the end, without those hosts */
-            heals: boolean;
-            /** @description hosts whose engine has it mounted */
-            readonly attachedTo: string[];
-            /** @description that use it now, on hosts that report */
-            readonly containers: {
-                name: string;
-                host: string;
-                service?: string;
-            }[];
-            /** @description of Swarm, whose tasks those containers are */
-            readonly services: string[];
-        };
-        Forecast: {
-            /** @description the hosts that were asked about */
-            readonly without: string[];
-            /** @description other hosts that do not answer now, and count as gone too */
-            readonly alreadyAway: string[];
-            /** @description whether every volume can still be read and written */
-            keepsWorking: boolean;
-            readonly stoppedShards: number[];
-            /** @description the worst first */
-            readonly volumes: components["schemas"]["VolumeFate"][];
-            healing: {
-                /** @description whether all copies are made again without those hosts */
-                heals: boolean;
-                message: string;
-                /** @description to be copied, roughly */
-                bytes?: number;
-                /** @description from the loss of the hosts */
-                startsInMs?: number;
-                /** @description likewise, at the earliest */
-                endsInMs?: number;
-            };
         };
         TrashedVolume: {
             /** @description tells volumes of one name apart */

@@ -56,7 +56,8 @@ export function TimeLine({ volume }: { volume: Volume }) {
   const [count, setCount] = useState(STEP);
   const snapshots = useQuery({
     queryKey: ['snapshots', volume.number],
-    queryFn: () => ask(api.GET('/v1/volumes/{name}/snapshots', { params: { path: { name } } })),
+    queryFn: () =>
+      ask(api.GET('/v1/volumes/{volume}/snapshots', { params: { path: { volume: name } } })),
     refetchInterval: 10_000,
   });
   const { backups, problem } = useBackupRows(volume);

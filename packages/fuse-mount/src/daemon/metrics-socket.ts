@@ -1,8 +1,10 @@
 /** Serves a mount's metrics, and the commands for its images, on a socket in its state directory. */
+
 import { chmodSync, closeSync, openSync, rmSync } from 'node:fs';
-import { type RequestListener, request } from 'node:http';
+import type { RequestListener } from 'node:http';
 import { join } from 'node:path';
 import { LIMITS } from '@holdfast/protocol';
+import { fetchHttp } from '@holdfast/runtime/http';
 import type { AnswerImageCommand, ImageCommands } from '../block-volumes/image-commands.ts';
 import { STATE_FILE } from '../restart/restart.ts';
 import type { MountMetrics } from './metrics.ts';
@@ -94,18 +96,11 @@ async function throughDescriptor<T>(
   }
 }
 
-function textAt(
+async function textAt(
   socketPath: string,
   path: string,
   signal: AbortSignal,
   method = 'GET',
 ): Promise<string> {
-  return new Promise((resolve, reject) => {
-    request({ socketPath, path, method, agent: false, signal }, (response) => {
-      response.setEncoding('utf8');
-      response.toArray().then((parts) => resolve(parts.join('')), reject);
-    })
-      .on('error', reject)
-      .end();
-  });
+  return (await fetchHttp({ socketPath }, { method, path, signal })).text;
 }

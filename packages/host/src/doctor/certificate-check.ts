@@ -1,7 +1,8 @@
 /** Checks how long the certificate of this host is valid. */
+
 import { certificateLife, loadIdentity } from '@holdfast/client';
+import { isMember } from '@holdfast/data-directory/names';
 import { HoldfastError } from '@holdfast/protocol';
-import { isMember } from '@holdfast/volume-jobs/this-host';
 import { type Finding, finding } from './finding.ts';
 
 const DAY_MS = 86_400_000;

@@ -1,12 +1,11 @@
 /** Checks that the volume driver answers. */
+
 import { existsSync } from 'node:fs';
-import { request } from 'node:http';
+import { fetchHttp } from '@holdfast/runtime/http';
 import { type Finding, finding } from './finding.ts';
 
 /** Milliseconds for one answer; the driver itself waits 4 s for the cluster. */
 const ANSWER_MS = 10_000;
-/** Characters of an answer that are looked at: an error stands at its beginning. */
-const ANSWER_CHARACTERS_MAX = 65_536;
 
 /** The sockets of both sides. */
 export interface DriverSockets {
@@ -31,22 +30,12 @@ export async function checkDriver(
 
 /** Asks for the list of volumes, which changes nothing; undefined when it was answered well. */
 function troubleWith(socketPath: string, limitMs: number): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    const signal = AbortSignal.timeout(limitMs);
-    const options = { socketPath, method: 'POST', path: '/VolumeDriver.List', signal };
-    const fail = (error: Error): void => resolve(why(socketPath, error, signal.aborted, limitMs));
-    const asked = request(options, (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (part: string) => {
-        if (text.length < ANSWER_CHARACTERS_MAX) text += part;
-      });
-      response.on('error', fail);
-      response.on('end', () => resolve(judged(socketPath, response.statusCode ?? 0, text)));
-    });
-    asked.on('error', fail);
-    asked.end('{}');
-  });
+  const signal = AbortSignal.timeout(limitMs);
+  const call = { method: 'POST', path: '/VolumeDriver.List', body: {}, signal };
+  return fetchHttp({ socketPath }, call).then(
+    ({ status, text }) => judged(socketPath, status, text),
+    (error: Error) => why(socketPath, error, signal.aborted, limitMs),
+  );
 }
 
 function judged(socketPath: string, status: number, text: string): string | undefined {

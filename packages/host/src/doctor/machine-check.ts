@@ -1,8 +1,9 @@
 /** Checks that this machine can mount, and that the data directory has space. */
+
 import { accessSync, constants, existsSync, statfsSync } from 'node:fs';
 import { release } from 'node:os';
+import { isMember } from '@holdfast/data-directory/names';
 import { bytesText, describeFailure } from '@holdfast/protocol';
-import { isMember } from '@holdfast/volume-jobs/this-host';
 import { refuseNonMember } from '../data-directory.ts';
 import { type Finding, finding } from './finding.ts';
 

@@ -1,9 +1,9 @@
 /** The few calls of the Kubernetes API that Holdfast's pods make, with the rights of their service account. */
+
 import { readFileSync } from 'node:fs';
-import { request } from 'node:https';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { type ErrorCode, HoldfastError } from '@holdfast/protocol';
+import { fetchHttp } from '@holdfast/runtime/http';
 import { z } from 'zod';
 
 /** Where the kubelet puts the token, the authority and the namespace of a pod. */
@@ -208,32 +208,18 @@ function ofAccount(file: string): string {
 }
 
 async function call(method: string, path: string, content?: object): Promise<unknown> {
-  const options = {
+  const server = {
     host: process.env['KUBERNETES_SERVICE_HOST'],
     port: process.env['KUBERNETES_SERVICE_PORT'],
-    method,
-    path,
     ca: ofAccount('ca.crt'),
-    // Read each time, because the kubelet replaces it.
-    headers: {
-      authorization: `Bearer ${ofAccount('token')}`,
-      'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
-    },
-    agent: false,
-    signal: AbortSignal.timeout(CALL_MS),
   };
-  const { status, body } = await new Promise<{ status: number; body: string }>(
-    (resolve, reject) => {
-      request(options, (response) => {
-        text(response).then(
-          (all) => resolve({ status: response.statusCode ?? 0, body: all }),
-          reject,
-        );
-      })
-        .on('error', reject)
-        .end(JSON.stringify(content));
-    },
-  ).catch((cause: unknown) => {
+  // Read each time, because the kubelet replaces it.
+  const headers = {
+    authorization: `Bearer ${ofAccount('token')}`,
+    'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+  };
+  const asked = { method, path, headers, body: content, signal: AbortSignal.timeout(CALL_MS) };
+  const { status, text: body } = await fetchHttp(server, asked).catch((cause: unknown) => {
     throw new HoldfastError('UNREACHABLE', `Kubernetes does not answer: ${String(cause)}`, {
       cause,
     });

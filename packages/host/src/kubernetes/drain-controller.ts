@@ -1,9 +1,11 @@
 /** Does what drain-plan.ts decides. It runs beside each peer, and keeps the guard of its node ready while the budget is right. */
+
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import type { Admin } from '@holdfast/api/client';
+import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { ClusterClient } from '@holdfast/client';
-import type { ShownStatus } from '@holdfast/node';
 import { codeOf, describeFailure } from '@holdfast/protocol';
 import { type Log, pause } from '@holdfast/runtime';
 import { z } from 'zod';
@@ -31,7 +33,7 @@ const STORED_NOTES = z.object({
 export interface DrainControllerParts {
   readonly api: KubernetesApi;
   /** Calls the admin API of this node's peer. */
-  readonly admin: <T>(method: string, path: string, body?: unknown) => Promise<T>;
+  readonly admin: Admin;
   readonly connect: () => Promise<ClusterClient>;
   /** The guard logs the file `state` there, and is ready until the time in `ready-until`. Guards outlive upgrades, so these must stay. */
   readonly guardFolder: string;
@@ -69,7 +71,7 @@ export class DrainController {
     const { api, admin } = this.#parts;
     // First, so that it is not opened for reasons that are older than its last change.
     const read = await api.budget(GUARD);
-    const status = await admin<ShownStatus>('GET', '/v1/status');
+    const status = await admin('GET /v1/status');
     const scene = await this.#scene(status, notesOf(read));
     const plan = planDrains(scene);
     const isActor = plan.actor?.number === status.answeredBy;
@@ -136,15 +138,15 @@ export class DrainController {
 
   async #changePeers(plan: DrainPlan): Promise<void> {
     const { admin, log } = this.#parts;
-    const calls = {
-      activate: (path: string) => admin('POST', `${path}/activate`),
-      drain: (path: string) => admin('POST', `${path}/drain`, {}),
-      remove: (path: string) => admin('DELETE', path),
-    };
+    const routes = {
+      activate: 'POST /v1/nodes/{number}/activate',
+      drain: 'POST /v1/nodes/{number}/drain',
+      remove: 'DELETE /v1/nodes/{number}',
+    } as const;
     const refusals: string[] = [];
     for (const change of ['activate', 'drain', 'remove'] as const) {
       for (const { number, name } of plan[change]) {
-        await calls[change](`/v1/nodes/${number}`).then(
+        await admin(routes[change], { number }).then(
           () => log.info({ event: 'drains.peer-changed', peer: name, change }),
           (error: unknown) =>
             refusals.push(`cannot ${change} '${name}': ${describeFailure(error)}`),

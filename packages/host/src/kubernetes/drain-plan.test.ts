@@ -1,4 +1,4 @@
-import type { ShownPeer } from '@holdfast/node';
+import type { ShownPeer } from '@holdfast/api/shapes/peer';
 import type { PeerNumber } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import type { KubernetesNode, KubernetesPod } from './api.ts';

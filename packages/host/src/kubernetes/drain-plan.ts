@@ -2,7 +2,7 @@
  * Decides when Kubernetes may drain a storage node, and what becomes of its peer: docs/decisions/0050-drains.md. It is a pure
  * function of what is known.
  */
-import type { ShownPeer } from '@holdfast/node';
+import type { ShownPeer } from '@holdfast/api/shapes/peer';
 import type { KubernetesNode, KubernetesPod } from './api.ts';
 import {
   type CopyFacts,

@@ -2,14 +2,15 @@
  * Makes a node of Kubernetes a member of the cluster. Once all storage nodes have said in a Secret that they are new, the first that
  * writes its name there begins the cluster, and puts the join tokens there. So no race, lost disk or lost Secret makes two.
  */
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadIdentity } from '@holdfast/client/identity';
+import { DATA_NAMES, isMember } from '@holdfast/data-directory/names';
 import { initCluster, joinCluster, type PeerOptions, refuseLostMember } from '@holdfast/node';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { Log } from '@holdfast/runtime';
-import { isMember } from '@holdfast/volume-jobs/this-host';
 import type { KubernetesApi, KubernetesNode } from './api.ts';
 import { STORAGE_NODES } from './storage-label.ts';
 
@@ -40,7 +41,7 @@ export async function becomeMember(membership: NodeMembership): Promise<void> {
     // Kubernetes is not asked, so that storage starts while its control plane is down.
     const present = await loadIdentity(host.dataDirectory);
     if (present.role === 'node' || role === 'client') return;
-    await rm(join(host.dataDirectory, 'identity'), { recursive: true });
+    await rm(join(host.dataDirectory, DATA_NAMES.identity), { recursive: true });
   }
   await refuseLostMember(host.dataDirectory);
   await repeat(() => tryOnce(membership), log);

@@ -1,5 +1,6 @@
 /** Says whether a cluster can do without a peer, for good and at once. It is a pure function of the status. */
-import type { ShownPeer, ShownStatus } from '@holdfast/node';
+import type { ShownPeer } from '@holdfast/api/shapes/peer';
+import type { ShownStatus } from '@holdfast/api/shapes/status';
 import {
   countText,
   hasWitness,

@@ -2,11 +2,12 @@
  * Takes a mount over from the keeper of an older pod. At an update, Kubernetes starts the new pod beside the old one, and
  * stops that once the new one is ready. So the new pod is the holder of docs/decisions/0034-holder.md.
  */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { isMember } from '@holdfast/data-directory/names';
 import { HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
-import { isMember } from '@holdfast/volume-jobs/this-host';
 import { LAUNCHER } from '../launcher.ts';
 import { daemonPid, keeperPid, type MountPoint } from '../mounts/mount-point.ts';
 import { mountProbe } from '../part-probes.ts';

@@ -34,7 +34,7 @@ export async function guardMount({ path }: MountPoint): Promise<void> {
     guardMountpoint(path);
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
-    const { createLog } = await import('@holdfast/node/log');
+    const { createLog } = await import('@holdfast/runtime/create-log');
     createLog('info', 'mount').warn({ event: 'mountpoint.unguarded', error });
   }
 }

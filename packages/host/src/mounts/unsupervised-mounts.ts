@@ -1,8 +1,9 @@
 /** Watches the mounts that `holdfast mount` has made by itself. No supervisor probes them, or starts their keeper again. */
+
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { HostPart } from '@holdfast/api/shapes/peer';
 import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
-import type { HostPart } from '@holdfast/node';
 import { FILE_SYSTEM_TYPE } from '@holdfast/protocol';
 import { Rounds } from '@holdfast/runtime';
 import { SUPERVISOR_VARIABLE } from '../stop-signal.ts';

@@ -1,5 +1,5 @@
 /** Judges whether Holdfast has come up after an upgrade, from what is seen of it. It reads no clock itself. */
-import type { HostPart } from '@holdfast/node';
+import type { HostPart } from '@holdfast/api/shapes/peer';
 
 /**
  * Milliseconds for each step of the start. Shards keep a session for 60 s (LIMITS.sessionReturnMs), and the earlier build needs

@@ -1,13 +1,14 @@
 /** Looks at a host that is starting after an upgrade. No look touches the mount, so none can hang. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { HostPart } from '@holdfast/api/shapes/peer';
+import { DATA_NAMES, isMember } from '@holdfast/data-directory/names';
+import { processUsing } from '@holdfast/data-directory/process-using';
 import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
-import type { HostPart } from '@holdfast/node';
 import { HoldfastError } from '@holdfast/protocol';
 import { sendCall } from '@holdfast/volume-driver/front/calls';
-import { isMember } from '@holdfast/volume-jobs/this-host';
-import { processUsing } from '../data-directory.ts';
 import { keeperPid } from '../mounts/mount-point.ts';
 import { heldStateDirectories } from './held-mounts.ts';
 import { type StartLook, StartVerdict } from './start-verdict.ts';
@@ -71,7 +72,11 @@ function stateOf(pid: number | undefined): StartLook['peerProcess'] {
 export async function askPeer(dataDirectory: string): Promise<StartLook['peer']> {
   const signal = AbortSignal.timeout(ANSWER_MS_MAX);
   const get = (path: string): ReturnType<typeof sendCall> =>
-    sendCall(join(dataDirectory, 'admin.sock'), { method: 'GET', path, body: '' }, signal);
+    sendCall(
+      join(dataDirectory, DATA_NAMES.adminSocket),
+      { method: 'GET', path, body: '' },
+      signal,
+    );
   const [health, readiness] = await Promise.all([get('/healthz'), get('/readyz')]);
   if (health?.status !== 200) return undefined;
   const { parts = [] } = JSON.parse(health.body) as { parts?: HostPart[] };

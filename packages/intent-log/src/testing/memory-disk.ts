@@ -6,7 +6,7 @@ const SECTOR_BYTES = 512;
 /** For tests and the model of hosts. */
 export class MemoryDisk implements IntentDisk {
   readonly segments = new Map<string, Buffer>();
-  ends = Buffer.alloc(0);
+  ends: Buffer = Buffer.alloc(0);
   free = Number.POSITIVE_INFINITY;
   /** If set, the next write fails, and leaves only the sectors for which this returns true. */
   tear: (() => boolean) | undefined;

@@ -1,8 +1,8 @@
 /** Gets a volume shard that was added to a running cluster ready for its first volume. */
 import { ROOT_VOLUME, type ShardId } from '@holdfast/protocol';
-import type { Registry } from '../membership/registry.ts';
-import type { Log } from '../process/log.ts';
-import type { QueryShard, RunInShard } from './shard-calls.ts';
+import type { Log } from '@holdfast/runtime';
+import type { QueryShard, RunInShard } from '@holdfast/shard/calls/shard-calls';
+import type { Registry } from '@holdfast/shard/system/registry';
 
 /** Every search for orphans raises the GC watermark of this shard, however old its map is. */
 const FIRST_VOLUME_SHARD = 1 as ShardId;

@@ -2,9 +2,9 @@
 
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
+import type { Log } from '@holdfast/runtime';
+import type { LeaderDiskSpace } from '@holdfast/shard/free-space/leader-disk-space';
 import { WRITE_BACK_FREE_BYTES } from '@holdfast/state-store';
-import type { Log } from '../process/log.ts';
-import type { LeaderDiskSpace } from './leader-disk-space.ts';
 import { OwnReach } from './own-reach.ts';
 import { StallDetector } from './stall-detector.ts';
 

@@ -2,10 +2,10 @@ import { ConsensusCluster } from '@holdfast/consensus/testing/cluster';
 import { TallyMachine } from '@holdfast/consensus/testing/tally-machine';
 import { type ClusterMap, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
+import { createLog } from '@holdfast/runtime/create-log';
+import { MapCache } from '@holdfast/shard/system/map-cache';
+import { Registry, type RegistryOptions } from '@holdfast/shard/system/registry';
 import { expect, it, onTestFinished } from 'vitest';
-import { MapCache } from '../membership/map-cache.ts';
-import { Registry, type RegistryOptions } from '../membership/registry.ts';
-import { createLog } from '../process/log.ts';
 import { ShardGroups } from './shard-groups.ts';
 
 const SHARD = 1 as ShardId;

@@ -2,9 +2,9 @@
 
 import type { ShardHost, StateMachine } from '@holdfast/consensus';
 import { HoldfastError, type PeerNumber, type ShardId, type ShardRecord } from '@holdfast/protocol';
-import type { MapCache } from '../membership/map-cache.ts';
-import type { Registry } from '../membership/registry.ts';
-import type { Log } from '../process/log.ts';
+import type { Log } from '@holdfast/runtime';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { Registry } from '@holdfast/shard/system/registry';
 
 /** What a peer keeps of a shard besides its log. */
 export interface ShardParts {

@@ -1,11 +1,11 @@
 /** Brings the volume shards that this peer leads to the feature level that the registry has committed. */
 import type { ShardHost } from '@holdfast/consensus';
 import { codeOf, FEATURE_LEVEL, levelOf, ROOT_VOLUME, type ShardId } from '@holdfast/protocol';
+import type { Log } from '@holdfast/runtime';
 import { forEachOf, type OnFailure, type Rounds, type Workers } from '@holdfast/runtime';
-import type { MapCache } from '../membership/map-cache.ts';
-import type { Registry } from '../membership/registry.ts';
-import type { Log } from '../process/log.ts';
-import type { ShardCalls } from './shard-calls.ts';
+import type { ShardCalls } from '@holdfast/shard/calls/shard-calls';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { Registry } from '@holdfast/shard/system/registry';
 
 /** Milliseconds between two checks for a shard that is below the level. */
 const ROUND_MS = 1_000;

@@ -5,8 +5,8 @@
 import { sign, verify, X509Certificate } from 'node:crypto';
 import { decode, encode, HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { verifyCertificate } from '@holdfast/rpc/certificates';
+import type { PeerAddresses } from '@holdfast/shard/system/address-book';
 import { z } from 'zod';
-import type { PeerAddresses } from './address-book.ts';
 
 /** Bytes of a record; a certificate is most of it. */
 const RECORD_BYTES_MAX = 8_192;

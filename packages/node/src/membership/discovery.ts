@@ -1,6 +1,6 @@
 /** Finding peers whose addresses are not what the map says. It only ever finds: who is a member, the map says. */
 import type { PeerNumber } from '@holdfast/protocol';
-import type { PeerAddresses } from './address-book.ts';
+import type { PeerAddresses } from '@holdfast/shard/system/address-book';
 
 /** Where peers are now. */
 export interface Discovery {

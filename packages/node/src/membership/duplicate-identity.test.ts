@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { cp, readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { MAP, RPC, RpcServer } from '@holdfast/rpc';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { nothing, shapeOf } from '@holdfast/wire/shape';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { eventually, LOOPBACK, TestCluster } from '../testing/peers.ts';
-import { DATA_NAMES } from './data-directory.ts';
 import { refuseDuplicateIdentity } from './duplicate-identity.ts';
 
 describe('a copy of a data directory', () => {

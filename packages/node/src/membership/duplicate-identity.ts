@@ -2,7 +2,9 @@
  * Refuses a start beside a twin: another process with this peer's identity, as on a clone of its host. Raft counts
  * the two as one voter, so each would lack what the other has promised. See docs/decisions/0027-duplicate-identities.md.
  */
+
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { readIfPresent, writeDurably } from '@holdfast/durable';
 import { HoldfastError, membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import {
@@ -13,12 +15,11 @@ import {
   splitAddress,
   type TwinAnswer,
 } from '@holdfast/rpc';
+import type { Log } from '@holdfast/runtime';
+import type { AddressBook } from '@holdfast/shard/system/address-book';
+import { readMap } from '@holdfast/shard/system/map-cache';
 import { nothing } from '@holdfast/wire/shape';
-import type { Log } from '../process/log.ts';
-import type { AddressBook } from './address-book.ts';
-import { DATA_NAMES } from './data-directory.ts';
 import type { PeerIdentityFiles } from './identity.ts';
-import { readMap } from './map-cache.ts';
 import type { Seed } from './peer-search.ts';
 
 /** Milliseconds for a twin to answer, and for another peer that looks for one. */

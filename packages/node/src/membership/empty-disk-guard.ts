@@ -3,16 +3,17 @@
  * disk would look like a new host: a new cluster shows empty volumes, and joining by itself would replace
  * a peer whose data may be whole.
  */
+
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { makeDirectory, readIfPresent, writeDurably } from '@holdfast/durable';
 import { keyStateOf, refuseLocked } from '@holdfast/encryption/locked';
 import { HoldfastError, hostPortForShell } from '@holdfast/protocol';
 import { DEFAULT_PORT } from '@holdfast/rpc';
+import { readMap } from '@holdfast/shard/system/map-cache';
 import { z } from 'zod';
-import { DATA_NAMES } from './data-directory.ts';
 import { type Identity, readIdentity } from './identity.ts';
-import { readMap } from './map-cache.ts';
 
 /** With the host's configuration, on its own disk; data directories often have another one. */
 const NOTES_DIRECTORY = '/etc/holdfast/members';

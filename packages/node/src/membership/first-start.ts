@@ -3,8 +3,8 @@
 import { FEATURE_LEVEL, HoldfastError } from '@holdfast/protocol';
 import { type PeerFacts, TABLE_VERSION } from '@holdfast/registry';
 import { describeCertificate } from '@holdfast/rpc/certificates';
+import type { Registry } from '@holdfast/shard/system/registry';
 import { forgetFounding, type Identity } from './identity.ts';
-import type { Registry } from './registry.ts';
 
 /** May be cut short at any point and repeated. */
 export async function found(

@@ -2,8 +2,8 @@ import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClusterMap, PeerNumber } from '@holdfast/protocol';
+import { createLog } from '@holdfast/runtime/create-log';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createLog } from '../process/log.ts';
 import { GenerationKeeper } from './generation-keeper.ts';
 
 const MAP = { peers: [], shards: [{ members: [1, 2, 3] }] } as unknown as ClusterMap;

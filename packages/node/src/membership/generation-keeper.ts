@@ -9,9 +9,9 @@ import {
   type PeerNumber,
   type ShardId,
 } from '@holdfast/protocol';
+import type { Log } from '@holdfast/runtime';
 import { sharingRuns } from '@holdfast/runtime';
 import { z } from 'zod';
-import type { Log } from '../process/log.ts';
 import {
   GENERATIONS,
   type Generation,

@@ -1,9 +1,10 @@
 /** What a peer stores of generations, in generations.json. Feature level 3. */
+
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import { newerFormat, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import { z } from 'zod';
-import { DATA_NAMES } from './data-directory.ts';
 import { GENERATIONS } from './generation.ts';
 
 const NOTE_VERSION = 1;

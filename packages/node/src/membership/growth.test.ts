@@ -19,7 +19,7 @@ afterAll(() => cluster?.close());
 
 const mapOn = (name: string): ClusterMap | undefined => cluster.peer(name).core.map.current;
 const votersOn = (name: string): readonly string[] => {
-  const { host } = cluster.peer(name).core;
+  const { raft: host } = cluster.peer(name).core;
   return host
     .shards()
     .map(
@@ -121,8 +121,12 @@ describe('a cluster that grows', () => {
     await cluster.start('n5', flags);
     await eventually('n5 up', () => mapOn('n5')?.peers.at(-1)?.state === 'up');
     const cores = ['n2', 'n3', 'n4'].map((name) => cluster.peer(name).core);
-    const { self, host, registry, groups } =
-      cores.find((core) => core.registry.isLeader) ?? cores[0]!;
+    const {
+      self,
+      raft: host,
+      registry,
+      groups,
+    } = cores.find((core) => core.registry.isLeader) ?? cores[0]!;
     const { commit } = host.status(SYSTEM_SHARD)!;
     const members = ([2, 3, 4, 5] as PeerNumber[]).filter((peer) => peer !== self);
     await registry.execute({ op: 'set-shard-members', shard: SYSTEM_SHARD, members });
@@ -140,7 +144,7 @@ it('two peers both vote, until one is drained', async () => {
   onTestFinished(() => pair.close());
   await pair.join('n2');
   const { peer } = await pair.start('n2', flags);
-  const { host, registry, volumes } = pair.peer('n1').core;
+  const { raft: host, registry, volumes } = pair.peer('n1').core;
   const untilVoters = (wanted: string): Promise<void> =>
     eventually(`the voters ${wanted}`, () =>
       host.shards().every((shard) => {

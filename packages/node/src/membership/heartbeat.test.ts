@@ -1,7 +1,7 @@
 import { HoldfastError, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { type HeartbeatRequest, RPC } from '@holdfast/rpc';
+import { createLog } from '@holdfast/runtime/create-log';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createLog } from '../process/log.ts';
 import { HeartbeatSender } from './heartbeat.ts';
 
 const SELF = 3 as PeerNumber;

@@ -14,10 +14,10 @@ import {
   type Peers,
   RPC,
 } from '@holdfast/rpc';
+import type { Log } from '@holdfast/runtime';
 import { BoundedWait, followLeader, pause, SilentPeers } from '@holdfast/runtime';
-import type { Log } from '../process/log.ts';
-import type { MapCache } from './map-cache.ts';
-import type { Registry } from './registry.ts';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { Registry } from '@holdfast/shard/system/registry';
 
 /** Milliseconds between heartbeats, at most a quarter of the silence that counts as death; and for one to be answered. */
 const INTERVAL_MS_MAX = 1_000;

@@ -2,11 +2,12 @@
  * A second copy of the identity directory: without its identity a peer cannot go on as itself, and the only peer
  * of a cluster has nobody to join again.
  */
+
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { setAside, syncDirectory, writeBytesDurably } from '@holdfast/durable';
-import { DATA_NAMES } from './data-directory.ts';
 
 const copyIn = (dataDirectory: string): string =>
   join(dataDirectory, `${DATA_NAMES.identity}.copy`);

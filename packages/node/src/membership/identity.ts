@@ -1,7 +1,9 @@
 /** The identity directory: who this host is in its cluster, and the keys that prove it. */
+
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DATA_NAMES, IDENTITY_NAMES } from '@holdfast/data-directory/names';
 import {
   parseSealedJson,
   readIfPresent,
@@ -14,7 +16,6 @@ import { HoldfastError, type PeerNumber, type TokenRole } from '@holdfast/protoc
 import { describeCertificate, type KeyPair } from '@holdfast/rpc/certificates';
 import { checkKey, checkTlsMaterial, type TlsMaterial } from '@holdfast/wire';
 import { z } from 'zod';
-import { DATA_NAMES } from './data-directory.ts';
 import { forgetIdentityCopy, hasIdentityCopy, restoreIdentity } from './identity-copy.ts';
 
 const SETTINGS = z.strictObject({
@@ -76,17 +77,6 @@ export interface Identity {
 export type PeerIdentityFiles = Identity &
   Required<Pick<Identity, 'number' | 'incarnation' | 'authority'>>;
 
-/** Names in the identity directory. */
-const FILES = {
-  identity: 'identity.json',
-  ca: 'ca.pem',
-  cert: 'cert.pem',
-  key: 'key.pem',
-  caKey: 'ca-key.pem',
-  founding: 'founding.json',
-  started: 'started',
-} as const;
-
 /**
  * Reads it, or its second copy when it is damaged; undefined when this host is in no cluster. Throws CORRUPT when a
  * file is missing or malformed, when the files do not belong together, or when there is a peer's data without any
@@ -107,7 +97,7 @@ export async function readIdentity(dataDirectory: string): Promise<Identity | un
 
 /** The number of a directory's peer; undefined if it cannot be read. It needs no key, and mends nothing. */
 export async function readPeerNumber(dataDirectory: string): Promise<PeerNumber | undefined> {
-  const path = join(dataDirectory, DATA_NAMES.identity, FILES.identity);
+  const path = join(dataDirectory, DATA_NAMES.identity, IDENTITY_NAMES.identity);
   try {
     return parse(IDENTITY, await readRequired(path), path).number as PeerNumber | undefined;
   } catch {
@@ -128,22 +118,23 @@ async function readFiles(dataDirectory: string): Promise<Identity | undefined> {
   }
   const file = (name: string): Promise<string> => readRequired(join(directory, name));
   const [json, ca, cert, key] = await Promise.all([
-    file(FILES.identity),
-    file(FILES.ca),
-    file(FILES.cert),
-    file(FILES.key),
+    file(IDENTITY_NAMES.identity),
+    file(IDENTITY_NAMES.ca),
+    file(IDENTITY_NAMES.cert),
+    file(IDENTITY_NAMES.key),
   ]);
   const { number, incarnation, settings, ...rest } = parse(
     IDENTITY,
     json,
-    join(directory, FILES.identity),
+    join(directory, IDENTITY_NAMES.identity),
   );
   checkTlsMaterial({ ca, cert, key }, directory);
   checkOwner({ ...rest, number }, cert, directory);
-  const caKeyPath = join(directory, FILES.caKey);
+  const caKeyPath = join(directory, IDENTITY_NAMES.caKey);
   const caKey = await readIfPresent(caKeyPath);
-  if (caKey !== undefined) checkKey(caKey, { path: caKeyPath, cert: ca, certName: FILES.ca });
-  const founding = await readIfPresent(join(directory, FILES.founding));
+  if (caKey !== undefined)
+    checkKey(caKey, { path: caKeyPath, cert: ca, certName: IDENTITY_NAMES.ca });
+  const founding = await readIfPresent(join(directory, IDENTITY_NAMES.founding));
   return {
     ...rest,
     ...(number === undefined ? {} : { number: number as PeerNumber }),
@@ -153,7 +144,7 @@ async function readFiles(dataDirectory: string): Promise<Identity | undefined> {
     ...(caKey === undefined ? {} : { authority: { cert: ca, key: caKey } }),
     ...(founding === undefined
       ? {}
-      : { founding: parse(FOUNDING, founding, join(directory, FILES.founding)) }),
+      : { founding: parse(FOUNDING, founding, join(directory, IDENTITY_NAMES.founding)) }),
   };
 }
 
@@ -180,7 +171,7 @@ function checkOwner(
   const who = `${role}${number === undefined ? '' : ` ${number}`} of cluster ${clusterId}`;
   throw new HoldfastError(
     'CORRUPT',
-    `${join(directory, FILES.cert)} is for ${who}, which ${FILES.identity} beside it is not; restore the files of one host together`,
+    `${join(directory, IDENTITY_NAMES.cert)} is for ${who}, which ${IDENTITY_NAMES.identity} beside it is not; restore the files of one host together`,
   );
 }
 
@@ -211,13 +202,14 @@ export async function writeIdentity(dataDirectory: string, identity: Identity): 
   const staged = join(dataDirectory, `${DATA_NAMES.identity}.new`);
   await rm(staged, { recursive: true, force: true });
   await mkdir(staged, { mode: 0o700 });
-  await writeDurably(join(staged, FILES.identity), sealedJson(rest));
-  await writeDurably(join(staged, FILES.ca), tls.ca);
-  await writeDurably(join(staged, FILES.cert), tls.cert);
-  await writeDurably(join(staged, FILES.key), tls.key, 0o600);
-  if (authority !== undefined) await writeDurably(join(staged, FILES.caKey), authority.key, 0o600);
+  await writeDurably(join(staged, IDENTITY_NAMES.identity), sealedJson(rest));
+  await writeDurably(join(staged, IDENTITY_NAMES.ca), tls.ca);
+  await writeDurably(join(staged, IDENTITY_NAMES.cert), tls.cert);
+  await writeDurably(join(staged, IDENTITY_NAMES.key), tls.key, 0o600);
+  if (authority !== undefined)
+    await writeDurably(join(staged, IDENTITY_NAMES.caKey), authority.key, 0o600);
   if (founding !== undefined)
-    await writeDurably(join(staged, FILES.founding), sealedJson(founding));
+    await writeDurably(join(staged, IDENTITY_NAMES.founding), sealedJson(founding));
   // That of another membership must never come back.
   await forgetIdentityCopy(dataDirectory);
   // A new member has no twin, and no part in an earlier recovery.
@@ -229,12 +221,12 @@ export async function writeIdentity(dataDirectory: string, identity: Identity): 
 
 /** Puts a renewed certificate in place; the key stays. */
 export async function replaceCertificate(dataDirectory: string, cert: string): Promise<void> {
-  await writeDurably(join(dataDirectory, DATA_NAMES.identity, FILES.cert), cert);
+  await writeDurably(join(dataDirectory, DATA_NAMES.identity, IDENTITY_NAMES.cert), cert);
 }
 
 /** The settings alone; undefined unless the host is a peer. Mends nothing. Throws CORRUPT, and the file system's errors. */
 export async function readSettings(dataDirectory: string): Promise<PeerSettings | undefined> {
-  const path = join(dataDirectory, DATA_NAMES.identity, FILES.identity);
+  const path = join(dataDirectory, DATA_NAMES.identity, IDENTITY_NAMES.identity);
   const text = await readIfPresent(path);
   return text === undefined ? undefined : parse(IDENTITY, text, path).settings;
 }
@@ -247,7 +239,7 @@ export async function keepAddress(
   dataDirectory: string,
   { address, port }: PeerSettings,
 ): Promise<void> {
-  const path = join(dataDirectory, DATA_NAMES.identity, FILES.identity);
+  const path = join(dataDirectory, DATA_NAMES.identity, IDENTITY_NAMES.identity);
   const { settings, ...rest } = parse(IDENTITY, await readRequired(path), path);
   if (settings === undefined || (settings.address === address && settings.port === port)) return;
   await writeDurably(path, sealedJson({ ...rest, settings: { ...settings, address, port } }));
@@ -255,23 +247,23 @@ export async function keepAddress(
 
 /** Whether the first peer has yet to tell its system shard what `init` decided. */
 export function isFounding(dataDirectory: string): boolean {
-  return existsSync(join(dataDirectory, DATA_NAMES.identity, FILES.founding));
+  return existsSync(join(dataDirectory, DATA_NAMES.identity, IDENTITY_NAMES.founding));
 }
 
 /** The first peer has told its system shard everything. */
 export async function forgetFounding(dataDirectory: string): Promise<void> {
   const directory = join(dataDirectory, DATA_NAMES.identity);
-  await rm(join(directory, FILES.founding), { force: true });
+  await rm(join(directory, IDENTITY_NAMES.founding), { force: true });
   await syncDirectory(directory);
 }
 
 /** Notes that this peer has taken part in its shards: from now on it must never lose its log. */
 export async function markStarted(dataDirectory: string): Promise<void> {
-  const path = join(dataDirectory, DATA_NAMES.identity, FILES.started);
+  const path = join(dataDirectory, DATA_NAMES.identity, IDENTITY_NAMES.started);
   if (!existsSync(path)) await writeDurably(path, '1\n');
 }
 
 /** Whether {@link markStarted} was called on this directory. */
 export function hasStarted(dataDirectory: string): boolean {
-  return existsSync(join(dataDirectory, DATA_NAMES.identity, FILES.started));
+  return existsSync(join(dataDirectory, DATA_NAMES.identity, IDENTITY_NAMES.started));
 }

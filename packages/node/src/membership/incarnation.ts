@@ -1,5 +1,7 @@
 /** Knows which incarnation of the cluster this peer is in, and keeps the peers of earlier ones out. */
+
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import {
   type ClusterIncarnation,
@@ -9,10 +11,9 @@ import {
   type PeerNumber,
   type ShardRecord,
 } from '@holdfast/protocol';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { PeerIdentity } from '@holdfast/wire';
-import { DATA_NAMES } from './data-directory.ts';
 import { readIdentity } from './identity.ts';
-import type { MapCache } from './map-cache.ts';
 import { RECOVERY_NOTE, type RecoveryNote } from './recovery-note.ts';
 
 /** The version of recovery.json. */

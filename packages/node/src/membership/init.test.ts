@@ -14,15 +14,15 @@ import {
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseToken } from '@holdfast/control/access/tokens';
 import { HoldfastError } from '@holdfast/protocol';
 import { describeCertificate, verifyCertificate } from '@holdfast/rpc/certificates';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { LOOPBACK } from '../testing/peers.ts';
-import { lockDirectory } from './data-directory.ts';
+import { lockDirectory } from './claim-directory.ts';
 import { type Identity, readIdentity } from './identity.ts';
 import { initCluster } from './init.ts';
-import { parseToken } from './tokens.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'holdfast-init-'));
 afterAll(() => rmSync(root, { recursive: true }));

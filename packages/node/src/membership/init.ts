@@ -5,6 +5,8 @@ import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { createToken, defaultExpiry } from '@holdfast/control/access/tokens';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { checkHostName, REGISTRY_LIMITS } from '@holdfast/registry';
 import {
@@ -24,15 +26,13 @@ import {
 } from '@holdfast/rpc/certificates';
 import { checkSocketPath } from '@holdfast/runtime/claim-socket';
 import {
-  DATA_NAMES,
   type DirectoryLock,
   ensureDirectory,
   inspectDirectory,
   lockDirectory,
   markDirectory,
-} from './data-directory.ts';
+} from './claim-directory.ts';
 import { type PeerSettings, readIdentity, writeIdentity } from './identity.ts';
-import { createToken, defaultExpiry } from './tokens.ts';
 
 /** What a new peer is told about itself; everything has a default. */
 export interface PeerOptions {

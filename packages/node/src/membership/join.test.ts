@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { createToken } from '@holdfast/control/access/tokens';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { type JoinAnswer, RPC, RpcClient } from '@holdfast/rpc';
 import { certificateDigest, createRequest, describeCertificate } from '@holdfast/rpc/certificates';
@@ -11,7 +12,6 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { eventually, LOOPBACK, TestCluster } from '../testing/peers.ts';
 import { readIdentity } from './identity.ts';
 import { factsOf, joinCluster } from './join.ts';
-import { createToken } from './tokens.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -53,7 +53,7 @@ describe('join', () => {
     });
     const { header } = await wire.call<{ volumes: unknown[] }>('registry.volumes', {});
     expect(header.volumes).toEqual([]);
-    await expect(wire.call('registry.execute', {})).rejects.toMatchObject({
+    await expect(wire.call('registry.job-take', {})).rejects.toMatchObject({
       code: 'FORBIDDEN',
     });
     for (const [what, more] of [
@@ -271,7 +271,7 @@ describe('join', () => {
     await cluster.join('third');
     const { core } = await cluster.start('third', { 'down-after': '3s' });
     await eventually('three voters', () => {
-      const voters = core.host.shards().map((shard) => core.host.status(shard)?.membership);
+      const voters = core.raft.shards().map((shard) => core.raft.status(shard)?.membership);
       const isThree = voters.map((one) => one?.voters.length === 3 && !one.votersOutgoing.length);
       return isThree.join() === 'true,true,true';
     });

@@ -5,6 +5,8 @@ import { rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
+import { parseToken, type Token } from '@holdfast/control/access/tokens';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { readIfPresent, writeDurably } from '@holdfast/durable';
 import {
   type ClusterMap,
@@ -33,12 +35,11 @@ import {
   renewalRequest,
 } from '@holdfast/rpc/certificates';
 import { checkSocketPath } from '@holdfast/runtime/claim-socket';
+import { readMap, saveMap } from '@holdfast/shard/system/map-cache';
 import { z } from 'zod';
-import { DATA_NAMES, inspectDirectory } from './data-directory.ts';
+import { inspectDirectory } from './claim-directory.ts';
 import { type Identity, type PeerSettings, readIdentity, writeIdentity } from './identity.ts';
 import { type PeerOptions, peerSettings, withClaimed } from './init.ts';
-import { readMap, saveMap } from './map-cache.ts';
-import { parseToken, type Token } from './tokens.ts';
 
 /** Milliseconds for reaching a peer, for its answer, and for all tries together. */
 const CONNECT_MS_MAX = 5_000;

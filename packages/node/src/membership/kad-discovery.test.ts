@@ -8,10 +8,10 @@ import { peerAddressesAt } from '@holdfast/rpc';
 import { createAuthority, type KeyPair } from '@holdfast/rpc/certificates';
 import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-for';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
+import { createLog } from '@holdfast/runtime/create-log';
 import type { KadDHT } from '@libp2p/kad-dht';
 import { createLibp2p, type Libp2p } from 'libp2p';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createLog } from '../process/log.ts';
 import { LOOPBACK } from '../testing/peers.ts';
 import { startKadDiscovery } from './kad-discovery.ts';
 

@@ -9,6 +9,8 @@ import { yamux } from '@chainsafe/libp2p-yamux';
 import { writeBytesDurably } from '@holdfast/durable';
 import type { PeerNumber } from '@holdfast/protocol';
 import { multiaddrHost } from '@holdfast/rpc';
+import type { Log } from '@holdfast/runtime';
+import type { PeerAddresses } from '@holdfast/shard/system/address-book';
 import { lookUpPeer, type TlsMaterial } from '@holdfast/wire';
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
 import { identify } from '@libp2p/identify';
@@ -18,8 +20,6 @@ import { preSharedKey } from '@libp2p/pnet';
 import { type TCPSocketOptions, tcp } from '@libp2p/tcp';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p, type Libp2p } from 'libp2p';
-import type { Log } from '../process/log.ts';
-import type { PeerAddresses } from './address-book.ts';
 import type { Discovery } from './discovery.ts';
 import { type DiscoveryRecord, readRecord, recordKey, signRecord } from './discovery-record.ts';
 

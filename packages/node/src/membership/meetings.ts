@@ -3,10 +3,10 @@ import type { ShardHost } from '@holdfast/consensus';
 import { codeOf, HoldfastError, levelOf, type PeerNumber } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcClient, type RpcServer } from '@holdfast/rpc';
 import { Rounds } from '@holdfast/runtime';
+import type { AddressBook } from '@holdfast/shard/system/address-book';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
 import { shapeOf } from '@holdfast/wire/shape';
-import type { AddressBook } from './address-book.ts';
 import { fellowMembers, type GenerationKeeper, GREETING } from './generation-keeper.ts';
-import type { MapCache } from './map-cache.ts';
 
 /** Milliseconds between two meetings while something is committed. A peer that goes back by less may not be noticed. */
 const ROUND_MS = 2_000;

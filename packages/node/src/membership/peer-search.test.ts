@@ -5,12 +5,12 @@ import { type ClusterMap, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protoc
 import { MAP, Peers, peerAddressesAt, RPC, RpcServer } from '@holdfast/rpc';
 import { createAuthority } from '@holdfast/rpc/certificates';
 import { CLUSTER_ID, certificateFor } from '@holdfast/rpc/testing/certificate-for';
+import { createLog } from '@holdfast/runtime/create-log';
+import { AddressBook, type PeerAddresses } from '@holdfast/shard/system/address-book';
+import { MapCache } from '@holdfast/shard/system/map-cache';
 import { shapeOf } from '@holdfast/wire/shape';
 import { expect, it, onTestFinished } from 'vitest';
-import { createLog } from '../process/log.ts';
 import { LOOPBACK } from '../testing/peers.ts';
-import { AddressBook, type PeerAddresses } from './address-book.ts';
-import { MapCache } from './map-cache.ts';
 import { searchPeers } from './peer-search.ts';
 
 const [SELF, SOUGHT, OTHER] = [1, 2, 3] as [PeerNumber, PeerNumber, PeerNumber];

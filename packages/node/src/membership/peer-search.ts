@@ -1,10 +1,10 @@
 /** Finds the cluster when no address of the map answers any more: at seeds that the operator names, and by discovery. */
 import { membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { type MapAnswer, type Peers, peerAddressesAt, RPC } from '@holdfast/rpc';
-import type { Log } from '../process/log.ts';
-import type { AddressBook, PeerAddresses } from './address-book.ts';
+import type { Log } from '@holdfast/runtime';
+import type { AddressBook, PeerAddresses } from '@holdfast/shard/system/address-book';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Discovery } from './discovery.ts';
-import type { MapCache } from './map-cache.ts';
 
 /** Milliseconds for a peer to answer. */
 const ANSWER_MS_MAX = 2_000;

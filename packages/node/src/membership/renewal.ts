@@ -8,9 +8,9 @@ import {
   issue,
   renewalRequest,
 } from '@holdfast/rpc/certificates';
+import type { Registry } from '@holdfast/shard/system/registry';
 import type { TlsMaterial } from '@holdfast/wire';
 import { type PeerIdentityFiles, readIdentity, replaceCertificate } from './identity.ts';
-import type { Registry } from './registry.ts';
 
 /** With fewer milliseconds left, a certificate counts as ended: a quorum may not come in time. */
 const ENDING_MS = 86_400_000;

@@ -3,8 +3,8 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findDamagedTable } from '@holdfast/durable';
 import { codeOf, HoldfastError, isWithheld, membersOf, type ShardId } from '@holdfast/protocol';
+import { VolumeShard } from '@holdfast/shard/shard';
 import { LevelState, LevelStore } from '@holdfast/state-store';
-import { VolumeShard } from '../shards/shard.ts';
 import { STATE_NAMES, type StoppedDirectory } from './stopped-directory.ts';
 
 /** Bytes of log entries that are applied at a time. */

@@ -1,7 +1,8 @@
 /** Reads archived chunks for an export without a cluster. It changes nothing in the bucket. */
-import type { ChunkBucket } from '@holdfast/chunk-bucket';
+
+import { openBucket, readBucketNote } from '@holdfast/cold-tier/bucket-note';
+import type { ChunkBucket } from '@holdfast/cold-tier/objects/chunk-bucket';
 import { type ChunkId, codeOf, describeFailure } from '@holdfast/protocol';
-import { openBucket, readBucketNote } from '../bucket/bucket-note.ts';
 import { readIdentity } from '../membership/identity.ts';
 
 /** Milliseconds for which a bucket that has failed is not asked: each of thousands of blocks would wait for it. */

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { Wal } from '@holdfast/consensus';
 import { sealedJson } from '@holdfast/durable';
 import { type ClusterMap, encode, INTERNAL_SESSION, type ShardId } from '@holdfast/protocol';
+import { VolumeShard } from '@holdfast/shard/shard';
+import { saveMap } from '@holdfast/shard/system/map-cache';
 import { LevelState, LevelStore } from '@holdfast/state-store';
 import { afterAll, expect, it } from 'vitest';
-import { saveMap } from '../membership/map-cache.ts';
-import { VolumeShard } from '../shards/shard.ts';
 import { StoppedCluster } from './stopped-cluster.ts';
 
 const SHARD = 1 as ShardId;

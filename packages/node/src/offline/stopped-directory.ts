@@ -1,4 +1,5 @@
 /** One data directory of a stopped peer. Nothing in it is ever opened for writing. */
+
 import { constants, existsSync } from 'node:fs';
 import { copyFile, type FileHandle, mkdtemp, open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,6 +12,7 @@ import {
   segmentsPath,
 } from '@holdfast/chunk-store';
 import { readStoppedLog, type StoppedLog } from '@holdfast/consensus';
+import { DATA_NAMES, lockPath } from '@holdfast/data-directory/names';
 import { ignoreMissing, readIfPresent } from '@holdfast/durable';
 import { tryReadLock } from '@holdfast/durable/read-lock';
 import { unlockDirectory } from '@holdfast/encryption';
@@ -22,9 +24,8 @@ import {
   isWithheld,
   type PeerNumber,
 } from '@holdfast/protocol';
-import { DATA_NAMES } from '../membership/data-directory.ts';
+import { readMap } from '@holdfast/shard/system/map-cache';
 import { readPeerNumber } from '../membership/identity.ts';
-import { readMap } from '../membership/map-cache.ts';
 
 /** The databases that may have the state of volume shards, best first. */
 export const STATE_NAMES = ['volumes', 'volumes.copy', 'volumes.damaged'] as const;
@@ -60,7 +61,7 @@ export class StoppedDirectory {
   static async open(path: string): Promise<StoppedDirectory> {
     await unlockDirectory(path);
     await checkDirectory(path);
-    const lock = await open(join(path, DATA_NAMES.lock, 'LOCK'), 'r').catch(ignoreMissing);
+    const lock = await open(lockPath(path), 'r').catch(ignoreMissing);
     try {
       if (lock !== undefined && !tryReadLock(lock)) {
         throw new HoldfastError(

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Wal } from '@holdfast/consensus';
+import { intentsPath } from '@holdfast/data-directory/names';
 import { IntentLogs } from '@holdfast/intent-log';
 import { appendTo } from '@holdfast/intent-log/testing/writers';
 import {
@@ -12,7 +13,6 @@ import {
   type ShardId,
 } from '@holdfast/protocol';
 import { afterAll, expect, it } from 'vitest';
-import { intentsPath } from '../membership/data-directory.ts';
 import { StoppedCluster } from './stopped-cluster.ts';
 
 const SESSION = '0000000000000001' as SessionId;

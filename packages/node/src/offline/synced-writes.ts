@@ -1,4 +1,5 @@
 /** Replays what hosts had synced to intent logs, as a shard's leader does when a host has died. */
+import { intentsPath } from '@holdfast/data-directory/names';
 import { readStoppedIntents, type TakenIntent } from '@holdfast/intent-log';
 import {
   holdingsOfSession,
@@ -19,8 +20,7 @@ import {
   ROOT_VOLUME,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { intentsPath } from '../membership/data-directory.ts';
-import { withoutGaps } from '../shards/intent-log/gaps.ts';
+import { withoutGaps } from '@holdfast/shard/intent-log/gaps';
 import {
   type ReplayOptions,
   reachOf,
@@ -28,8 +28,8 @@ import {
   replayIntents,
   type TakeIntents,
   takenFrom,
-} from '../shards/intent-log/replay.ts';
-import type { VolumeShard } from '../shards/shard.ts';
+} from '@holdfast/shard/intent-log/replay';
+import type { VolumeShard } from '@holdfast/shard/shard';
 import type { StoppedDirectory } from './stopped-directory.ts';
 
 /** The most tries of a command that needs records of a snapshot in another shard. */

@@ -11,7 +11,7 @@ it('a running copy from when it was the only peer gives way to the second one', 
   execFileSync('cp', ['-a', '--sparse=always', data, copy]);
   await cluster.start('n1');
   await cluster.join('n2');
-  const { host, generations, volumes } = (await cluster.start('n2')).core;
+  const { raft: host, generations, volumes } = (await cluster.start('n2')).core;
   await eventually('two voters that know each other', () => {
     const voters = host.shards().map((shard) => host.status(shard)?.membership.voters.length);
     return voters.join() === '2,2,2' && '1' in generations.note.generations;

@@ -1,16 +1,17 @@
 /** Brings a peer that went back in time into the cluster again, with empty logs. README.md has the steps. */
+
 import { existsSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { makeDirectory, syncDirectory } from '@holdfast/durable';
 import type { PeerNumber } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
+import type { Log } from '@holdfast/runtime';
 import { mapInParallel, type Rounds, type Workers } from '@holdfast/runtime';
-import { DATA_NAMES } from '../membership/data-directory.ts';
+import { type MapCache, saveMap } from '@holdfast/shard/system/map-cache';
 import { type GenerationKeeper, inNextEra } from '../membership/generation-keeper.ts';
 import { readGenerationNote, writeGenerationNote } from '../membership/generation-note.ts';
-import { type MapCache, saveMap } from '../membership/map-cache.ts';
-import type { Log } from '../process/log.ts';
 import { planCatchUp, trustedMap } from './catch-up-plan.ts';
 import type { PeerSurvey } from './plan.ts';
 import { callPeer, type PeerAddress, type SurveyParts } from './survey.ts';

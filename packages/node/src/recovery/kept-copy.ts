@@ -1,11 +1,12 @@
 /** Keeps a copy of the logs and the metadata as they were before a recovery. */
+
 import { constants, existsSync } from 'node:fs';
 import { cp, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { diskReserve, syncDirectory } from '@holdfast/durable';
-import { DATA_NAMES } from '../membership/data-directory.ts';
+import type { Log } from '@holdfast/runtime';
 import { readRecoveryNote } from '../membership/incarnation.ts';
-import type { Log } from '../process/log.ts';
 
 /** With VERSION, so that a later release knows the format of the rest. */
 const COPIED = [DATA_NAMES.version, DATA_NAMES.map, DATA_NAMES.log, DATA_NAMES.state];

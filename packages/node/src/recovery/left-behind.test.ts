@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ClusterStatus } from '@holdfast/control/health/status';
 import type { PeerNumber } from '@holdfast/protocol';
 import { WireClient } from '@holdfast/wire';
 import { expect, it, onTestFinished } from 'vitest';
 import { generationOf, lastMet } from '../membership/generation.ts';
 import { readGenerationNote } from '../membership/generation-note.ts';
-import type { ClusterStatus } from '../status/status.ts';
 import { eventually, LOOPBACK, TestCluster } from '../testing/peers.ts';
 
 const majority = ['n2', 'n3'];
@@ -20,7 +20,7 @@ async function threeVoters() {
     await cluster.start(name, { 'down-after': '3s' });
   }
   await eventually('three voters', () => {
-    const { host } = cluster.peer('n3').core;
+    const { raft: host } = cluster.peer('n3').core;
     const voters = host.shards().map((shard) => host.status(shard)?.membership.voters.length);
     return voters.join() === '3,3,3';
   });

@@ -13,7 +13,10 @@ import {
   SYSTEM_SHARD,
 } from '@holdfast/protocol';
 import { Peers, RPC } from '@holdfast/rpc';
+import type { Log } from '@holdfast/runtime';
 import { interruptible, mapInParallel, type Rounds, type Workers } from '@holdfast/runtime';
+import { type MapCache, readMap } from '@holdfast/shard/system/map-cache';
+import type { Registry } from '@holdfast/shard/system/registry';
 import { generationOf, lastMet } from '../membership/generation.ts';
 import { readGenerationNote } from '../membership/generation-note.ts';
 import type { PeerIdentityFiles } from '../membership/identity.ts';
@@ -23,10 +26,7 @@ import {
   readRecoveryNote,
   writeRecoveryNote,
 } from '../membership/incarnation.ts';
-import { type MapCache, readMap } from '../membership/map-cache.ts';
 import { CLUSTER_INCARNATION } from '../membership/recovery-note.ts';
-import type { Registry } from '../membership/registry.ts';
-import type { Log } from '../process/log.ts';
 import type { PeerSurvey } from './plan.ts';
 import { readSplit, writeSplit } from './split-note.ts';
 

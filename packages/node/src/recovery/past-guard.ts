@@ -1,9 +1,9 @@
 /** Puts together the work by which a peer notices that it and the others do not share one past. */
 
+import type { RatedReason } from '@holdfast/api/status/reason';
+import { conflictReasons } from '@holdfast/control/health/recovery-reasons';
 import type { RpcServer } from '@holdfast/rpc';
 import { type MeetingParts, Meetings, serveMeetings } from '../membership/meetings.ts';
-import type { RatedReason } from '../status/reason.ts';
-import { conflictReasons } from '../status/recovery-reasons.ts';
 import { PeerCatchUp, type PeerCatchUpParts } from './catch-up.ts';
 import { type LeftBehindParts, LeftBehindWatch } from './left-behind.ts';
 

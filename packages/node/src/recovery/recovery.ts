@@ -1,4 +1,6 @@
 /** Leads a recovery from a lost majority, on the peer that the operator asks. README.md has the steps. */
+import type { RecoveryReport } from '@holdfast/api/shapes/recovery';
+import type { VolumeLifecycle } from '@holdfast/control/volumes/volumes';
 import {
   type ClusterIncarnation,
   codeOf,
@@ -12,12 +14,11 @@ import {
 } from '@holdfast/protocol';
 import { RPC } from '@holdfast/rpc';
 import { mapInParallel } from '@holdfast/runtime';
-import type { QueryShard } from '../leaders/shard-calls.ts';
+import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { Registry } from '@holdfast/shard/system/registry';
 import type { Incarnation } from '../membership/incarnation.ts';
-import type { MapCache } from '../membership/map-cache.ts';
 import type { RecoveryNote } from '../membership/recovery-note.ts';
-import type { Registry } from '../membership/registry.ts';
-import type { VolumeLifecycle } from '../volumes/volumes.ts';
 import {
   checkFeasible,
   incarnationFor,
@@ -26,7 +27,7 @@ import {
   registryChangeOf,
   storedPlan,
 } from './plan.ts';
-import { type RecoveryReport, reportOf } from './report.ts';
+import { reportOf } from './report.ts';
 import { askAll, callPeer, type SurveyParts, surveyCluster } from './survey.ts';
 import type { Survivor } from './survivor.ts';
 

@@ -1,8 +1,9 @@
 /** Remembers a recovery that this peer's majority has not given way to, so that a restart of all of them does not end it. */
+
 import { join } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import type { ClusterIncarnation } from '@holdfast/protocol';
-import { DATA_NAMES } from '../membership/data-directory.ts';
 import { CLUSTER_INCARNATION } from '../membership/recovery-note.ts';
 
 /** Undefined if there is none. One that cannot be read counts as none: the other peers have it too. */

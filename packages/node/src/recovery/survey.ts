@@ -2,8 +2,8 @@
 import { codeOf, HoldfastError, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
 import { type Peers, RPC } from '@holdfast/rpc';
 import { mapInParallel, pause } from '@holdfast/runtime';
+import type { AddressBook } from '@holdfast/shard/system/address-book';
 import { probePort } from '@holdfast/wire';
-import type { AddressBook } from '../membership/address-book.ts';
 import { findingsOf, isUnfinished, type PeerSurvey, type RecoveryFindings } from './plan.ts';
 import type { Survivor } from './survivor.ts';
 

@@ -3,14 +3,14 @@ import { forceVoters, type ShardHost, shardLogs, type Wal } from '@holdfast/cons
 import { encode, HoldfastError, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { commandOf, RPC, type RpcServer } from '@holdfast/rpc';
 import { describeCertificate } from '@holdfast/rpc/certificates';
+import type { Log } from '@holdfast/runtime';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { SystemShard } from '@holdfast/shard/system/system-shard';
 import type { WireServer } from '@holdfast/wire';
 import { nothing, shapeOf } from '@holdfast/wire/shape';
 import type { Identity } from '../membership/identity.ts';
 import type { Incarnation } from '../membership/incarnation.ts';
-import type { MapCache } from '../membership/map-cache.ts';
 import { RECOVERY_NOTE, type RecoveryNote } from '../membership/recovery-note.ts';
-import type { Log } from '../process/log.ts';
-import type { SystemShard } from '../shards/system-shard.ts';
 import { lackingBytesForCopy } from './kept-copy.ts';
 import { type PeerSurvey, type ReplicaSurvey, registryChangeOf } from './plan.ts';
 import { readSplit } from './split-note.ts';

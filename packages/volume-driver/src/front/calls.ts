@@ -1,6 +1,8 @@
 /** Calls of Docker's plugin protocol, as those see them who only hand them on. */
-import { createServer, type IncomingMessage, request, type Server } from 'node:http';
+
+import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { fetchHttp } from '@holdfast/runtime/http';
 
 /** One request. */
 export interface PluginCall {
@@ -55,13 +57,9 @@ export async function sendCall(
   signal?: AbortSignal,
 ): Promise<PluginReply | undefined> {
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request({ socketPath, method, path, headers: AS_DOCKER, agent: false, signal }, resolve)
-        .on('error', reject)
-        .end(body);
-    });
-    const { statusCode: status = 500, headers } = response;
-    return { status, type: headers['content-type'] ?? '', body: await text(response) };
+    const call = { method, path, headers: AS_DOCKER, body, signal };
+    const answer = await fetchHttp({ socketPath }, call);
+    return { status: answer.status, type: answer.type, body: answer.text };
   } catch {
     return undefined;
   }

@@ -1,5 +1,5 @@
 /** Knows whether the Docker Engine is booting. It takes connections then, and answers none until it has started its containers. */
-import { get } from 'node:http';
+import { fetchHttp } from '@holdfast/runtime/http';
 
 /** Watches the boots of one engine. */
 export class EngineBoot {
@@ -21,9 +21,9 @@ export class EngineBoot {
     const socketPath = this.#socketPath;
     if (socketPath === undefined) return;
     this.#unanswered += 1;
-    get({ socketPath, path: '/_ping', agent: false, signal }, (response) => response.resume())
-      .on('error', () => {}) // there is no engine, or it has ended
-      .on('close', () => {
+    void fetchHttp({ socketPath }, { path: '/_ping', signal })
+      .catch(() => {}) // there is no engine, or it has ended
+      .finally(() => {
         this.#unanswered -= 1;
       });
   }

@@ -1,8 +1,10 @@
 /** Opens backup repositories as the command line names them: place, password, credentials. */
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { openRepository, ownSurroundings, type Repository } from '@holdfast/backup';
+import { isMember } from '@holdfast/data-directory/names';
 import {
   azureAccount,
   type Bandwidth,
@@ -25,7 +27,7 @@ import {
 } from '@holdfast/protocol';
 import { savedText } from '@holdfast/protocol/saved-text';
 import { refuseContainerPath, unseenNote } from '../container-files.ts';
-import { connectToCluster, isMember } from '../this-host.ts';
+import { connectToCluster } from '../this-host.ts';
 import { doubtAboutKept, type Passwords, passwordFileOf, passwordsOf } from './password.ts';
 
 export { VERSIONS_ADVICE } from '@holdfast/object-store';

@@ -138,7 +138,6 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('chunk.check', { chunks: [CHUNK], readData: true }),
     on('chunk.repair', { chunks: [{ chunk: CHUNK, length: 10, holders: [2] }] }),
     ...OF_STORES,
-    on('registry.execute', { command: registryCommand({ op: 'attach', name: 'v', host: 'h' }) }),
     on('history.report', REPORT),
     on('registry.map', { sinceEpoch: 0 }),
     on('registry.volumes', {}),

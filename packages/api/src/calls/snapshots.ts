@@ -1,0 +1,176 @@
+/** Calls about the snapshots of a volume. */
+import type { Snapshot, ViewAnswers } from '@holdfast/protocol';
+import { z } from 'zod';
+import { call, EVERYONE, MEMBERS, trusted } from '../call.ts';
+import type { UserAction } from '../events.ts';
+import { needs } from '../rights/right.ts';
+import { COUNT, flag, VOLUME_NUMBER } from '../shapes/fields.ts';
+import { MEASURED, makerOf, SNAPSHOT, shownSnapshot } from '../shapes/snapshot.ts';
+
+type Measured = Snapshot & ViewAnswers['snapshot-space'];
+
+const name = z.string();
+const GENERATION = z.int().min(1).optional();
+const OF_VOLUME = {
+  volume: z.string(),
+  number: VOLUME_NUMBER.optional().describe(
+    'from GET /v1/volumes/{volume}/since: no other volume of the name is meant',
+  ),
+};
+const since = GENERATION.describe(
+  'from there too: should this call be held up, it undoes nothing that was done since',
+);
+/** `timeNs` tells one request from another across its tries. `byFiller`: the caller is filling the volume. */
+const OF_CLIENT = { timeNs: z.bigint().optional(), byFiller: z.boolean().default(false) };
+
+const ONE = trusted<{ readonly snapshot: Snapshot }>();
+const SHOWN_ONE = {
+  answer: z.object({ snapshot: SNAPSHOT }),
+  of: ({ snapshot }: { readonly snapshot: Snapshot }) => ({ snapshot: shownSnapshot(snapshot) }),
+};
+
+/** The framed protocol has a snapshot as its shard keeps it. */
+export const SNAPSHOT_CALLS = {
+  since: call({
+    summary: "The volume's number and its generation now, for the query of a change of snapshots",
+    request: OF_VOLUME,
+    answer: z.object({ number: VOLUME_NUMBER, since: z.int() }),
+    roles: MEMBERS,
+    right: needs('read'),
+    http: { route: 'GET /v1/volumes/{volume}/since', without: ['number'] },
+    wire: { method: 'registry.snapshot-since', by: 'leader' },
+  }),
+  list: call({
+    summary: 'The snapshots of a volume, oldest first',
+    request: OF_VOLUME,
+    answer: trusted<{ readonly snapshots: readonly Snapshot[] }>(),
+    roles: EVERYONE,
+    right: needs('read'),
+    http: {
+      route: 'GET /v1/volumes/{volume}/snapshots',
+      without: ['number'],
+      shown: {
+        answer: z.object({ snapshots: z.array(SNAPSHOT).readonly() }),
+        of: ({ snapshots }) => ({ snapshots: snapshots.map(shownSnapshot) }),
+      },
+    },
+    wire: { method: 'registry.snapshots', by: 'leader' },
+  }),
+  measure: call({
+    summary: 'One snapshot, with what removing it would give back',
+    request: { ...OF_VOLUME, name },
+    answer: trusted<{ readonly snapshot: Measured }>(),
+    roles: MEMBERS,
+    right: needs('read'),
+    http: {
+      route: 'GET /v1/volumes/{volume}/snapshots/{name}',
+      without: ['number'],
+      shown: {
+        answer: z.object({ snapshot: MEASURED }),
+        of: ({ snapshot }) => ({ snapshot: shownSnapshot(snapshot) }),
+      },
+    },
+    wire: { method: 'registry.snapshot-measure', by: 'leader' },
+  }),
+  measurePage: call({
+    summary: 'A page of snapshots, oldest first, each with what removing it would give back',
+    request: {
+      volume: z.string(),
+      after: COUNT.default(0).describe('generation of the last snapshot of the page before'),
+    },
+    answer: z.object({
+      snapshots: z.array(MEASURED),
+      left: COUNT.describe('snapshots that come after this page'),
+    }),
+    roles: MEMBERS,
+    right: needs('read'),
+    http: { route: 'GET /v1/volumes/{volume}/snapshot-sizes' },
+  }),
+  create: call({
+    summary: 'Snapshot a volume: all that was acknowledged before is in it',
+    request: {
+      ...OF_VOLUME,
+      ...OF_CLIENT,
+      since,
+      name: name.optional().describe('its time in UTC when absent'),
+      origin: z.string().max(128).optional(),
+    },
+    answer: ONE,
+    roles: MEMBERS,
+    right: needs('write'),
+    event: ({ request: { volume }, answer: { snapshot } }) =>
+      unlessInternal(snapshot.name, {
+        kind: 'snapshot.created',
+        did: `took snapshot '${snapshot.name}' of volume '${volume}'`,
+        volume,
+      }),
+    http: {
+      route: 'POST /v1/volumes/{volume}/snapshots',
+      without: ['timeNs', 'byFiller', 'origin'],
+      shown: SHOWN_ONE,
+    },
+    wire: { method: 'registry.snapshot-create', by: 'confirmed-leader' },
+  }),
+  rollBack: call({
+    summary: 'Show the volume as the snapshot again; answers the snapshot that keeps what it was',
+    request: {
+      ...OF_VOLUME,
+      ...OF_CLIENT,
+      since,
+      name,
+      force: flag(
+        'also while hosts have the volume attached: files that are open then become stale',
+      ),
+    },
+    answer: ONE,
+    roles: MEMBERS,
+    right: needs('manage'),
+    event: ({ request: { volume, name: snapshot } }) =>
+      unlessInternal(snapshot, {
+        kind: 'volume.rolled-back',
+        did: `rolled volume '${volume}' back to snapshot '${snapshot}'`,
+        volume,
+      }),
+    http: {
+      route: 'POST /v1/volumes/{volume}/snapshots/{name}/rollback',
+      without: ['timeNs', 'byFiller'],
+      shown: SHOWN_ONE,
+    },
+    wire: { method: 'registry.snapshot-rollback', by: 'confirmed-leader' },
+  }),
+  remove: call({
+    summary: 'Remove a snapshot; while it has clones, its space stays with them',
+    request: {
+      ...OF_VOLUME,
+      since,
+      name,
+      generation: GENERATION.describe(
+        'only this snapshot is meant; it may be gone already, and is not in the answer',
+      ),
+    },
+    answer: trusted<{ readonly snapshot?: Snapshot }>(),
+    roles: MEMBERS,
+    // Backups and exports clear away the snapshots that they take for themselves.
+    right: (guarded) =>
+      needs(makerOf(guarded.request.name) === 'backup' ? 'write' : 'manage')(guarded),
+    event: ({ request: { volume, name: snapshot } }) =>
+      unlessInternal(snapshot, {
+        kind: 'snapshot.removed',
+        did: `removed snapshot '${snapshot}' of volume '${volume}'`,
+        volume,
+      }),
+    http: {
+      route: 'DELETE /v1/volumes/{volume}/snapshots/{name}',
+      shown: {
+        answer: z.object({ snapshot: SNAPSHOT.optional() }),
+        of: ({ snapshot }) => ({ snapshot: snapshot && shownSnapshot(snapshot) }),
+      },
+    },
+    wire: { method: 'registry.snapshot-remove', by: 'confirmed-leader' },
+  }),
+};
+
+/** The snapshots that backups and receives take for themselves leave no event. */
+function unlessInternal(snapshot: string, action: UserAction): UserAction | undefined {
+  return ['backup', 'receive'].includes(makerOf(snapshot)) ? undefined : action;
+}

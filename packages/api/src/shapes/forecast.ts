@@ -1,0 +1,53 @@
+/** What would happen if some hosts died now. */
+import { z } from 'zod';
+import { COUNT, NAMES } from './fields.ts';
+import type { Received } from './received.ts';
+
+/** From the best to the worst. A volume gets the worst that is true of it. */
+export const FATES = [
+  'safe',
+  'fewer-copies',
+  'stops-writing',
+  'unreadable-data',
+  'stands-still',
+] as const;
+
+const FATE = z
+  .object({
+    name: z.string(),
+    fate: z.enum(FATES).describe('the worst that is true of it'),
+    why: z.string(),
+    copies: COUNT.describe('that its data has while all hosts run'),
+    copiesLeft: COUNT.describe('the fewest that some of its data is sure to have'),
+    unreadableShare: z.number().describe('of its data that may have no copy left, 0 to 1'),
+    canWrite: z.boolean(),
+    heals: z.boolean().describe('whether it has all its copies in the end, without those hosts'),
+    attachedTo: NAMES.describe('hosts whose engine has it mounted'),
+    containers: z
+      .array(z.object({ name: z.string(), host: z.string(), service: z.string().optional() }))
+      .readonly()
+      .describe('that use it now, on hosts that report'),
+    services: NAMES.describe('of Swarm, whose tasks those containers are'),
+  })
+  .meta({ id: 'VolumeFate' });
+
+/** The fate of each volume, and whether the cluster would heal. */
+export const FORECAST = z
+  .object({
+    without: NAMES.describe('the hosts that were asked about'),
+    alreadyAway: NAMES.describe('other hosts that do not answer now, and count as gone too'),
+    keepsWorking: z.boolean().describe('whether every volume can still be read and written'),
+    stoppedShards: z.array(COUNT).readonly(),
+    volumes: z.array(FATE).readonly().describe('the worst first'),
+    healing: z.object({
+      heals: z.boolean().describe('whether all copies are made again without those hosts'),
+      message: z.string(),
+      bytes: COUNT.optional().describe('to be copied, roughly'),
+      startsInMs: COUNT.optional().describe('from the loss of the hosts'),
+      endsInMs: COUNT.optional().describe('likewise, at the earliest'),
+    }),
+  })
+  .meta({ id: 'Forecast' });
+
+/** See {@link FORECAST}. */
+export type ShownForecast = Received<z.output<typeof FORECAST>>;

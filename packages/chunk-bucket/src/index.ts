@@ -1,6 +1,0 @@
-export {
-  ChunkBucket,
-  type ChunkBucketOptions,
-  type KeptChunk,
-  storeOfBucket,
-} from './chunk-bucket.ts';

@@ -1,0 +1,121 @@
+/** Brings the options `class` and `archive-after` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
+import type { DiskSet, TierPolicy } from '@holdfast/chunk-store';
+import { type VolumeNumber, type VolumeRecord, volumesWithTrash } from '@holdfast/protocol';
+import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
+import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
+import { chunksOfVolume } from '@holdfast/shard/calls/volume-chunks';
+import type { Registry } from '@holdfast/shard/system/registry';
+
+/** What {@link TierPolicies} works with. */
+export interface TierPoliciesParts {
+  readonly registry: Pick<Registry, 'view'>;
+  readonly queryShard: QueryShard;
+  readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'setPolicy'>;
+  readonly hasBucket: () => boolean;
+  readonly workers: Workers;
+}
+
+/** Milliseconds between two looks at the volumes. */
+const LOOK_MS = 5_000;
+/** Milliseconds between two walks through a volume whose policy is old. */
+const AGAIN_MS_MAX = 600_000;
+/** The rest after a walk is at least so many times as long as it took: shards have clients. */
+const REST_FACTOR = 10;
+
+interface Walk {
+  /** As JSON. */
+  readonly policy: string;
+  readonly firstMs: number;
+  readonly nextMs: number;
+}
+
+/**
+ * What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins, and the latest archiving.
+ * For a volume in the trash, only its clones ask.
+ */
+export function tierPoliciesOf(
+  volumes: readonly VolumeRecord[],
+): Map<VolumeRecord, Required<TierPolicy>> {
+  const clones = Map.groupBy(volumes, ({ from }) => from?.volume);
+  const familyOf = (volume: VolumeRecord): VolumeRecord[] => [
+    ...(volume.state === 'trashed' ? [] : [volume]),
+    ...(clones.get(volume.number) ?? []).flatMap(familyOf),
+  ];
+  const shown = volumes.filter((volume) => familyOf(volume).length > 0);
+  return new Map(
+    shown.map((volume) => {
+      const classes = familyOf(volume).map(({ policy }) => policy.class);
+      const slowest = classes.every((one) => one === 'hdd') ? 'hdd' : undefined;
+      const periods = familyOf(volume).map(({ policy }) => policy.archiveAfterMs ?? 0);
+      const latest = periods.includes(0) ? 0 : Math.max(...periods);
+      const archiveAfterMs =
+        volume.state === 'trashed' ? latest : volume.policy.archiveAfterMs && latest;
+      return [volume, { class: classes.includes('ssd') ? 'ssd' : slowest, archiveAfterMs }];
+    }),
+  );
+}
+
+/**
+ * Walks through each volume once, and when its policy changes. One that has a policy is walked again and again: writers
+ * name the class, but repair does not. Nothing is recorded, and a peer with one class of disks and no bucket does nothing.
+ */
+export class TierPolicies {
+  readonly #parts: TierPoliciesParts;
+  readonly #rounds: Rounds;
+  #walks = new Map<VolumeNumber, Walk>();
+
+  constructor(parts: TierPoliciesParts) {
+    this.#parts = parts;
+    this.#rounds = parts.workers.add('tier-policies', LOOK_MS, this.#round.bind(this));
+  }
+
+  start(): void {
+    this.#rounds.start();
+  }
+
+  /** Ends after the page under way. */
+  close(): Promise<void> {
+    return this.#rounds.stop();
+  }
+
+  async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
+    const { tiering, hasBucket } = this.#parts;
+    if (tiering.isTiered || hasBucket()) await this.#walkAll(signal, failed);
+    else this.#walks.clear();
+    return LOOK_MS;
+  }
+
+  async #walkAll(signal: AbortSignal, failed: OnFailure): Promise<void> {
+    const volumes = await volumesWithTrash((view) => this.#parts.registry.view({ view }));
+    const numbers = new Set(volumes.map(({ number }) => number));
+    this.#walks = new Map([...this.#walks].filter(([number]) => numbers.has(number)));
+    for (const [volume, policy] of tierPoliciesOf(volumes)) {
+      if (signal.aborted) return;
+      if (volume.state === 'ready' || volume.state === 'trashed')
+        await this.#walk(volume, policy, signal).catch(failed);
+    }
+  }
+
+  async #walk(
+    volume: VolumeRecord,
+    policy: Required<TierPolicy>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { queryShard, tiering } = this.#parts;
+    const [beganMs, text] = [performance.now(), JSON.stringify(policy)];
+    const last = this.#walks.get(volume.number);
+    if (last?.policy === text && beganMs < last.nextMs) return;
+    for await (const chunks of chunksOfVolume(queryShard, volume, signal))
+      await tiering.setPolicy(chunks, policy);
+    const nowMs = performance.now();
+    const firstMs = last?.policy === text ? last.firstMs : beganMs;
+    const restMs = Math.max(
+      Math.min(nowMs - firstMs, AGAIN_MS_MAX),
+      REST_FACTOR * (nowMs - beganMs),
+    );
+    // Writers go on with an old class for a while, so the end of a policy is also walked more than once.
+    const isSettled = text === '{}' && (last === undefined || nowMs - firstMs > AGAIN_MS_MAX);
+    const nextMs = isSettled ? Number.POSITIVE_INFINITY : nowMs + restMs;
+    this.#walks.set(volume.number, { policy: text, firstMs, nextMs });
+  }
+}

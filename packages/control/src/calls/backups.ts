@@ -1,0 +1,45 @@
+/** Answers the calls about backups and their scheduled runs. */
+import type { Registry } from '@holdfast/shard/system/registry';
+import type { BackupJobs } from '../jobs/backup-jobs.ts';
+import { type HandlersOf, noSuchVolume } from './handlers.ts';
+
+/** What {@link backupHandlers} works with. */
+export interface BackupCallParts {
+  readonly registry: Pick<Registry, 'view' | 'execute'>;
+  readonly jobs: Pick<BackupJobs, 'take' | 'renew' | 'end'>;
+}
+
+/** See BACKUP_CALLS. */
+export function backupHandlers({ registry, jobs }: BackupCallParts): HandlersOf<'backups'> {
+  return {
+    run: async ({ name }) => {
+      const { volume } = await registry.view({ view: 'volume', name });
+      if (volume === undefined) throw noSuchVolume(name);
+      await registry.execute({ op: 'ask-job', job: { kind: 'backup', volume: volume.number } });
+      return {};
+    },
+    note: async ({ volume, backup }) => {
+      await registry.execute({ op: 'note-backup', volume, backup: notAhead(backup) });
+      return {};
+    },
+    noteVerification: async ({ repository, verification: told }) => {
+      await registry.execute({ op: 'note-verification', repository, verification: notAhead(told) });
+      return {};
+    },
+    takeRun: async ({ worker, host, running }) => {
+      const order = await jobs.take(worker, host, running);
+      return order === undefined ? {} : { order };
+    },
+    renewRuns: async ({ worker, reports }) => ({ lost: await jobs.renew(worker, reports) }),
+    endRun: async ({ worker, job, due, ...why }) => {
+      await jobs.end(worker, { job, due }, why);
+      return {};
+    },
+  };
+}
+
+/** Its time is by the clock of who tells. One to come would shut out all later reports, and no backup would be overdue. */
+function notAhead<Report extends { readonly at: string }>(report: Report): Report {
+  const now = new Date();
+  return Date.parse(report.at) > now.getTime() ? { ...report, at: now.toISOString() } : report;
+}

@@ -1,0 +1,33 @@
+/** Answers the calls about snapshots. */
+import { shownSnapshot } from '@holdfast/api/shapes/snapshot';
+import type { VolumeSnapshots } from '../volumes/snapshots.ts';
+import { type HandlersOf, present } from './handlers.ts';
+
+/** See SNAPSHOT_CALLS. */
+export function snapshotHandlers(snapshots: VolumeSnapshots): HandlersOf<'snapshots'> {
+  return {
+    since: ({ volume, number }) => snapshots.since({ name: volume, number }),
+    list: async ({ volume, number }) => ({
+      snapshots: await snapshots.list({ name: volume, number }),
+    }),
+    measure: async ({ volume, number, name }) => ({
+      snapshot: await snapshots.measure({ name: volume, number }, name),
+    }),
+    measurePage: async ({ volume, after }) => {
+      const page = await snapshots.measureAfter(volume, after);
+      return { ...page, snapshots: page.snapshots.map(shownSnapshot) };
+    },
+    create: async ({ volume, number, name, ...how }) => ({
+      snapshot: await snapshots.create({ name: volume, number }, name, present(how)),
+    }),
+    rollBack: async ({ volume, number, name, ...how }) => ({
+      snapshot: await snapshots.rollBack({ name: volume, number }, name, present(how)),
+    }),
+    remove: async ({ volume, number, name, generation, since }) => {
+      const meant = { name: volume, number };
+      if (generation === undefined) return { snapshot: await snapshots.remove(meant, name, since) };
+      await snapshots.removeListed(meant, { name, generation });
+      return {};
+    },
+  };
+}

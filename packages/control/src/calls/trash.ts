@@ -1,0 +1,38 @@
+/** Answers the calls about removed volumes. */
+import { HoldfastError, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
+import type { Registry } from '@holdfast/shard/system/registry';
+import { volumePage } from '../volumes/volume-pages.ts';
+import type { VolumeLifecycle } from '../volumes/volumes.ts';
+import type { HandlersOf } from './handlers.ts';
+
+/** What {@link trashHandlers} works with. */
+export interface TrashCallParts {
+  readonly registry: Pick<Registry, 'view' | 'viewHere'>;
+  readonly volumes: Pick<VolumeLifecycle, 'restore' | 'deleteTrashed'>;
+}
+
+/** See TRASH_CALLS. */
+export function trashHandlers({ registry, volumes }: TrashCallParts): HandlersOf<'trash'> {
+  const all = async () => (await registry.view({ view: 'trash' })).volumes;
+  const nameOf = async (volume: VolumeNumber): Promise<string | undefined> =>
+    (await all()).find(({ number }) => number === volume)?.name;
+  return {
+    records: async ({ after }) =>
+      volumePage((await registry.viewHere({ view: 'trash' })).volumes, after),
+    list: async () => ({ volumes: (await all()).map(shown) }),
+    restore: async ({ number, name, since }) => ({
+      volume: await volumes.restore(number, name ?? (await nameOf(number)) ?? '', { since }),
+    }),
+    delete: async ({ number, since }) => {
+      const name = (await nameOf(number)) ?? String(number);
+      await volumes.deleteTrashed(number, { since });
+      return { name };
+    },
+  };
+}
+
+function shown({ number, name, createdAt, trash }: VolumeRecord) {
+  if (trash === undefined) throw new HoldfastError('INTERNAL', 'a volume that was never removed');
+  const { revision: _, ...times } = trash;
+  return { number, name, createdAt, ...times };
+}

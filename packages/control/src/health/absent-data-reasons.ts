@@ -1,0 +1,58 @@
+/** What the status says of data that cannot be read, because no running peer has it. */
+
+import type { StatusReason } from '@holdfast/api/status/reason';
+import { volumesText } from '@holdfast/api/status/reason';
+import { isDiskOut, type PeerRecord } from '@holdfast/protocol';
+import { type AbsentData, absentText } from '@holdfast/repair';
+import type { KnownVolume } from './concerned-volumes.ts';
+import type { PeerCondition } from './peer-answer.ts';
+
+type Peer = PeerRecord & Partial<PeerCondition>;
+
+/** One reason for all that a search has found absent, or none. */
+export function unreadableData(
+  data: readonly AbsentData[],
+  peers: readonly Peer[],
+): StatusReason[] {
+  if (data.length === 0) return [];
+  const volumes = data.flatMap(({ name, state }) => (state === 'trashed' ? [] : name));
+  const away = peers.filter(
+    ({ state, isWitness }) => (state === 'down' || state === 'out') && isWitness !== true,
+  );
+  if (away.length > 0) {
+    const message = `no running peer has ${absentText(data)}: reads of that fail`;
+    return [{ code: 'data.absent', message, fix: bringBack(away), volumes }];
+  }
+  const out = peers.flatMap(({ name, disks = [] }) =>
+    disks
+      .slice(1)
+      .filter(isDiskOut)
+      .map(({ path }) => `${path} on ${name}`),
+  );
+  if (out.length > 0) {
+    const message = `no disk in use has ${absentText(data)}: reads of that may fail`;
+    const fix = `bring back ${out.join(', ')}, which may have the only copy`;
+    return [{ code: 'data.absent', message, fix, volumes }];
+  }
+  const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
+  const fix = "'holdfast fsck' names the files, and the snapshots and backups that have them";
+  return [{ code: 'data.lost', message, fix, volumes }];
+}
+
+/** For the time until a search has ended: the volumes whose writes wait for no more copies than peers are down. */
+export function uncheckedData(
+  known: readonly KnownVolume[],
+  peers: readonly Peer[],
+): StatusReason[] {
+  const down = peers.filter(({ state, isWitness }) => state === 'down' && isWitness !== true);
+  const volumes = known.flatMap(({ name, policy }) =>
+    policy.minReplicas <= down.length ? name : [],
+  );
+  if (volumes.length === 0) return [];
+  const message = `reads of ${volumesText(volumes)} may fail: the running peers are still being asked whether they have all data`;
+  return [{ code: 'data.absent', message, fix: bringBack(down), volumes }];
+}
+
+function bringBack(away: readonly Peer[]): string {
+  return `start ${away.map(({ name }) => name).join(', ')}, which may have the only copy; removing or replacing a peer does not bring it back`;
+}

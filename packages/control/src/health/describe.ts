@@ -1,0 +1,58 @@
+import { type RatedReason, rated } from '@holdfast/api/status/reason';
+import { levelOf } from '@holdfast/protocol';
+import { mixedBuilds } from './builds.ts';
+import { checkHealth } from './checks.ts';
+import { levelReminders, levelStatus } from './levels.ts';
+import { refusedHost } from './peer-reasons.ts';
+import { withLateMembers } from './shard-members.ts';
+import type { ClusterStatus, Health, StatusInput } from './status.ts';
+import { runningWork } from './work.ts';
+
+/** Makes the answer. `nowMs`: since the epoch. */
+export function describeCluster(input: StatusInput, nowMs = Date.now()): ClusterStatus {
+  const { map, peers, shards, trash, halted = [] } = input;
+  const moving = map.partitions.filter((partition) => partition.previous !== undefined).length;
+  // The last leader of a shard and the new one may tell of the same.
+  const leftVolumes = [...new Map(input.leftVolumes?.map((one) => [one.volume, one])).values()];
+  // All else that a refused peer knows is of the past.
+  const reasons =
+    input.refusal === undefined
+      ? checkHealth({ ...input, leftVolumes }, moving)
+      : rated('error', [refusedHost(input.refusal)]);
+  return {
+    clusterId: map.clusterId,
+    clusterName: input.clusterName,
+    health: healthOf(reasons),
+    reasons,
+    work: runningWork(input, moving, nowMs),
+    ...upgradeOf(input),
+    epoch: map.epoch,
+    answeredBy: input.self,
+    nodes: peers,
+    shards: withLateMembers(shards, [...(input.behind ?? []), ...halted]),
+    partitions: { settled: map.partitions.length - moving, moving },
+    volumes: input.volumes,
+    schedules: input.schedules,
+    backups: input.backups,
+    repositories: input.repositories,
+    restores: input.restores,
+    leftVolumes,
+    copyChanges: input.copyChanges,
+    ...(trash !== undefined && { trash }),
+  };
+}
+
+function upgradeOf(input: StatusInput): Pick<ClusterStatus, 'reminders' | 'builds' | 'level'> {
+  const { map, builds = [], levels: replicas = [] } = input;
+  const level = levelStatus({ current: levelOf(map), peers: map.peers, builds, replicas });
+  return {
+    reminders: rated('info', [...mixedBuilds(builds), ...levelReminders(level)]),
+    builds,
+    level,
+  };
+}
+
+function healthOf(reasons: readonly RatedReason[]): Health {
+  if (reasons.some(({ severity }) => severity === 'error')) return 'error';
+  return reasons.length > 0 ? 'warning' : 'ok';
+}

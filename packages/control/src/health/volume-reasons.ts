@@ -1,0 +1,161 @@
+/** Explains what is wrong with volumes: late schedules, failed backups and restores. */
+
+import { type StatusReason, shortened } from '@holdfast/api/status/reason';
+import { repositoryNamed, shardNumbered, volumeNamed } from '@holdfast/api/status/subject';
+import { trashText } from '@holdfast/protocol';
+import type { BlockedVolume } from '@holdfast/shard/sessions/blocked-volumes';
+import type { RepositoryStatus } from '../jobs/job-status.ts';
+import type { BackupStatus } from '../jobs/overdue-backups.ts';
+import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
+import type { TrashStatus } from '../jobs/trash-metrics.ts';
+import type { LeftVolume } from './left-volumes-watch.ts';
+import type { RestoreStatus } from './restore-status.ts';
+
+/** Schedules of which two runs were due and are not done. */
+export function lateSchedules(schedules: readonly ScheduleStatus[]): readonly StatusReason[] {
+  const code = 'schedule.late' as const;
+  const reasons = schedules
+    .filter(({ isLate }) => isLate)
+    .map(({ volume, madeAt, failure }) => ({
+      code,
+      message: `volume '${volume}' has had no scheduled snapshot ${madeAt === undefined ? 'at all' : `since ${madeAt}`} though two were due${failure === undefined ? '' : `: ${failure}`}`,
+      subject: volumeNamed(volume),
+      command: `holdfast snapshot ls ${volume}`,
+      fix: `see that its shard has a leader and its disks have space, then 'holdfast snapshot ls ${volume}'; it is tried again by itself`,
+    }));
+  return shortened(code, reasons);
+}
+
+/** Volumes whose last good backup is older than it should be. */
+export function overdueBackups(backups: readonly BackupStatus[]): StatusReason[] {
+  const code = 'backup.overdue' as const;
+  const reasons = backups
+    .filter(({ isOverdue }) => isOverdue)
+    .map(({ volume, last }) => ({
+      code,
+      message: `volume '${volume}' has had no backup that succeeded ${last === undefined ? 'at all' : `since ${last.at}`}, longer than its backup period`,
+      subject: volumeNamed(volume),
+      command: `holdfast backup create ${volume}`,
+      fix: `run 'holdfast backup create ${volume}', and find out why the schedule or timer did not; 'holdfast backup period ${volume} none' ends the warning`,
+    }));
+  const found = backups.filter(({ verification }) => (verification?.problems ?? 0) > 0);
+  const damaged = found.map(({ volume, last, verification }) => ({
+    code: 'backup.damaged' as const,
+    message: `the backups of volume '${volume}' at ${last?.repository} have ${verification?.problems} problems, found at ${verification?.at}`,
+    subject: volumeNamed(volume),
+    command: 'holdfast backup verify',
+    fix: "run 'holdfast backup verify' to see them; 'holdfast backup repo repair' removes what is lost, and the next backups send it again",
+  }));
+  return [...shortened(code, reasons), ...shortened('backup.damaged', damaged)];
+}
+
+/** Tries that failed one after the other before it is worth a word: a host that dies is one. */
+const FAILURES_TOLD = 3;
+
+/** Jobs that fail again and again. */
+export function failingBackups(
+  backups: readonly BackupStatus[],
+  repositories: readonly RepositoryStatus[],
+): readonly StatusReason[] {
+  const code = 'backup.failing' as const;
+  const jobs = [
+    ...backups.map(({ volume, job }) => ({ what: 'backup', subject: volumeNamed(volume), job })),
+    ...repositories.flatMap(({ name, prune, verify }) => [
+      { what: 'prune', subject: repositoryNamed(name), job: prune },
+      { what: 'verification', subject: repositoryNamed(name), job: verify },
+    ]),
+  ];
+  const reasons = jobs.flatMap(({ what, subject, job }) => {
+    if (job === undefined || job.failures < FAILURES_TOLD) return [];
+    const message = `the ${what} of ${subject.kind} '${subject.name}' failed ${job.failures} times, the last time: ${job.failure ?? 'no reason is known'}`;
+    const command =
+      what === 'backup'
+        ? `holdfast backup schedule run ${subject.name}`
+        : `holdfast backup repo run ${subject.name} ${what === 'prune' ? what : 'verify'}`;
+    const fix = 'as the reason says; it is tried again by itself';
+    return [{ code, message, subject, command, fix }];
+  });
+  const damaged = repositories.flatMap(({ name, verification }) =>
+    verification === undefined || verification.problems === 0
+      ? []
+      : [
+          {
+            code: 'backup.damaged' as const,
+            message: `repository '${name}' has ${verification.problems} problems, found at ${verification.at}`,
+            subject: repositoryNamed(name),
+            command: `holdfast backup verify --repo ${name}`,
+            fix: "run 'holdfast backup verify' to see them; 'holdfast backup repo repair' removes what is lost",
+          },
+        ],
+  );
+  return [...shortened(code, reasons), ...shortened('backup.damaged', damaged)];
+}
+
+/** Volumes that could not be filled from a backup. */
+export function failedRestores(restores: readonly RestoreStatus[]): readonly StatusReason[] {
+  const code = 'volume.restore-failed' as const;
+  const reasons = restores
+    .filter(({ state }) => state === 'failed')
+    .map(({ volume, from, trouble = 'nobody said why' }) => ({
+      code,
+      message: `volume '${volume}' could not be filled from ${from}: ${trouble}`,
+      subject: volumeNamed(volume),
+      fix: `create it again with the same options to have it tried once more, or remove it with all that is in it: 'holdfast volume rm --force ${volume}'`,
+    }));
+  return shortened(code, reasons);
+}
+
+/** Volumes whose import, restore or receive has ended before it was done. */
+export function incompleteVolumes(volumes: readonly LeftVolume[]): readonly StatusReason[] {
+  const code = 'volume.incomplete' as const;
+  const reasons = volumes.map(({ volume, why }) => ({
+    code,
+    message: why,
+    subject: volumeNamed(volume),
+    fix: `as the message says, or remove the volume with all that is in it: 'holdfast volume rm --force ${volume}'`,
+  }));
+  return shortened(code, reasons);
+}
+
+/** Volumes that wait for a session which neither returns them nor can be ended. */
+export function blockedVolumes(volumes: readonly BlockedVolume[]): readonly StatusReason[] {
+  const code = 'volume.blocked' as const;
+  const reasons = volumes.map(({ shard, volume, host, owner, seconds, failure }) => {
+    const what = volume === undefined ? `volumes of shard ${shard} have` : `volume '${volume}' has`;
+    const waited = `${what} waited for host '${host}' for ${seconds} s`;
+    const subject = volume === undefined ? shardNumbered(shard) : volumeNamed(volume);
+    if (failure !== undefined)
+      return {
+        code,
+        message: `${waited}: the host is silent, and its last synced writes cannot be applied: ${failure}`,
+        subject,
+        fix: `start Holdfast on '${host}' or the peers that are away; for a peer that is lost, 'holdfast node rm --force NAME' gives up those writes`,
+      };
+    const [role, id] = owner.split('/');
+    const lockOut =
+      role === 'node'
+        ? `remove peer ${id} with 'holdfast node rm --force'`
+        : `revoke its certificate with DELETE /v1/certificates/${id} of the admin API`;
+    return {
+      code,
+      message: `${waited}: the host sends heartbeats, but does not return its delegation`,
+      subject,
+      fix: `see in the log of the mount on '${host}' why it cannot write back; or stop Holdfast there, which loses what is not synced; if you do not trust that host, ${lockOut}`,
+    };
+  });
+  return shortened(code, reasons);
+}
+
+/** Removed volumes that hold space which is needed. */
+export function trashUsingSpace(trash: TrashStatus | undefined): readonly StatusReason[] {
+  if (trash?.isSpaceLow !== true) return [];
+  const { oldest } = trash;
+  return [
+    {
+      code: 'trash.space-low',
+      message: `space gets short, and removed volumes keep theirs: the trash has ${trashText(trash)}, and the oldest ('${oldest?.volume}') stays until ${oldest?.until}`,
+      command: 'holdfast trash ls',
+      fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add space",
+    },
+  ];
+}

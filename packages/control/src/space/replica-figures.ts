@@ -1,0 +1,178 @@
+/**
+ * Asks the replicas of a shard for figures about its volumes. A replica answers from its own state, so that needs no
+ * quorum and recalls no delegation.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { recordBytes } from '@holdfast/chunk-store';
+import type { ShardHost } from '@holdfast/consensus';
+import {
+  type ChunkContents,
+  chunkContents,
+  type StateSource,
+  type VolumeUsage,
+  volumeUsage,
+} from '@holdfast/metadata';
+import {
+  HoldfastError,
+  isDead,
+  LIMITS,
+  membersOf,
+  type PeerNumber,
+  type ShardId,
+  SYSTEM_SHARD,
+  type VolumeNumber,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
+import type { SystemShard } from '@holdfast/shard/system/system-shard';
+import { shapeOf } from '@holdfast/wire/shape';
+import { z } from 'zod';
+import { CostlyResult } from './costly-result.ts';
+
+const QUESTION = z.strictObject({
+  about: z.enum(['records', 'usage', 'chunks']),
+  shard: z.int().min(0).max(65_534) as unknown as z.ZodType<ShardId>,
+  volumes: z.array(z.int().min(1).max(LIMITS.volumesMax) as unknown as z.ZodType<VolumeNumber>),
+});
+type Question = z.infer<typeof QUESTION>;
+
+/** What a replica can be asked about. */
+interface Figures {
+  /** Of the system shard: all volumes, those in the trash included. */
+  records: readonly VolumeRecord[];
+  usage: readonly (readonly [VolumeNumber, VolumeUsage])[];
+  chunks: CountedChunks;
+}
+
+interface CountedChunks {
+  /** When the count began, ISO 8601. */
+  readonly countedAt: string;
+  readonly volumes: readonly (readonly [VolumeNumber, ChunkContents])[];
+}
+
+interface Answer<T> {
+  readonly figures: T;
+  /** The last log entry that the replica has applied. */
+  readonly applied: number;
+  readonly isLeader: boolean;
+}
+
+/** What {@link ReplicaFigures} works with. */
+export interface ReplicaFiguresParts {
+  readonly self: PeerNumber;
+  readonly host: Pick<ShardHost, 'leaderOf' | 'isLeader' | 'status' | 'stateless'>;
+  readonly map: Pick<MapCache, 'current'>;
+  readonly peers: Peers;
+  readonly systemShard: () => SystemShard | undefined;
+  /** The state of a volume shard's replica on this peer. */
+  readonly replicaState: (shard: ShardId) => StateSource | undefined;
+  readonly stopping: AbortSignal;
+}
+
+/** Milliseconds for a replica to answer. It waits for a count of chunks for half of that time. */
+const ANSWER_MS = { records: 2_000, usage: 2_000, chunks: 10_000 } as const;
+/** Volumes that are read in one turn of the event loop, which Raft needs too. */
+const VOLUMES_PER_TURN = 256;
+
+/** Answers for the replicas on this peer, and asks those on others. */
+export class ReplicaFigures {
+  readonly #parts: ReplicaFiguresParts;
+  readonly #counts = new Map<ShardId, CostlyResult<CountedChunks>>();
+
+  constructor(parts: ReplicaFiguresParts) {
+    this.#parts = parts;
+  }
+
+  /** Lets other peers ask. */
+  serve(server: RpcServer): void {
+    server.handle(RPC.figures, ['node'], shapeOf(QUESTION), ({ request }) => this.#answer(request));
+  }
+
+  /** The answer of the shard's leader, or else of the replica that has applied most. Undefined if none answers in time. */
+  async ask<About extends keyof Figures>(
+    about: About,
+    shard: ShardId,
+    volumes: readonly VolumeNumber[] = [],
+  ): Promise<Answer<Figures[About]> | undefined> {
+    const { self, host, map } = this.#parts;
+    const ask = (peer: PeerNumber) =>
+      this.#askPeer(peer, { about, shard, volumes: [...volumes] }) as Promise<
+        Answer<Figures[About]> | undefined
+      >;
+    const leader = host.leaderOf(shard);
+    const fromLeader = leader === 0 ? undefined : await ask(leader);
+    if (fromLeader !== undefined) return fromLeader;
+    const others = membersOf(map.current, shard).filter(
+      (peer) => peer !== leader && (peer === self || !isDead(map.current, peer)),
+    );
+    const answers = (await Promise.all(others.map(ask))).flatMap((answer) => answer ?? []);
+    return answers.toSorted((a, b) => b.applied - a.applied)[0];
+  }
+
+  #askPeer(peer: PeerNumber, question: Question): Promise<Answer<unknown> | undefined> {
+    const { self, peers, stopping } = this.#parts;
+    const how = { deadlineMs: ANSWER_MS[question.about], signal: stopping };
+    const ask = async (): Promise<Answer<unknown>> =>
+      peer === self ? this.#answer(question) : peers.to(peer).call(RPC.figures, question, how);
+    return ask().catch(() => undefined); // another replica answers, or the figures are shown as unknown
+  }
+
+  async #answer({ about, shard, volumes }: Question): Promise<Answer<unknown>> {
+    const { host } = this.#parts;
+    const applied = host.status(shard)?.applied ?? 0;
+    if (applied === 0 || host.stateless().includes(shard)) throw noReplica(shard);
+    const figures = await (about === 'records'
+      ? this.#records()
+      : about === 'usage'
+        ? this.#usage(shard, volumes)
+        : this.#chunks(shard, volumes));
+    return { figures, applied, isLeader: host.isLeader(shard) };
+  }
+
+  #records(): Figures['records'] {
+    const state = this.#parts.systemShard()?.state;
+    if (state === undefined) throw noReplica(SYSTEM_SHARD);
+    return Array.from(state.volumes, ({ record }) => record);
+  }
+
+  #usage(shard: ShardId, volumes: readonly VolumeNumber[]): Promise<Figures['usage']> {
+    return this.#ofEach(shard, volumes, volumeUsage);
+  }
+
+  #chunks(shard: ShardId, volumes: readonly VolumeNumber[]): Promise<CountedChunks> {
+    const count = this.#counts.getOrInsertComputed(
+      shard,
+      () => new CostlyResult(() => performance.now()),
+    );
+    return count.get(ANSWER_MS.chunks / 2, async () => ({
+      countedAt: new Date().toISOString(),
+      volumes: await this.#ofEach(shard, volumes, (state, volume) =>
+        chunkContents(state, volume, recordBytes),
+      ),
+    }));
+  }
+
+  /** Leaves out volumes that the shard does not have. */
+  async #ofEach<T>(
+    shard: ShardId,
+    volumes: readonly VolumeNumber[],
+    read: (state: StateSource, volume: VolumeNumber) => T | undefined | Promise<T | undefined>,
+  ): Promise<[VolumeNumber, T][]> {
+    const { replicaState, stopping } = this.#parts;
+    const found: [VolumeNumber, T][] = [];
+    for (const [index, volume] of volumes.entries()) {
+      if ((index + 1) % VOLUMES_PER_TURN === 0) await nextTurn();
+      stopping.throwIfAborted();
+      const state = replicaState(shard);
+      if (state === undefined) throw noReplica(shard);
+      const figures = await read(state, volume);
+      if (figures !== undefined) found.push([volume, figures]);
+    }
+    return found;
+  }
+}
+
+function noReplica(shard: ShardId): HoldfastError {
+  return new HoldfastError('NOT_FOUND', `this peer does not have the metadata of shard ${shard}`);
+}

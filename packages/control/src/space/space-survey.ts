@@ -1,0 +1,129 @@
+/** Tells what volumes use and what takes the disks. It works without a quorum, and recalls no delegation. */
+import type { DiskSet } from '@holdfast/chunk-store';
+import type { VolumeUsage } from '@holdfast/metadata';
+import {
+  HoldfastError,
+  isDead,
+  type PeerNumber,
+  SYSTEM_SHARD,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { RPC, type RpcServer } from '@holdfast/rpc';
+import { sharingRuns, withDeadline } from '@holdfast/runtime';
+import type { Registry } from '@holdfast/shard/system/registry';
+import { nothing } from '@holdfast/wire/shape';
+import { breakDown, type SpaceBreakdown } from './breakdown.ts';
+import { type HostDisk, hostDisk } from './host-disk.ts';
+import { ReplicaFigures, type ReplicaFiguresParts } from './replica-figures.ts';
+import { VolumeTiers, type VolumeTiersParts } from './volume-tiers.ts';
+
+/** A volume with its usage as of the last write-back. That is absent if no replica of its shard answers. */
+export type UsedVolume = VolumeRecord & Partial<VolumeUsage>;
+
+/** The volumes that are not in the trash. */
+export interface VolumeListing {
+  readonly volumes: readonly VolumeRecord[];
+  /** False if no quorum of the system shard has confirmed the list: it is what one replica knows. */
+  readonly isCurrent: boolean;
+}
+
+/** What {@link SpaceSurvey} works with. */
+export interface SpaceSurveyParts extends ReplicaFiguresParts, VolumeTiersParts {
+  readonly registry: Pick<Registry, 'view'>;
+  readonly rpc: RpcServer;
+  readonly config: { readonly dataDirectory: string };
+}
+
+/** Milliseconds for a quorum to confirm the list of volumes: enough for an election. */
+const CONFIRM_MS = 3_000;
+/** Milliseconds for a peer to look at its disk. */
+const DISK_MS = 5_000;
+
+/** Runs on every peer. It must be made before the peer's RPC server listens. */
+export class SpaceSurvey {
+  readonly tiers: VolumeTiers;
+  readonly #parts: SpaceSurveyParts;
+  readonly #replicas: ReplicaFigures;
+  readonly #diskHere: () => Promise<HostDisk>;
+
+  constructor(parts: SpaceSurveyParts, store: DiskSet) {
+    this.#parts = parts;
+    this.#replicas = new ReplicaFigures(parts);
+    this.#diskHere = sharingRuns(() => hostDisk(store, parts.config.dataDirectory));
+    this.tiers = new VolumeTiers(parts, store.tiering);
+    this.#replicas.serve(parts.rpc);
+    parts.rpc.handle(RPC.disk, ['node'], nothing, this.#diskHere);
+  }
+
+  /** Throws NO_QUORUM if no replica of the system shard answers, and FORBIDDEN if the cluster refuses this peer. */
+  async list(): Promise<VolumeListing> {
+    try {
+      const { volumes } = await withDeadline('the list of volumes', CONFIRM_MS, () =>
+        this.#parts.registry.view({ view: 'volumes' }),
+      );
+      return { volumes, isCurrent: true };
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code !== 'DEADLINE') throw error;
+      const volumes = (await this.knownVolumes()).filter(({ state }) => state !== 'trashed');
+      return { volumes, isCurrent: false };
+    }
+  }
+
+  /** All volumes that the best replica of the system shard knows, also those in the trash. Throws NO_QUORUM if none answers. */
+  async knownVolumes(): Promise<readonly VolumeRecord[]> {
+    const answer = await this.#replicas.ask('records', SYSTEM_SHARD);
+    if (answer !== undefined) return answer.figures;
+    throw new HoldfastError(
+      'NO_QUORUM',
+      "no member of the system shard answers, so the volumes are not known; 'holdfast status' shows which peers to start",
+    );
+  }
+
+  /** Adds their usage, with one call for each shard. */
+  async withUsage(volumes: readonly VolumeRecord[]): Promise<UsedVolume[]> {
+    const answers = await this.#askShards('usage', volumes);
+    const usage = new Map(answers.flatMap((answer) => answer?.figures ?? []));
+    return volumes.map((volume) => ({ ...volume, ...usage.get(volume.number) }));
+  }
+
+  /** What no peer could tell is left out, or unexplained. */
+  async breakdown(): Promise<SpaceBreakdown> {
+    const map = this.#parts.map.current;
+    const volumes = await this.knownVolumes().catch(() => []);
+    const counts = (await this.#askShards('chunks', volumes)).flatMap((one) => one?.figures ?? []);
+    const hosts = await Promise.all(
+      (map?.peers ?? []).map(async (peer) => ({ ...peer, disk: await this.#diskOf(peer.number) })),
+    );
+    const [countedAt] = counts.map((count) => count.countedAt).sort();
+    const contents = new Map(counts.flatMap((count) => count.volumes));
+    const copiesMax = map?.partitions[0]?.replicas.length ?? 1;
+    return {
+      ...breakDown({ hosts, volumes, contents, copiesMax }),
+      ...(countedAt !== undefined && { countedAt }),
+    };
+  }
+
+  #askShards<About extends 'usage' | 'chunks'>(about: About, volumes: readonly VolumeRecord[]) {
+    const asked = Array.from(
+      Map.groupBy(volumes, ({ shard }) => shard),
+      ([shard, some]) =>
+        this.#replicas.ask(
+          about,
+          shard,
+          some.map(({ number }) => number),
+        ),
+    );
+    return Promise.all(asked);
+  }
+
+  async #diskOf(peer: PeerNumber): Promise<HostDisk | undefined> {
+    const { self, map, peers } = this.#parts;
+    if (peer !== self && isDead(map.current, peer)) return undefined;
+    try {
+      if (peer === self) return await withDeadline('the disk', DISK_MS, this.#diskHere);
+      return await peers.to(peer).call<HostDisk>(RPC.disk, {}, { deadlineMs: DISK_MS });
+    } catch {
+      return undefined; // it is shown as a host that does not answer
+    }
+  }
+}
