@@ -363,7 +363,7 @@ export class VolumeDriver {
         return this.#flush(name, time).then(onUnsettled, leaveUnsettled('unmount.not-flushed'));
       try {
         await this.#flush(name, time);
-        if (await populating.unmounted(name)) await this.#flush(name, time);
+        if (await populating.unmounted(name, id)) await this.#flush(name, time);
         if (mounts.count(name) === 1) void this.#search(name); // Docker does not wait for it
       } finally {
         // Not before: when this driver is killed during the flush, the next one gets the same call.

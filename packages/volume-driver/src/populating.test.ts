@@ -10,6 +10,8 @@ describe('the claim to populate an empty volume', () => {
   /** Whether files are being added, and how many inodes there are. */
   let [isGrowing, inodes] = [false, 1];
   let isMarked = false;
+  /** Milliseconds that the file system takes to change the mark, and whether it is mounted. */
+  let [markingMs, isAttached] = [0, true];
   const { signal } = new AbortController();
 
   const on = (host: string, hasEngine = true): Populating => {
@@ -19,6 +21,8 @@ describe('the claim to populate an empty volume', () => {
       usageOf,
       isCopying: async () => isMarked,
       async markCopying(_: string, isCopying: boolean) {
+        if (!isAttached) throw new Error('the image is not mounted');
+        if (markingMs > 0) await new Promise((resolve) => setTimeout(resolve, markingMs));
         isMarked = isCopying;
       },
     };
@@ -44,6 +48,7 @@ describe('the claim to populate an empty volume', () => {
     vi.useFakeTimers();
     [backend, log, event] = [new MemoryBackend(), new QuietLog(), Promise.withResolvers()];
     [isGrowing, inodes, isMarked] = [false, 1, false];
+    [markingMs, isAttached] = [0, true];
     await backend.create('v', {});
   });
   afterEach(() => vi.useRealTimers());
@@ -109,7 +114,7 @@ describe('the claim to populate an empty volume', () => {
       'a later driver gets the Unmount',
       (first: Populating) => {
         first.close();
-        return on('h1').unmounted('v');
+        return on('h1').unmounted('v', 'a');
       },
     ],
     ["the files were a container's, whose event came late", () => event.resolve()],
@@ -122,6 +127,35 @@ describe('the claim to populate an empty volume', () => {
     await Promise.resolve(finish(first));
     await vi.advanceTimersByTimeAsync(100);
     expect(isMarked).toBe(false);
+  });
+
+  it.each([
+    ['before the first file is seen', 0],
+    ['while the mark is written', 60],
+    ['after that', 200],
+  ])('leaves no mark on a block volume whose Unmount comes %s', async (_, ms) => {
+    const first = on('h1');
+    await first.claim('v', 'a', signal);
+    [inodes, markingMs] = [700, 30];
+    await vi.advanceTimersByTimeAsync(ms);
+    const unmounted = first.unmounted('v', 'a');
+    // The flush and the detach take longer than a search for the first file.
+    await vi.advanceTimersByTimeAsync(200);
+    await unmounted;
+    isAttached = false;
+    first.end('v', 'a');
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(isMarked).toBe(false);
+  });
+
+  it('keeps the mark at the Unmount of a container that does not copy', async () => {
+    const first = on('h1');
+    await first.claim('v', 'a', signal);
+    inodes = 700;
+    await vi.advanceTimersByTimeAsync(100);
+    await first.unmounted('v', 'b');
+    expect(isMarked).toBe(true);
+    expect(await waited(1_000)).toBe('waits');
   });
 
   it('is named to a Mount that has run out of time', async () => {

@@ -46,13 +46,20 @@ export interface PopulatingParts {
   readonly log: DriverLog;
 }
 
+/** A claim of this host. */
+interface HeldClaim {
+  /** The id of the Mount that has it. */
+  readonly caller: string;
+  readonly end: AbortController;
+  /** Resolves when it is released, and nothing touches the volume for it any more. */
+  readonly ended: Promise<void>;
+}
+
 /** Holds this host's claims to populate volumes, and waits for those of others. */
 export class Populating {
   readonly #parts: PopulatingParts;
-  /** By volume: the id of the Mount that has the claim, and what ends it. */
-  readonly #held = new Map<string, { readonly caller: string; readonly end: AbortController }>();
-  /** Marks that are being written, by volume. */
-  readonly #marking = new Map<string, Promise<void>>();
+  /** By volume. */
+  readonly #held = new Map<string, HeldClaim>();
   readonly #closed = new AbortController();
 
   constructor(parts: PopulatingParts) {
@@ -72,11 +79,11 @@ export class Populating {
       throw error;
     }
     if (!isGranted) return false;
-    const held = { caller, end: new AbortController() };
-    this.#held.set(volume, held);
-    void this.#hold(volume, token, held.end).finally(() => {
-      if (this.#held.get(volume) === held) this.#held.delete(volume);
+    const end = new AbortController();
+    const ended = this.#hold(volume, token, end).finally(() => {
+      if (this.#held.get(volume)?.end === end) this.#held.delete(volume);
     });
+    this.#held.set(volume, { caller, end, ended });
     return true;
   }
 
@@ -100,13 +107,19 @@ export class Populating {
     );
   }
 
-  /** For the Unmount of a caller that was counted, also by an earlier driver: if it was for a copy, that is over. True: a mark was removed. Never throws. */
-  async unmounted(volume: string): Promise<boolean> {
-    // A mark that arrived later could not be removed from a block volume, which is detached by then.
-    await this.#marking.get(volume);
+  /**
+   * For the Unmount of a caller that was counted, also by an earlier driver: if it was for a copy, that is over. Call it after
+   * the files are stored and before the volume is detached. True: a mark may have been removed. Never throws.
+   */
+  async unmounted(volume: string, caller: string): Promise<boolean> {
+    const held = this.#held.get(volume);
+    if (held !== undefined && held.caller !== caller) return false;
+    // The claim ends first. A mark that it set later could not be removed from a block volume, which is detached by then.
+    held?.end.abort();
+    await held?.ended;
     const isMarked = await this.#parts.mountRoot.isCopying(volume).catch(() => false);
     if (isMarked) await this.#mark(volume, false);
-    return isMarked;
+    return isMarked || held !== undefined;
   }
 
   /** Stops the heartbeats. The claims are left to expire, because the engine may still be copying. */
@@ -204,10 +217,7 @@ export class Populating {
       if (over.aborted) return false;
       const usage = await this.#parts.mountRoot.usageOf(volume).catch(() => undefined);
       if (over.aborted || (usage?.inodes ?? 0) <= 1) continue;
-      const marking = this.#mark(volume, true);
-      this.#marking.set(volume, marking);
-      await marking;
-      this.#marking.delete(volume);
+      await this.#mark(volume, true);
       return true;
     }
   }
