@@ -98,7 +98,15 @@ async function useCluster(root: string): Promise<void> {
 /** Leaves a restricted token, a client of it that has made a volume, and one that was removed. */
 async function admitClients(root: string, port: number): Promise<void> {
   const token = (
-    await command(root, 'token', 'create', '--volumes', 'files:read,own:write')
+    await command(
+      root,
+      'token',
+      'create',
+      '--volumes',
+      'files:read,own:write',
+      '--label',
+      'readers',
+    )
   ).trim();
   for (const name of ['reader', 'gone']) {
     const dataDirectory = join(root, '..', name);

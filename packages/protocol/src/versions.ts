@@ -8,7 +8,7 @@ import { HoldfastError } from './errors/errors.ts';
  * 1. Shared file volumes on one disk for each peer.
  * 2. Block volumes and close-to-open; disk classes, compression and the archive; rights by volume, witnesses and added shards.
  * 3. Peers remember how far each other had come.
- *    Volumes count for the restricted token that made them.
+ *    Volumes count for the restricted token that made them, and tokens have labels.
  *    A volume that receives a change is sealed against other writers.
  *    Block volumes have a greatest size, their clones the size of the snapshot, and mounts report their troubles.
  *    The regions of Berkeley DB are shared memory files, and two boots of one host name count as two hosts.

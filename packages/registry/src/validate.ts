@@ -168,6 +168,7 @@ const token = fieldsOf<ChangeOf<'create-token'>['token']>({
   role: oneOf('node', 'client', 'admin'),
   replaces,
   volumes: FIELD_CHECKS.since(2, optional(list(text, ITEMS_MAX))),
+  label: FIELD_CHECKS.since(3, maybeText),
   secretDigest: text,
   expiresAt: text,
 });

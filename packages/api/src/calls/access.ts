@@ -8,12 +8,17 @@ const ROLE = z.enum(['node', 'client', 'admin']);
 const GRANTS = NAMES.optional().describe(
   'of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes',
 );
+const LABEL = z
+  .string()
+  .optional()
+  .describe('for people: whom or what it is for; one line of 1 to 100 characters');
 
 const TOKEN = z
   .object({
     id: z.string(),
     role: ROLE,
     volumes: GRANTS,
+    label: LABEL,
     expiresAt: z.string().describe('ISO 8601; empty: never'),
     revoked: z.boolean(),
     createdAt: z.string(),
@@ -26,6 +31,7 @@ export const MADE_TOKEN = z.object({
   id: z.string(),
   role: ROLE,
   volumes: GRANTS,
+  label: LABEL,
   expiresAt: z.string(),
 });
 
@@ -65,6 +71,7 @@ export const ACCESS_CALLS = {
     request: {
       role: ROLE.default('node'),
       volumes: GRANTS,
+      label: LABEL,
       expires: z
         .string()
         .optional()
@@ -72,9 +79,9 @@ export const ACCESS_CALLS = {
     },
     answer: MADE_TOKEN,
     roles: ADMINS,
-    event: ({ answer: { id, role, volumes } }) => ({
+    event: ({ answer: { id, role, volumes, label } }) => ({
       kind: 'token.created',
-      did: `made token ${id} for the role ${role}${volumes ? `, restricted to ${volumes.join(', ')}` : ''}`,
+      did: `made token ${id}${label ? ` ('${label}')` : ''} for the role ${role}${volumes ? `, restricted to ${volumes.join(', ')}` : ''}`,
     }),
     http: { route: 'POST /v1/tokens' },
   }),

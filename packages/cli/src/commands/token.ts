@@ -26,6 +26,7 @@ export function addToken(program: Command): void {
       '--expires <duration>',
       'such as 30m, 12h, 7d or never (default: 24h, and never for a client)',
     )
+    .option('--label <text>', "whom or what it is for, shown by 'token ls'")
     .action(async (options: object, command: Command) => {
       const { startingAdmin, output } = contextOf(command);
       const made = await startingAdmin('POST /v1/tokens', options);
@@ -39,7 +40,7 @@ export function addToken(program: Command): void {
       const { tokens } = await admin('GET /v1/tokens');
       output.result(tokens, () =>
         table(
-          ['ID', 'ROLE', 'CREATED', 'EXPIRES', 'STATE', 'VOLUMES'],
+          ['ID', 'ROLE', 'CREATED', 'EXPIRES', 'STATE', 'VOLUMES', 'LABEL'],
           tokens.map((t) => [
             t.id,
             t.role,
@@ -47,6 +48,7 @@ export function addToken(program: Command): void {
             t.expiresAt || 'never',
             stateOf(t),
             t.volumes?.join() ?? 'all',
+            t.label ?? '',
           ]),
         ),
       );

@@ -33,8 +33,8 @@ export interface NewToken {
   readonly record: Omit<TokenRecord, 'revoked' | 'createdAt'>;
 }
 
-/** What else a token says: whose place its one host takes, or which volumes its clients may use. */
-type TokenTerms = Pick<TokenRecord, 'replaces' | 'volumes'>;
+/** What else a token says: whose place its one host takes, which volumes its clients may use, and what it is for. */
+type TokenTerms = Pick<TokenRecord, 'replaces' | 'volumes' | 'label'>;
 
 /** Makes a token that the cluster knows; its text is shown once. `expiresAt` ISO 8601, '' never. */
 export type CreateToken = (

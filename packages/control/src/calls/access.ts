@@ -19,8 +19,11 @@ export function accessHandlers({ registry, createToken }: AccessCallParts): Hand
       const { tokens } = await registry.view({ view: 'tokens' });
       return { tokens: tokens.map(({ secretDigest: _, ...shown }) => shown) };
     },
-    createToken: async ({ role, expires, volumes }) => {
-      const terms = volumes === undefined ? {} : { volumes: grantsOf(role, volumes) };
+    createToken: async ({ role, expires, volumes, label }) => {
+      const terms = {
+        ...(volumes !== undefined && { volumes: grantsOf(role, volumes) }),
+        ...(label !== undefined && { label: checkLabel(label) }),
+      };
       const { token, record } = await createToken(role, expiryOf(role, expires), terms);
       return { token, id: record.id, role: record.role, expiresAt: record.expiresAt, ...terms };
     },
@@ -53,6 +56,19 @@ function grantsOf(role: TokenRole, grants: readonly string[]): readonly string[]
       : `only a token of role client can be restricted to volumes: role ${role} is trusted with all`;
   if (wrong !== undefined) throw new HoldfastError('BAD_REQUEST', wrong);
   return grants;
+}
+
+/** Characters of a token's label. */
+const LABEL_MAX = 100;
+
+function checkLabel(label: string): string {
+  // Control characters could drive the terminal that lists the tokens.
+  const isOneLine = !/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/u.test(label);
+  if (isOneLine && label.trim() !== '' && label.length <= LABEL_MAX) return label;
+  throw new HoldfastError(
+    'BAD_REQUEST',
+    `a label is one line of 1 to ${LABEL_MAX} characters, without control characters`,
+  );
 }
 
 function expiryOf(role: TokenRole, expires: string | undefined): string {

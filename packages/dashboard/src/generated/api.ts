@@ -740,6 +740,8 @@ export interface paths {
                             role: "node" | "client" | "admin";
                             /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
                             readonly volumes?: string[];
+                            /** @description for people: whom or what it is for; one line of 1 to 100 characters */
+                            label?: string;
                             expiresAt: string;
                         };
                     };
@@ -3337,6 +3339,8 @@ export interface paths {
                         role?: "node" | "client" | "admin";
                         /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
                         readonly volumes?: string[];
+                        /** @description for people: whom or what it is for; one line of 1 to 100 characters */
+                        label?: string;
                         /** @description such as 30m, 12h, 7d or never; when absent 24h, and never for a client */
                         expires?: string;
                     };
@@ -3357,6 +3361,8 @@ export interface paths {
                             role: "node" | "client" | "admin";
                             /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
                             readonly volumes?: string[];
+                            /** @description for people: whom or what it is for; one line of 1 to 100 characters */
+                            label?: string;
                             expiresAt: string;
                         };
                     };
@@ -5043,6 +5049,8 @@ export interface components {
             role: "node" | "client" | "admin";
             /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
             readonly volumes?: string[];
+            /** @description for people: whom or what it is for; one line of 1 to 100 characters */
+            label?: string;
             /** @description ISO 8601; empty: never */
             expiresAt: string;
             revoked: boolean;
@@ -6088,6 +6096,8 @@ export interface components {
             role: "node" | "client" | "admin";
             /** @description of a restricted client, each NAME:read, NAME:write or NAME:manage, where * in NAME stands for any characters; absent: all volumes */
             readonly volumes?: string[];
+            /** @description for people: whom or what it is for; one line of 1 to 100 characters */
+            label?: string;
             /** @description ISO 8601; empty: never */
             expiresAt: string;
             revoked: boolean;

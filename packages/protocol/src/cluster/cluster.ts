@@ -266,6 +266,8 @@ export interface TokenRecord {
   readonly replaces?: PeerReplacement;
   /** Of a restricted token for clients: its grants, see VolumeRights. Absent: all rights to all volumes. */
   readonly volumes?: readonly string[];
+  /** For people: whom or what it was made for. Since feature level 3. */
+  readonly label?: string;
   /** SHA-256 of the secret, hexadecimal. */
   readonly secretDigest: string;
   /** ISO 8601; '' never. */

@@ -286,6 +286,8 @@ describe('the admin API', () => {
     ],
     ['POST', '/v1/tokens', { role: 'king' }, 400, 'BAD_REQUEST', /role/],
     ['POST', '/v1/tokens', { expires: 'soon' }, 400, 'BAD_REQUEST', /30m, 12h/],
+    ['POST', '/v1/tokens', { label: 'two\nlines' }, 400, 'BAD_REQUEST', /a label is one line/],
+    ['POST', '/v1/tokens', { label: 'x'.repeat(101) }, 400, 'BAD_REQUEST', /1 to 100/],
     ['DELETE', '/v1/tokens/nope', undefined, 404, 'NOT_FOUND', /no token/],
     ['GET', '/v1/nodes/x', undefined, 400, 'BAD_REQUEST', /number/],
     ['GET', '/v1/nodes/77', undefined, 404, 'NOT_FOUND', /no peer 77/],
@@ -309,13 +311,25 @@ describe('the admin API', () => {
   });
 
   it('shows a token once and then only that it is there', async () => {
-    const made = await call('POST', '/v1/tokens', { role: 'client', expires: '1h' });
+    const made = await call('POST', '/v1/tokens', {
+      role: 'client',
+      expires: '1h',
+      label: 'Zoë’s laptop',
+    });
     expect(made.body).toMatchObject({ token: expect.stringMatching(/^HFTKN-1-/), role: 'client' });
     expect(Date.parse(made.body.expiresAt)).toBeGreaterThan(Date.now());
     const listed = (await call('GET', '/v1/tokens')).body.tokens.find(
       (token: { id: string }) => token.id === made.body.id,
     );
-    expect(Object.keys(listed).sort()).toEqual(['createdAt', 'expiresAt', 'id', 'revoked', 'role']);
+    expect(Object.keys(listed).sort()).toEqual([
+      'createdAt',
+      'expiresAt',
+      'id',
+      'label',
+      'revoked',
+      'role',
+    ]);
+    expect(listed.label).toBe('Zoë’s laptop');
     await call('DELETE', `/v1/tokens/${made.body.id}`);
     await expect(
       cluster.join('late', { role: 'client', token: made.body.token }),
