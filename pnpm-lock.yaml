@@ -160,6 +160,9 @@ importers:
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/memory':
         specifier: workspace:*
         version: link:../memory
@@ -169,9 +172,6 @@ importers:
       '@holdfast/runtime':
         specifier: workspace:*
         version: link:../runtime
-      koffi:
-        specifier: 'catalog:'
-        version: 3.5.1
       zod:
         specifier: 'catalog:'
         version: 4.7.3
@@ -209,6 +209,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -237,6 +240,9 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/memory':
         specifier: workspace:*
         version: link:../memory
@@ -300,6 +306,12 @@ importers:
       '@holdfast/host':
         specifier: workspace:*
         version: link:../host
+      '@holdfast/install':
+        specifier: workspace:*
+        version: link:../install
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/memory':
         specifier: workspace:*
         version: link:../memory
@@ -662,12 +674,12 @@ importers:
       '@holdfast/data-directory':
         specifier: workspace:*
         version: link:../data-directory
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      koffi:
-        specifier: 'catalog:'
-        version: 3.5.1
       level:
         specifier: 'catalog:'
         version: 10.0.0
@@ -681,24 +693,24 @@ importers:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      koffi:
-        specifier: 'catalog:'
-        version: 3.5.1
       zod:
         specifier: 'catalog:'
         version: 4.7.3
 
   packages/file-tree:
     dependencies:
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      koffi:
-        specifier: 'catalog:'
-        version: 3.5.1
       lru-cache:
         specifier: 'catalog:'
         version: 11.6.12
@@ -711,6 +723,9 @@ importers:
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/memory':
         specifier: workspace:*
         version: link:../memory
@@ -723,9 +738,6 @@ importers:
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
-      koffi:
-        specifier: 'catalog:'
-        version: 3.5.1
       lru-cache:
         specifier: 'catalog:'
         version: 11.6.12
@@ -787,11 +799,47 @@ importers:
         specifier: 'catalog:'
         version: 4.7.3
 
+  packages/install:
+    dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      '@holdfast/data-directory':
+        specifier: workspace:*
+        version: link:../data-directory
+      '@holdfast/fuse-mount':
+        specifier: workspace:*
+        version: link:../fuse-mount
+      '@holdfast/host':
+        specifier: workspace:*
+        version: link:../host
+      '@holdfast/node':
+        specifier: workspace:*
+        version: link:../node
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@holdfast/volume-driver':
+        specifier: workspace:*
+        version: link:../volume-driver
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.3
+
   packages/intent-log:
     dependencies:
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -801,15 +849,12 @@ importers:
       '@holdfast/wire':
         specifier: workspace:*
         version: link:../wire
-      koffi:
-        specifier: 'catalog:'
-        version: 3.5.1
     devDependencies:
       fast-check:
         specifier: 'catalog:'
         version: 5.0.1
 
-  packages/memory:
+  packages/linux:
     dependencies:
       '@holdfast/protocol':
         specifier: workspace:*
@@ -817,6 +862,15 @@ importers:
       koffi:
         specifier: 'catalog:'
         version: 3.5.1
+
+  packages/memory:
+    dependencies:
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
 
   packages/metadata:
     dependencies:
@@ -872,6 +926,9 @@ importers:
       '@holdfast/intent-log':
         specifier: workspace:*
         version: link:../intent-log
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/metadata':
         specifier: workspace:*
         version: link:../metadata

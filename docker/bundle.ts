@@ -9,7 +9,7 @@ const PROGRAMS = {
   'mount-daemon': 'packages/fuse-mount/src/main.ts',
   'intent-logs': 'packages/intent-log/src/thread.main.ts',
   notifier: 'packages/fuse-mount/src/device/notifier.main.ts',
-  'plugin-socket': 'packages/host/src/container/plugin-socket.main.ts',
+  'plugin-socket': 'packages/install/src/container/plugin-socket.main.ts',
   healthcheck: 'docker/healthcheck.ts',
 };
 

@@ -8,7 +8,7 @@ import { cpSync, globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { checkOnlyShipped } from '../packages/host/src/upgrade/installed-tree.ts';
+import { checkOnlyShipped } from '../packages/install/src/upgrade/installed-tree.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const PNPM = join(ROOT, '.tools/pnpm/node_modules/.bin/pnpm');

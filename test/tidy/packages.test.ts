@@ -8,8 +8,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   protocol: [],
   'data-directory': [],
   runtime: ['protocol'],
-  memory: ['protocol'],
-  durable: ['data-directory', 'protocol'],
+  linux: ['protocol'],
+  memory: ['linux', 'protocol'],
+  durable: ['data-directory', 'linux', 'protocol'],
   wire: ['data-directory', 'memory', 'protocol', 'runtime'],
   rpc: ['protocol', 'registry', 'wire'],
   raft: ['protocol'],
@@ -19,12 +20,12 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   schedule: ['protocol'],
   history: ['protocol', 'runtime'],
   api: ['history', 'protocol', 'runtime', 'schedule'],
-  chunks: ['durable', 'memory', 'protocol', 'runtime', 'wire'],
-  'chunk-store': ['data-directory', 'durable', 'protocol', 'runtime', 'wire'],
+  chunks: ['durable', 'linux', 'memory', 'protocol', 'runtime', 'wire'],
+  'chunk-store': ['data-directory', 'durable', 'linux', 'protocol', 'runtime', 'wire'],
   consensus: ['durable', 'memory', 'protocol', 'raft', 'rpc', 'wire'],
   repair: ['chunk-store', 'durable', 'metadata', 'protocol', 'registry', 'rpc', 'runtime', 'wire'],
   'state-store': ['chunk-store', 'durable', 'memory', 'metadata', 'protocol', 'runtime'],
-  'intent-log': ['durable', 'protocol', 'runtime', 'wire'],
+  'intent-log': ['durable', 'linux', 'protocol', 'runtime', 'wire'],
   client: [
     'api',
     'chunks',
@@ -37,8 +38,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'runtime',
     'wire',
   ],
-  'fuse-mount': ['client', 'history', 'memory', 'protocol', 'runtime', 'wire'],
-  attachment: ['client', 'fuse-mount', 'memory', 'protocol', 'runtime'],
+  'fuse-mount': ['client', 'history', 'linux', 'memory', 'protocol', 'runtime', 'wire'],
+  attachment: ['client', 'fuse-mount', 'linux', 'memory', 'protocol', 'runtime'],
   'volume-driver': [
     'attachment',
     'client',
@@ -111,6 +112,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'encryption',
     'history',
     'intent-log',
+    'linux',
     'metadata',
     'protocol',
     'registry',
@@ -124,8 +126,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   'volume-options': ['protocol', 'schedule'],
   'object-store': ['protocol', 'runtime'],
-  encryption: ['durable', 'protocol'],
-  'file-tree': ['protocol'],
+  encryption: ['durable', 'linux', 'protocol'],
+  'file-tree': ['linux', 'protocol'],
   archive: ['file-tree', 'protocol'],
   backup: ['file-tree', 'object-store', 'protocol', 'runtime', 'schedule'],
   'send-stream': ['file-tree', 'protocol'],
@@ -152,7 +154,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'history',
     'protocol',
     'runtime',
-    'volume-driver',
     'volume-jobs',
     'volume-options',
   ],
@@ -168,6 +169,17 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'runtime',
     'volume-driver',
     'volume-jobs',
+  ],
+  install: [
+    'api',
+    'client',
+    'data-directory',
+    'fuse-mount',
+    'host',
+    'node',
+    'protocol',
+    'runtime',
+    'volume-driver',
   ],
   dashboard: ['protocol'],
   'dashboard-server': [
@@ -202,6 +214,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'fuse-mount',
     'history',
     'host',
+    'install',
+    'linux',
     'memory',
     'node',
     'protocol',
@@ -325,6 +339,13 @@ describe('packages', () => {
         importsOf(file).some(({ specifier }) => specifier === 'node:child_process'),
       );
     expect(wrong.map(({ path }) => path)).toEqual([]);
+  });
+
+  it('leave the C library to linux', () => {
+    const users = sources.filter((file) =>
+      importsOf(file).some(({ specifier }) => specifier === 'koffi'),
+    );
+    expect([...new Set(users.map(({ path }) => path.split('/')[1]))]).toEqual(['linux']);
   });
 
   it('let commands of volumes begin without the code of backups, which takes longer to load than most of them run', () => {

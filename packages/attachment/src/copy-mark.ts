@@ -3,41 +3,32 @@
  * engine copies only into an empty directory. It is stored in order with the files, so it outlasts the host when they do.
  */
 import { getSystemErrorName } from 'node:util';
+import {
+  removeXattrInThread,
+  setEmptyXattrInThread,
+  xattrLengthInThread,
+} from '@holdfast/linux/xattrs';
 import { HoldfastError } from '@holdfast/protocol';
-import koffi from 'koffi';
 
 /** Containers do not see the namespace `trusted`. */
 export const COPY_MARK = 'trusted.holdfast.copying';
 
-const libc = koffi.load(null);
-const cGet = libc.func(
-  'long getxattr(const char *path, const char *name, void *value, size_t size)',
-);
-const cSet = libc.func(
-  'int setxattr(const char *path, const char *name, const char *value, size_t size, int flags)',
-);
-const cRemove = libc.func('int removexattr(const char *path, const char *name)');
-
 /** Throws UNREACHABLE when the file system does not tell. */
-export function hasCopyMark(folder: string): Promise<boolean> {
-  return call(cGet, folder, null, 0);
+export async function hasCopyMark(folder: string): Promise<boolean> {
+  return isThere(folder, await xattrLengthInThread(folder, COPY_MARK));
 }
 
 /** Sets or removes it. Throws as {@link hasCopyMark}. */
 export async function setCopyMark(folder: string, isCopying: boolean): Promise<void> {
-  if (isCopying) await call(cSet, folder, '', 0, 0);
+  if (isCopying) isThere(folder, await setEmptyXattrInThread(folder, COPY_MARK));
   // Asked first, since a change would recall what other hosts have cached.
-  else if (await hasCopyMark(folder)) await call(cRemove, folder);
+  else if (await hasCopyMark(folder)) isThere(folder, await removeXattrInThread(folder, COPY_MARK));
 }
 
-/** False when there is no such attribute. */
-function call(native: typeof cGet, folder: string, ...more: readonly unknown[]): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    native.async(folder, COPY_MARK, ...more, (error: Error | null, result: number) => {
-      if (error) return reject(error);
-      const code = result < 0 ? getSystemErrorName(-koffi.errno()) : undefined;
-      if (code === undefined || code === 'ENODATA' || code === 'ENOTSUP') resolve(!code);
-      else reject(new HoldfastError('UNREACHABLE', `${folder} does not answer: ${code}`));
-    });
-  });
+/** False when the result of a call says that there is no such attribute. Throws for any other failure. */
+function isThere(folder: string, result: number): boolean {
+  if (result >= 0) return true;
+  const code = getSystemErrorName(result);
+  if (code === 'ENODATA' || code === 'ENOTSUP') return false;
+  throw new HoldfastError('UNREACHABLE', `${folder} does not answer: ${code}`);
 }

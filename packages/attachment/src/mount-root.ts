@@ -3,6 +3,7 @@ import { type Dirent, existsSync } from 'node:fs';
 import { lstat, open, opendir, readFile, stat, statfs } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
+import { syncfs } from '@holdfast/linux/syncfs';
 import {
   HoldfastError,
   IMAGE_FILES,
@@ -15,7 +16,6 @@ import {
 } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/runtime';
 import { hasCopyMark, setCopyMark } from './copy-mark.ts';
-import { syncFileSystem } from './system-calls.ts';
 
 /** linux/magic.h FUSE_SUPER_MAGIC, as statfs(2) tells it. */
 const FUSE_SUPER_MAGIC = 0x65735546;
@@ -152,8 +152,7 @@ export class MountRoot {
       if (folder === undefined) return;
       try {
         if (this.#filesOfImage(volume) === undefined) await folder.sync();
-        else if ((await syncFileSystem(folder.fd)) < 0)
-          throw Object.assign(new Error(), { code: 'EIO' });
+        else if ((await syncfs(folder.fd)) < 0) throw Object.assign(new Error(), { code: 'EIO' });
       } catch (cause) {
         const { code } = cause as NodeJS.ErrnoException;
         const text = `the last writes to volume '${volume}' may not be stored (${code}): see the log of the mount`;

@@ -1,7 +1,7 @@
 /** Reads and changes the mounts of this process's namespace. */
 import { mkdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { HoldfastError, type MountEntry, parseMountinfo } from '@holdfast/protocol';
-import { runProgram, tryProgram } from './system-calls.ts';
+import { runProgram, tryProgram } from './programs.ts';
 
 /** All mounts, the latest last. It touches none of them, so it answers also when they are dead. */
 export function mountTable(): MountEntry[] {

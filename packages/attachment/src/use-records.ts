@@ -11,10 +11,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { tryExclusiveLock } from '@holdfast/linux/locks';
 import { checkVolumeName, HoldfastError, newerFormat, type VolumeNumber } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/runtime';
 import { z } from 'zod';
-import { tryLocalLock } from './system-calls.ts';
 
 const VERSION = 1;
 
@@ -131,7 +131,7 @@ export class UseRecords {
       this.#make('locks');
       const lock = openSync(path, 'w', 0o600);
       // Its last holder may have removed it since.
-      if (tryLocalLock(lock) && fstatSync(lock).nlink > 0) return lock;
+      if (tryExclusiveLock(lock) && fstatSync(lock).nlink > 0) return lock;
       closeSync(lock);
       return undefined;
     } catch (cause) {

@@ -1,7 +1,7 @@
 /** Reads a whole segment file from front to back, and finds the records behind damaged places. */
 import type { FileHandle } from 'node:fs/promises';
 import { readAroundBadSectors } from '@holdfast/durable';
-import { writtenEnd } from '@holdfast/durable/written-end';
+import { writtenEnd } from '@holdfast/linux/file-space';
 import {
   decodeGap,
   decodeHead,

@@ -4,8 +4,8 @@ import { type FileHandle, open, readdir, rm, stat, statfs } from 'node:fs/promis
 import { join } from 'node:path';
 import { ignoreMissing } from '@holdfast/durable';
 import { DirectWriter } from '@holdfast/durable/direct-writer';
-import { dropCachedPages } from '@holdfast/durable/page-cache';
-import { preallocate } from '@holdfast/durable/preallocate';
+import { preallocate } from '@holdfast/linux/file-space';
+import { dropCachedPages } from '@holdfast/linux/page-cache';
 import { Semaphore } from '@holdfast/runtime';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 

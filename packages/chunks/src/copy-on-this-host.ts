@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { type MemoryFor, readChecked } from '@holdfast/durable/checksummed-blocks';
-import { readCached } from '@holdfast/durable/page-cache';
+import { readCached } from '@holdfast/linux/page-cache';
 import { budgeted } from '@holdfast/memory/budget';
 import { type ChunkId, type CopyOnDisk, LIMITS } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/runtime';

@@ -1,7 +1,8 @@
 /** Keeps pieces of chunks in memory. */
 
+import { cachedBytesDropped } from '@holdfast/memory/v8-garbage-collection';
 import { type ChunkId, HoldfastError, LIMITS } from '@holdfast/protocol';
-import { cachedBytesDropped, RECEIVED_BODIES } from '@holdfast/wire';
+import { RECEIVED_BODIES } from '@holdfast/wire';
 import { LRUCache } from 'lru-cache';
 import type { Range } from './copy-on-this-host.ts';
 

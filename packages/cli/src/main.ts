@@ -1,6 +1,6 @@
 /** The `holdfast` command: parses the line, runs the command, and reports its failure. */
 import { flushCompileCache } from 'node:module';
-import { watchCaller } from '@holdfast/host/container/caller-watch';
+import { watchCaller } from '@holdfast/install/container/caller-watch';
 import { warnOfUnclosedFiles } from '@holdfast/memory/unclosed-files';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { type Command, CommanderError } from 'commander';

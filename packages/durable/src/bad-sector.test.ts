@@ -21,7 +21,7 @@ vi.mock('node:fs/promises', async (original) => {
   };
   return { ...real, open };
 });
-vi.mock('./page-cache.ts', () => ({
+vi.mock('@holdfast/linux/page-cache', () => ({
   dropCachedPages: () => (disk.isAway ? failure() : Promise.resolve()),
 }));
 

@@ -64,7 +64,7 @@ export function isUndecided(error: unknown): boolean {
 async function readFromDisk(path: string): Promise<void> {
   try {
     // Only now: most commands never load native code.
-    const { dropCachedPages } = await import('./page-cache.ts');
+    const { dropCachedPages } = await import('@holdfast/linux/page-cache');
     await using file = await open(path);
     await dropCachedPages(file);
     await file.read(Buffer.alloc(1), 0, 1, 0);

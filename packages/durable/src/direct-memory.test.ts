@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import koffi from 'koffi';
+import { addressOf } from '@holdfast/linux/memory';
 import { expect, it } from 'vitest';
 import { DirectMemory } from './direct-memory.ts';
 
@@ -9,7 +9,7 @@ it('begins as far into a page as the write into a block, whatever it held before
     for (const position of [0, 512, 3584, 4096, 2 ** 32 + 1024]) {
       const parts = [randomBytes(7), randomBytes(length - 7)];
       const joined = memory.joined(parts, position);
-      expect(Number(koffi.address(joined) % 4096n)).toBe(position % 4096);
+      expect(Number(addressOf(joined) % 4096n)).toBe(position % 4096);
       expect(joined.equals(Buffer.concat(parts))).toBe(true);
     }
   }

@@ -2,18 +2,8 @@
  * The kernel's encryption of directories: the calls of linux/fscrypt.h, as docs.kernel.org/filesystems/fscrypt.html
  * describes them. Each takes the descriptor of a directory, and throws an error with the `code` of its errno.
  */
-import { getSystemErrorName } from 'node:util';
-import koffi from 'koffi';
-
-const libc = koffi.load(null);
-const cIoctl = libc.func('int ioctl(int fd, unsigned long request, _Inout_ uint8_t *argument)');
-const cGetXattr = libc.func(
-  'long fgetxattr(int fd, const char *name, _Out_ uint8_t *value, size_t size)',
-);
-const cSetXattr = libc.func(
-  'int fsetxattr(int fd, const char *name, const uint8_t *value, size_t size, int flags)',
-);
-const cRemoveXattr = libc.func('int fremovexattr(int fd, const char *name)');
+import { ioctlSync } from '@holdfast/linux/ioctl';
+import { getXattrOf, removeXattrOf, setXattrOf } from '@holdfast/linux/xattrs';
 
 const SET_ENCRYPTION_POLICY = 0x800c6613;
 const GET_ENCRYPTION_POLICY_EX = 0xc0096616;
@@ -34,12 +24,6 @@ export const DIRECTORY_KEY_BYTES = 64;
 /** What the kernel derives from a directory key to name it: 32 hexadecimal digits. It is no secret. */
 export type KeyIdentifier = string;
 
-function checked(result: number): number {
-  if (result >= 0) return result;
-  const code = getSystemErrorName(-koffi.errno());
-  throw Object.assign(new Error(code), { code });
-}
-
 function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? '';
 }
@@ -58,7 +42,7 @@ export function addKey(fd: number, key: Uint8Array): KeyIdentifier {
   argument.writeUInt32LE(key.length, 40);
   argument.set(key, 80);
   try {
-    checked(cIoctl(fd, ADD_ENCRYPTION_KEY, argument));
+    ioctlSync(fd, ADD_ENCRYPTION_KEY, argument);
     return argument.toString('hex', 8, 24);
   } finally {
     argument.fill(0);
@@ -68,7 +52,7 @@ export function addKey(fd: number, key: Uint8Array): KeyIdentifier {
 /** Whether the directory's file system has this key. */
 export function hasKey(fd: number, identifier: KeyIdentifier): boolean {
   const argument = withKeySpecifier(128, identifier);
-  checked(cIoctl(fd, GET_ENCRYPTION_KEY_STATUS, argument));
+  ioctlSync(fd, GET_ENCRYPTION_KEY_STATUS, argument);
   return argument.readUInt32LE(64) === KEY_PRESENT;
 }
 
@@ -77,7 +61,7 @@ export function setPolicy(fd: number, identifier: KeyIdentifier): void {
   const policy = Buffer.alloc(24);
   policy.set([POLICY_V2, MODE_AES_256_XTS, MODE_AES_256_CTS, NAMES_PADDED_TO_32]);
   policy.write(identifier, 8, 'hex');
-  checked(cIoctl(fd, SET_ENCRYPTION_POLICY, policy));
+  ioctlSync(fd, SET_ENCRYPTION_POLICY, policy);
 }
 
 /** The key that encrypts the directory. Undefined if there is none, or the policy is not of version 2. */
@@ -85,7 +69,7 @@ export function policyKey(fd: number): KeyIdentifier | undefined {
   const argument = Buffer.alloc(32);
   argument.writeUInt32LE(24);
   try {
-    checked(cIoctl(fd, GET_ENCRYPTION_POLICY_EX, argument));
+    ioctlSync(fd, GET_ENCRYPTION_POLICY_EX, argument);
   } catch (error) {
     // File systems that know no encryption say so in many ways.
     if (['ENODATA', 'ENOTTY', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes(codeOf(error)))
@@ -102,9 +86,8 @@ function attributeOf(identifier: KeyIdentifier): string {
 
 /** The wrapped key that is kept with the directory; undefined if there is none. */
 export function readWrappedKey(fd: number, identifier: KeyIdentifier): Buffer | undefined {
-  const value = Buffer.alloc(WRAPPED_BYTES_MAX);
   try {
-    return value.subarray(0, checked(cGetXattr(fd, attributeOf(identifier), value, value.length)));
+    return getXattrOf(fd, attributeOf(identifier), WRAPPED_BYTES_MAX);
   } catch (error) {
     if (codeOf(error) === 'ENODATA') return undefined;
     throw error;
@@ -113,10 +96,10 @@ export function readWrappedKey(fd: number, identifier: KeyIdentifier): Buffer | 
 
 /** Keeps a wrapped key with the directory, in place of the one before. It is durable after fsync. */
 export function writeWrappedKey(fd: number, identifier: KeyIdentifier, wrapped: Uint8Array): void {
-  checked(cSetXattr(fd, attributeOf(identifier), wrapped, wrapped.length, 0));
+  setXattrOf(fd, attributeOf(identifier), wrapped);
 }
 
 /** Removes the wrapped key of a policy that could not be set, as far as that is possible. */
 export function removeWrappedKey(fd: number, identifier: KeyIdentifier): void {
-  cRemoveXattr(fd, attributeOf(identifier));
+  removeXattrOf(fd, attributeOf(identifier));
 }

@@ -2,13 +2,13 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { rmdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { tryExclusiveLock } from '@holdfast/linux/locks';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectoryCopyPlace } from './directory-copy-place.ts';
 import { removeIfEmpty } from './mount-points.ts';
-import { lockAlone } from './system-calls.ts';
 
 vi.mock('./mount-points.ts', { spy: true });
-vi.mock('./system-calls.ts', { spy: true });
+vi.mock('@holdfast/linux/locks', { spy: true });
 
 it('does not publish a copy that another host has begun to remove', async () => {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-copy-place-'));
@@ -21,7 +21,7 @@ it('does not publish a copy that another host has begun to remove', async () => 
   mkdirSync(join(root, stage, 'd/b'), { recursive: true });
   writeFileSync(join(root, stage, 'd/a'), '');
   // In a Holdfast mount and on NFS, the flock of a directory holds on its own host only.
-  vi.mocked(lockAlone).mockReturnValue(true);
+  vi.mocked(tryExclusiveLock).mockReturnValue(true);
   const [halfway, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   vi.mocked(removeIfEmpty).mockImplementation(async (path) => {
     if (!path.endsWith('/b')) return false;

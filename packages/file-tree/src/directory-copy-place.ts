@@ -17,6 +17,8 @@ import {
   unlink,
 } from 'node:fs/promises';
 import { join } from 'node:path';
+import { tryExclusiveLock } from '@holdfast/linux/locks';
+import { renameWith } from '@holdfast/linux/paths';
 import { HoldfastError, nameText } from '@holdfast/protocol';
 import {
   type CopyPlace,
@@ -31,7 +33,7 @@ import { refuseMounts, removeIfEmpty } from './mount-points.ts';
 import { bytesOf } from './open-directory.ts';
 import type { AttributeProblem } from './sink.ts';
 import { COPY_ID_BYTES, copyName, isCopyName } from './stage-names.ts';
-import { lockAlone, renameWith, syncFileSystem, systemCodeOf } from './system-calls.ts';
+import { syncFileSystem, systemCodeOf } from './system-calls.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY } = constants;
 const [EEXIST, EINVAL, ENOSYS] = [17, 22, 38];
@@ -217,7 +219,7 @@ async function tryToMake(
   await mkdir(at(parent, name), 0o700);
   const handle = await openIfThere(parent, name);
   if (handle === undefined) return undefined;
-  const isOurs = lockAlone(handle.fd) && (await kindOf(parent, name)) === true;
+  const isOurs = tryExclusiveLock(handle.fd) && (await kindOf(parent, name)) === true;
   if (isOurs) return { name, handle };
   await handle.close();
   return undefined;
@@ -231,7 +233,7 @@ async function removeAbandoned(parent: FileHandle): Promise<void> {
   for (const name of found) {
     const handle = await openIfThere(parent, name);
     try {
-      if (handle === undefined || !lockAlone(handle.fd)) continue;
+      if (handle === undefined || !tryExclusiveLock(handle.fd)) continue;
       const taken = copyName(randomBytes(COPY_ID_BYTES).toString('hex'));
       await rename(at(parent, name), at(parent, taken));
       await removeEntry(parent, taken);

@@ -18,6 +18,9 @@ import {
   symlink,
   unlink,
 } from 'node:fs/promises';
+import { punchHoleInThread } from '@holdfast/linux/file-space';
+import { makeNode, setTimes } from '@holdfast/linux/paths';
+import { listXattrs, removeXattr, setXattr } from '@holdfast/linux/xattrs';
 import { aclBitOf, type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
 import { removeIfEmpty } from './mount-points.ts';
@@ -33,15 +36,7 @@ import type {
   TreeSink,
 } from './sink.ts';
 import { isCopyName } from './stage-names.ts';
-import {
-  listXattrs,
-  makeNode,
-  punchHole,
-  removeXattr,
-  setTimes,
-  setXattr,
-  systemCodeOf,
-} from './system-calls.ts';
+import { systemCodeOf } from './system-calls.ts';
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_RDONLY, O_RDWR } = constants;
 
@@ -202,7 +197,7 @@ class OpenFile implements SinkFile {
   }
 
   async punch({ offset, length }: ByteRange): Promise<void> {
-    if (this.isNew || (await punchHole(this.#handle.fd, offset, length))) return;
+    if (this.isNew || (await punchHoleInThread(this.#handle.fd, offset, length))) return;
     // Not every file system can. Write zeros only over data, so that holes stay.
     const zeros = Buffer.alloc(Math.min(length, ZEROING_BYTES));
     const there = Buffer.alloc(zeros.length);

@@ -2,11 +2,12 @@
 import { type BigIntStats, constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, readlink } from 'node:fs/promises';
 import { getSystemErrorName } from 'node:util';
+import { NO_DATA, nextData } from '@holdfast/linux/file-space';
+import { getXattr, listXattrs } from '@holdfast/linux/xattrs';
 import { type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import type { ByteRange, Xattr } from './entry.ts';
 import { bytesOf, withDirectory } from './open-directory.ts';
 import type { SourceEntry, SourceFile, TreeSource } from './source.ts';
-import { getXattr, listXattrs, NO_DATA, nextData } from './system-calls.ts';
 
 const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK, S_IFMT } = constants;
 

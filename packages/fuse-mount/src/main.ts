@@ -10,6 +10,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { ClusterClient } from '@holdfast/client';
+import { setIoFlusher } from '@holdfast/linux/memory';
 import { giveMemoryBackWhenIdle } from '@holdfast/memory/idle';
 import { isUnclosedFile, warnOfUnclosedFiles } from '@holdfast/memory/unclosed-files';
 import {
@@ -37,7 +38,6 @@ import { renewBy } from './daemon/renewal.ts';
 import { type MountReports, startReports } from './daemon/reports.ts';
 import { whileQuorum } from './daemon/while-quorum.ts';
 import { callerMayMount } from './device/caller.ts';
-import { setIoFlusher } from './device/native.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import { VolumeFences } from './fencing/fences.ts';
 import { noteStaleFiles, staleFilesText } from './fencing/stale-files.ts';

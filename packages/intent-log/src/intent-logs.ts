@@ -1,5 +1,6 @@
 /** The intent logs of this peer, as its main thread sees them. */
 import type { Socket } from 'node:net';
+import { duplicate } from '@holdfast/linux/descriptors';
 import {
   codeOf,
   HoldfastError,
@@ -8,14 +9,9 @@ import {
   type ShardId,
 } from '@holdfast/protocol';
 import type { SideSocket } from '@holdfast/wire/side-socket';
-import koffi from 'koffi';
 import { IntentDirectory } from './disk.ts';
 import type { TakenIntent } from './store.ts';
 import { IntentThread, type ThreadListener, type ThreadOptions } from './thread.ts';
-
-/** fcntl(2) */
-const F_DUPFD_CLOEXEC = 1030;
-const fcntl = koffi.load(null).func('int fcntl(int descriptor, int command, int least)');
 
 /** Logs that can be read and freed. */
 export interface KeptLogs {
@@ -74,7 +70,7 @@ export class IntentLogs implements KeptLogs {
   /** Hands a socket over to the thread, to write to a log that was just begun. Returns the function that closes it. */
   attach(id: IntentLogId, { socket, key }: SideSocket): () => void {
     const name = this.#nextSocket++;
-    const descriptor: number = fcntl(descriptorOf(socket), F_DUPFD_CLOEXEC, 0);
+    const descriptor = duplicate(descriptorOf(socket));
     socket.destroy();
     // The mount learns of a refusal from its socket.
     if (descriptor >= 0) this.#thread.call('attach', id, { name, descriptor, key }).catch(() => {});

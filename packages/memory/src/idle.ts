@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';
-import koffi from 'koffi';
+import { limitArenas, trimMalloc } from '@holdfast/linux/malloc';
 
 /** Milliseconds between two looks. */
 const LOOK_MS = 5_000;
@@ -14,8 +14,6 @@ const IDLE_PART = 0.1;
 const GROWTH_BYTES = 16 * 2 ** 20;
 const SHRUNK_HEAP_BYTES_MAX = 96 * 2 ** 20;
 const FREEING_MS = 500;
-/** malloc.h */
-const M_ARENA_MAX = -8;
 
 const caches = new Set<() => void>();
 
@@ -46,10 +44,8 @@ export class IdleWatch {
 
 /** Call once in a process that runs for long. It does not keep the process from ending. */
 export function giveMemoryBackWhenIdle(): void {
-  const libc = koffi.load(null);
   // With an arena for each thread, memory that one has freed is of no use to the others.
-  libc.func('int mallopt(int parameter, int value)')(M_ARENA_MAX, 2);
-  const trim = libc.func('int malloc_trim(size_t pad)');
+  limitArenas(2);
   const watch = new IdleWatch();
   let before = process.cpuUsage();
   const look = async (): Promise<void> => {
@@ -57,7 +53,7 @@ export function giveMemoryBackWhenIdle(): void {
     if (watch.looked((user + system) / 1000 / LOOK_MS, process.memoryUsage.rss())) {
       for (const empty of caches) empty();
       await collectGarbage();
-      trim(0);
+      trimMalloc();
       watch.gaveBack(process.memoryUsage.rss());
     }
     before = process.cpuUsage();

@@ -1,6 +1,7 @@
 /** One established connection: matches answers to calls, and carries notices. */
 
 import type { Socket } from 'node:net';
+import { bodyPassed } from '@holdfast/memory/v8-garbage-collection';
 import {
   decode,
   decodeRequest,
@@ -20,7 +21,6 @@ import { WIRE_LIMITS } from './limits.ts';
 import { Outbox } from './outbox.ts';
 import { readInPlace } from './read-in-place.ts';
 import { Cancellation, type RequestOn, ServedRequest } from './served-request.ts';
-import { bodyPassed } from './v8-garbage-collection.ts';
 
 /** One call as the serving side sees it. */
 export type WireRequest<Header = unknown> = RequestOn<WireConnection, Header>;

@@ -20,4 +20,3 @@ export {
 export type { Invitation } from './side-socket.ts';
 export { checkKey, checkTlsMaterial } from './tls-material.ts';
 export { UnauthenticatedConnections, type UnauthenticatedLimits } from './unauthenticated.ts';
-export { cachedBytesDropped } from './v8-garbage-collection.ts';

@@ -1,9 +1,9 @@
 /** Sends frames: small ones first, large ones in pieces. */
 
 import type { Socket } from 'node:net';
+import { bodyPassed } from '@holdfast/memory/v8-garbage-collection';
 import { encodeHead, FRAME, FRAME_BYTES, type FrameType } from './frame.ts';
 import { WIRE_LIMITS } from './limits.ts';
-import { bodyPassed } from './v8-garbage-collection.ts';
 
 /** Bytes up to which copying a payload behind its head is cheaper than writing the two. */
 const JOINED_BYTES_MAX = 48 * 1024;

@@ -3,7 +3,7 @@
  * killed, so whoever unmounts an image thaws it first.
  */
 import { open } from 'node:fs/promises';
-import { ioctl } from '../system-calls.ts';
+import { ioctl } from '@holdfast/linux/ioctl';
 
 /** linux/fs.h */
 export const FIFREEZE = 0xc004_5877;

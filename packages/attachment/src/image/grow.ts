@@ -1,6 +1,7 @@
 /** Grows the file system of a block volume to the volume's size. */
 import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { ioctl } from '@holdfast/linux/ioctl';
 import {
   decodeGeometry,
   HoldfastError,
@@ -8,7 +9,7 @@ import {
   type ImageGeometry,
   imageBytesOf,
 } from '@holdfast/protocol';
-import { ioctl, runProgram } from '../system-calls.ts';
+import { runProgram } from '../programs.ts';
 import {
   JOURNAL_BYTES_MIN,
   JOURNAL_BYTES_TO_GROW,

@@ -29,7 +29,7 @@ import {
   type VolumePolicy,
 } from '@holdfast/protocol';
 import { mountAt, mountTable, unmountAll } from '../mount-table.ts';
-import { runProgram, tryProgram } from '../system-calls.ts';
+import { runProgram, tryProgram } from '../programs.ts';
 import { thaw } from './freeze.ts';
 import {
   betterJournal,

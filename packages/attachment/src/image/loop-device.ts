@@ -3,8 +3,9 @@ import { constants, existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { constants as system } from 'node:os';
 import { basename } from 'node:path';
+import { ioctl } from '@holdfast/linux/ioctl';
 import { HoldfastError, IMAGE_BLOCK_BYTES } from '@holdfast/protocol';
-import { ioctl, tryProgram } from '../system-calls.ts';
+import { tryProgram } from '../programs.ts';
 import { limitDirtyPages } from './dirty-limit.ts';
 import { limitQueue } from './queue-limit.ts';
 

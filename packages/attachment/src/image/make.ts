@@ -5,7 +5,7 @@ import {
   IMAGE_GROUP_BLOCKS,
   IMAGE_INODE_BYTES,
 } from '@holdfast/protocol';
-import { runProgram } from '../system-calls.ts';
+import { runProgram } from '../programs.ts';
 
 const [MIB, GIB] = [2 ** 20, 2 ** 30];
 /** All are named, because an image moves between hosts: a newer e2fsprogs would choose some that an older host refuses. */

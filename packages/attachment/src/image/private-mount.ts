@@ -1,8 +1,8 @@
 /** Mounts an image for this process alone: fsopen(2), fsconfig(2) and fsmount(2). */
 import { close, closeSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { mountCall } from '@holdfast/linux/mounts';
 import { HoldfastError } from '@holdfast/protocol';
-import { mountCall } from '../system-calls.ts';
 import { type ImagePolicy, MOUNT_OPTIONS, makeFolder, makeImage } from './image.ts';
 import { LoopDevice } from './loop-device.ts';
 

@@ -1,7 +1,7 @@
 /** Gives the space of deleted files back to the cluster. ext4 frees blocks without telling its device. */
 import { open, stat, statfs } from 'node:fs/promises';
+import { ioctl } from '@holdfast/linux/ioctl';
 import { HoldfastError } from '@holdfast/protocol';
-import { ioctl } from '../system-calls.ts';
 
 /** linux/fs.h */
 const FITRIM = 0xc018_5879;

@@ -1,6 +1,8 @@
 /** Looks after the block volumes that are mounted on this host: freezes them for snapshots, grows them, and trims them. */
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
+import { ioctl } from '@holdfast/linux/ioctl';
+import { syncfs } from '@holdfast/linux/syncfs';
 import {
   bytesText,
   FREEZE_MS_MAX,
@@ -12,7 +14,6 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { type Log, Rounds } from '@holdfast/runtime';
-import { ioctl, syncFileSystem } from '../system-calls.ts';
 import { FIFREEZE, FITHAW } from './freeze.ts';
 import { canGrowMounted, geometryOf, growMounted, hasRoomToGrow } from './grow.ts';
 import { imagePath } from './image.ts';
@@ -231,7 +232,7 @@ async function keepFrozen(
   if (over.aborted) return;
   await using root = await open(directory);
   // Programs go on while most of the page cache is written back.
-  await syncFileSystem(root.fd);
+  await syncfs(root.fd);
   if (over.aborted) return;
   const result = await ioctl(root.fd, FIFREEZE);
   if (result < 0) throw new HoldfastError('CONFLICT', `the kernel refuses it (errno ${-result})`);

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { duplicateFrom } from '@holdfast/fuse-mount/native';
+import { duplicateFrom } from '@holdfast/linux/descriptors';
 import { OpenGate } from './open-gate.ts';
 import { startOf } from './server-processes.ts';
 

@@ -1,15 +1,9 @@
 /** Has the kernel ask this process before a program opens certain files: the permission events of fanotify(7). */
 import { close, closeSync, read, readlinkSync, writeSync } from 'node:fs';
 import { getSystemErrorName, promisify } from 'node:util';
-import { pollReadable } from '@holdfast/fuse-mount/native';
+import { pollReadable } from '@holdfast/linux/descriptors';
+import { fanotifyInit, fanotifyMark } from '@holdfast/linux/fanotify';
 import { HoldfastError } from '@holdfast/protocol';
-import koffi from 'koffi';
-
-const libc = koffi.load(null);
-const cInit = libc.func('int fanotify_init(unsigned int flags, unsigned int event_flags)');
-const cMark = libc.func(
-  'int fanotify_mark(int fd, unsigned int flags, uint64_t mask, int dirfd, const char *path)',
-);
 
 /** FAN_CLOEXEC, FAN_NONBLOCK, FAN_CLASS_CONTENT, FAN_UNLIMITED_QUEUE and FAN_UNLIMITED_MARKS of linux/fanotify.h. */
 const GROUP_FLAGS = 0x1 | 0x2 | 0x4 | 0x10 | 0x20;
@@ -19,7 +13,6 @@ const EVENT_FLAGS = 0o4000 | 0o2000000;
 const MARK_FLAGS = 0x1 | 0x4;
 /** FAN_OPEN_PERM and FAN_EVENT_ON_CHILD. */
 const MASK = 0x10000 | 0x8000000;
-const AT_FDCWD = -100;
 const FAN_ALLOW = 1;
 const FAN_DENY = 2;
 /** Of struct fanotify_event_metadata. */
@@ -50,8 +43,8 @@ export class OpenGate {
 
   /** Throws ENOTSUP without CAP_SYS_ADMIN, or in a kernel without fanotify. */
   static create(): OpenGate {
-    const descriptor = cInit(GROUP_FLAGS, EVENT_FLAGS) as number;
-    if (descriptor < 0) throw unsupported(getSystemErrorName(-koffi.errno()));
+    const descriptor = fanotifyInit(GROUP_FLAGS, EVENT_FLAGS);
+    if (descriptor < 0) throw unsupported(getSystemErrorName(descriptor));
     return new OpenGate(descriptor);
   }
 
@@ -65,13 +58,9 @@ export class OpenGate {
 
   /** From now on, opens of this file, or of the files in this directory, wait. False: the path leads nowhere now. Throws ENOTSUP. */
   async mark(path: string): Promise<boolean> {
-    const errno = await new Promise<number>((resolve, reject) => {
-      const done = (error: Error | null, result: number): void =>
-        error ? reject(error) : resolve(result < 0 ? koffi.errno() : 0);
-      cMark.async(this.descriptor, MARK_FLAGS, MASK, AT_FDCWD, path, done);
-    });
-    if (errno === koffi.os.errno['EINVAL']) throw unsupported('EINVAL');
-    return errno === 0;
+    const result = await fanotifyMark(this.descriptor, path, { flags: MARK_FLAGS, mask: MASK });
+    if (result < 0 && getSystemErrorName(result) === 'EINVAL') throw unsupported('EINVAL');
+    return result === 0;
   }
 
   /** The next open that waits; undefined when none has come for a moment. */

@@ -1,6 +1,5 @@
 import { open } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { dropCachedPages } from '@holdfast/durable/page-cache';
 import type { Figure } from '@holdfast/host/bench/figures';
 import {
   filesThatFit,
@@ -9,6 +8,7 @@ import {
 } from '@holdfast/host/bench/scratch-directory';
 import { FILE_WORKLOADS, type Figures, type Plan } from '@holdfast/host/bench/workloads';
 import { stopReason } from '@holdfast/host/stop-signal';
+import { dropCachedPages } from '@holdfast/linux/page-cache';
 import { HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';

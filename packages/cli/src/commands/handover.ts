@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { requireMember } from '@holdfast/host/data-directory';
 import { stopSignal } from '@holdfast/host/stop-signal';
-import { HeldMounts } from '@holdfast/host/upgrade/held-mounts';
-import { askPeer, untilStarted } from '@holdfast/host/upgrade/start-watch';
-import { HOLD_MS_MAX } from '@holdfast/host/upgrade/upgrade';
+import { HeldMounts } from '@holdfast/install/upgrade/held-mounts';
+import { askPeer, untilStarted } from '@holdfast/install/upgrade/start-watch';
+import { HOLD_MS_MAX } from '@holdfast/install/upgrade/upgrade';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 

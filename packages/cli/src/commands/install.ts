@@ -1,13 +1,13 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { stopSignal, withoutInterruption } from '@holdfast/host/stop-signal';
 import {
   CONTAINER_NAME,
   type ContainerStart,
   startContainer,
-} from '@holdfast/host/container/holdfast-container';
-import { PLUGIN_NAME, startPlugin } from '@holdfast/host/container/managed-plugin';
-import { stopSignal, withoutInterruption } from '@holdfast/host/stop-signal';
-import { isUpgradeUnfinished, upgradeContainer } from '@holdfast/host/upgrade/container-upgrade';
+} from '@holdfast/install/container/holdfast-container';
+import { PLUGIN_NAME, startPlugin } from '@holdfast/install/container/managed-plugin';
+import { isUpgradeUnfinished, upgradeContainer } from '@holdfast/install/upgrade/container-upgrade';
 import { HoldfastError } from '@holdfast/protocol';
 import { savedText } from '@holdfast/protocol/saved-text';
 import { createLog } from '@holdfast/runtime/create-log';

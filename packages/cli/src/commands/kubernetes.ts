@@ -41,8 +41,8 @@ async function join(
 ): Promise<void> {
   const { dataDirectory, output } = contextOf(command);
   const [{ KubernetesApi }, { becomeMember }, { createLog }] = await Promise.all([
-    import('@holdfast/host/kubernetes/api'),
-    import('@holdfast/host/kubernetes/membership'),
+    import('@holdfast/install/kubernetes/api'),
+    import('@holdfast/install/kubernetes/membership'),
     import('@holdfast/runtime/create-log'),
   ]);
   const host = { ...peerFields(options), dataDirectory };
@@ -56,7 +56,7 @@ async function keep(
   command: Command,
 ): Promise<void> {
   const { dataDirectory } = contextOf(command);
-  const { takeOver } = await import('@holdfast/host/kubernetes/take-over');
+  const { takeOver } = await import('@holdfast/install/kubernetes/take-over');
   const stop = stopReason((signal) => `stopped by ${signal}`);
   await takeOver(mountPoint(mountPath), dataDirectory, stop, {
     sayReady: () => writeFileSync(READY_FILE, ''),
@@ -68,8 +68,8 @@ async function controlDrains(_options: unknown, command: Command): Promise<void>
   const { dataDirectory, admin } = contextOf(command);
   const [{ KubernetesApi }, { DrainController }, { createLog }, { connectToCluster }] =
     await Promise.all([
-      import('@holdfast/host/kubernetes/api'),
-      import('@holdfast/host/kubernetes/drain-controller'),
+      import('@holdfast/install/kubernetes/api'),
+      import('@holdfast/install/kubernetes/drain-controller'),
       import('@holdfast/runtime/create-log'),
       import('@holdfast/volume-jobs/this-host'),
     ]);

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { processUsing } from '@holdfast/data-directory/process-using';
-import { lastingEngineSocket } from '@holdfast/host/container/engine-socket';
 import {
   driverStateDirectory,
   innerDriverSocket,
@@ -16,6 +15,7 @@ import { driverProbe, mountProbe, type PartProbe } from '@holdfast/host/part-pro
 import { watchRejoin } from '@holdfast/host/rejoin-watch';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
+import { lastingEngineSocket } from '@holdfast/install/container/engine-socket';
 import { HoldfastError } from '@holdfast/protocol';
 import { createLog } from '@holdfast/runtime/create-log';
 import { type Command, Option } from 'commander';

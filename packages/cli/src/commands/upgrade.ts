@@ -1,5 +1,5 @@
 import { withoutInterruption } from '@holdfast/host/stop-signal';
-import { upgradeService } from '@holdfast/host/upgrade/systemd-service';
+import { upgradeService } from '@holdfast/install/upgrade/systemd-service';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 

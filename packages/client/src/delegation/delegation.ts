@@ -1,4 +1,6 @@
 /** What one session has been delegated of one volume. See docs/internals/coherence.md. */
+
+import { cachedBytesDropped } from '@holdfast/memory/v8-garbage-collection';
 import { DelegatedVolume } from '@holdfast/metadata';
 import {
   type DelegationOffer,
@@ -8,7 +10,6 @@ import {
   type OperationAnswer,
   DELEGATION_TUNING as TUNING,
 } from '@holdfast/protocol';
-import { cachedBytesDropped } from '@holdfast/wire';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { leaveRefusal } from '../write-back/outcomes.ts';
 import { AwaitedLocks } from './awaited-locks.ts';

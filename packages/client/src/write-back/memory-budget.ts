@@ -1,7 +1,7 @@
 /** Bounds the total memory of records under write delegations, and of the written bytes in them. */
 import { budgeted } from '@holdfast/memory/budget';
+import { cachedBytesDropped } from '@holdfast/memory/v8-garbage-collection';
 import type { Operation, VolumeNumber } from '@holdfast/protocol';
-import { cachedBytesDropped } from '@holdfast/wire';
 import { LRUCache } from 'lru-cache';
 import { leaveRefusal } from './outcomes.ts';
 import { bytesOf } from './steps.ts';

@@ -1,5 +1,12 @@
 /** Reads requests from /dev/fuse and writes the replies. */
 import { write, writeSync, writevSync } from 'node:fs';
+import {
+  readInto,
+  setCloseOnExec,
+  setNonBlocking,
+  writeFrom,
+  writeWithBadByte,
+} from '@holdfast/linux/descriptors';
 import { HoldfastError, type NodeReference } from '@holdfast/protocol';
 import { REPLY_HEADER_BYTES, REQUEST_BYTES_MAX } from '../kernel/abi.ts';
 import { markResent } from '../kernel/decode.ts';
@@ -8,17 +15,12 @@ import { encodeInvalidateInode, lacksLastByte } from '../kernel/notify.ts';
 import type { RequestHeader } from '../kernel/requests.ts';
 import type { UnansweredRequests } from '../quirks/unanswered-requests.ts';
 import { ManyNotifications } from './many-notifications.ts';
-import {
-  DEVICE_ERRNO,
-  readInto,
-  setCloseOnExec,
-  setNonBlocking,
-  writeFrom,
-  writeWithBadByte,
-} from './native.ts';
 import { NotificationPool } from './notification-pool.ts';
 import { NotifierThreads } from './notifier-threads.ts';
 import { type Readiness, watch } from './readiness.ts';
+
+/** Linux errno numbers that the device answers with (asm-generic/errno*.h). */
+const DEVICE_ERRNO = { ENOENT: 2, EINTR: 4, EAGAIN: 11, ENODEV: 19, EINVAL: 22 } as const;
 
 /** Requests read before the event loop turns, so that timers and sockets have their share. */
 const DRAIN_MAX = 32;

@@ -1,8 +1,8 @@
 /** Mounts and unmounts the FUSE device. */
 import { closeSync, openSync } from 'node:fs';
+import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from '@holdfast/linux/mounts';
 import { FILE_SYSTEM_TYPE, HoldfastError } from '@holdfast/protocol';
 import { WRITE_BYTES_MAX } from '../kernel/abi.ts';
-import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from './native.ts';
 
 const EBUSY = 16;
 

@@ -1,6 +1,6 @@
 import { closeSync, constants, openSync } from 'node:fs';
+import { makeImmutable } from '@holdfast/linux/ioctl';
 import { HoldfastError } from '@holdfast/protocol';
-import { makeImmutable } from './native.ts';
 
 /**
  * Keeps everyone, root too, from writing into a mountpoint while nothing is mounted there: it would be

@@ -1,5 +1,5 @@
 /** Waits until /dev/fuse has a request. */
-import { duplicate, pollReadable } from './native.ts';
+import { duplicate, pollReadable } from '@holdfast/linux/descriptors';
 
 /** Watches a device for requests. There are two implementations, because the faster one relies on Node's internals. */
 export interface Readiness {

@@ -1,9 +1,9 @@
 /** Gets a mount's connection from another process. Opening /proc/PID/fd/N would make a new one, which has no mount. */
 import { closeSync, openSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
+import { duplicateAs, duplicateFrom } from '@holdfast/linux/descriptors';
 import { HoldfastError } from '@holdfast/protocol';
 import type { MountDescriptors } from '../restart/holder.ts';
-import { duplicateAs, duplicateFrom } from './native.ts';
 
 /** A descriptor of the /dev/fuse that a process has open. Throws FORBIDDEN when the kernel refuses. */
 export function takeDevice({ pid, device }: MountDescriptors): number {

@@ -7,8 +7,8 @@
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs';
 import { rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount, umountInThread } from '@holdfast/linux/mounts';
 import { HoldfastError } from '@holdfast/protocol';
-import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount, umountInThread } from './native.ts';
 
 /**
  * Shows the file system at `mountpoint` at `path` as well, with set-user-ID programs and devices; does

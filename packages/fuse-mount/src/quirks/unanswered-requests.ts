@@ -4,7 +4,8 @@
  * Kernels: before Linux 6.9, which cannot resend them.
  */
 import { closeSync, constants, fstatSync, openSync, readSync, writeSync } from 'node:fs';
-import { mapShared, punchHole } from '../device/native.ts';
+import { punchHole } from '@holdfast/linux/file-space';
+import { mapShared } from '@holdfast/linux/memory';
 import { REQUEST_BYTES_MAX, REQUEST_HEADER_BYTES, SILENT_OPCODES } from '../kernel/abi.ts';
 import { decodeHeader } from '../kernel/decode.ts';
 

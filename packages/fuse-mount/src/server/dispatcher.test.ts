@@ -1,6 +1,7 @@
 import { closeSync, constants, mkdtempSync, readSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { messageSocketPair } from '@holdfast/linux/testing/socket-pair';
 import {
   ERRNO,
   type FileSystem,
@@ -10,7 +11,6 @@ import {
   type RequestContext,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import koffi from 'koffi';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { PollReadiness, watch } from '../device/readiness.ts';
 import { VolumeFences } from '../fencing/fences.ts';
@@ -20,11 +20,6 @@ import { MOUNT_LIMITS } from '../limits.ts';
 import { WriteLocks } from '../locks/write-locks.ts';
 import { MountServer, type MountServerOptions } from './mount-server.ts';
 
-const libc = koffi.load(null);
-const socketpair = libc.func('int socketpair(int domain, int type, int protocol, void *pair)');
-const AF_UNIX = 1;
-const SOCK_SEQPACKET = 5;
-const SOCK_NONBLOCK = 0o4000;
 const F_UNLCK = 2;
 
 /** Bodies that each operation decodes from; 64 zero bytes do for those of fixed layout. */
@@ -78,21 +73,16 @@ function everyMethod(run: (context: RequestContext | undefined) => unknown): Fil
 
 /** The kernel's end of a connection: a socket that keeps messages apart, as /dev/fuse does. */
 class Kernel {
-  readonly #pair = Buffer.alloc(8);
+  readonly #pair = messageSocketPair();
   readonly #buffer = Buffer.alloc(65_536);
   readonly answers: { unique: bigint; errno: number; bytes: Buffer }[] = [];
 
-  constructor() {
-    const result = socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, this.#pair);
-    if (result !== 0) throw new HoldfastError('INTERNAL', 'no socket pair');
-  }
-
   get daemonEnd(): number {
-    return this.#pair.readInt32LE(4);
+    return this.#pair[1];
   }
 
   get ownEnd(): number {
-    return this.#pair.readInt32LE(0);
+    return this.#pair[0];
   }
 
   send(bytes: Buffer): boolean {

@@ -8,7 +8,7 @@ const CHECK = 'block volumes';
 export async function checkBlockVolumes(): Promise<Finding> {
   const [{ openLoopControl }, { commandOf }] = await Promise.all([
     import('@holdfast/attachment/image/loop-device'),
-    import('@holdfast/attachment/system-calls'),
+    import('@holdfast/attachment/programs'),
   ]);
   try {
     for (const program of ['mkfs.ext4', 'e2fsck']) commandOf(program);

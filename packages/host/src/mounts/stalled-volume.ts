@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Attachments } from '@holdfast/attachment';
 import { unmountImage } from '@holdfast/attachment/image';
-import { commandOf } from '@holdfast/attachment/system-calls';
+import { commandOf } from '@holdfast/attachment/programs';
 import { askOfImage } from '@holdfast/fuse-mount/metrics-socket';
 import { HoldfastError, stallAdvice, stallText } from '@holdfast/protocol';
 import { mountPoint } from './mount-point.ts';

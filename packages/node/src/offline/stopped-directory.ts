@@ -14,8 +14,8 @@ import {
 import { readStoppedLog, type StoppedLog } from '@holdfast/consensus';
 import { DATA_NAMES, lockPath } from '@holdfast/data-directory/names';
 import { ignoreMissing, readIfPresent } from '@holdfast/durable';
-import { tryReadLock } from '@holdfast/durable/read-lock';
 import { unlockDirectory } from '@holdfast/encryption';
+import { tryReadLock } from '@holdfast/linux/locks';
 import {
   type ClusterMap,
   checkDataVersion,

@@ -1,7 +1,7 @@
 /** Finds a path to the engine's socket that is still good when the engine has restarted under a running container. */
 import { statSync } from 'node:fs';
+import { mountedHere } from '@holdfast/host/mounts/mount-target';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
-import { mountedHere } from '../mounts/mount-target.ts';
 
 /**
  * A socket that is bound into a container stays the old engine's, which matters with Docker's `live-restore`. The root of the

@@ -8,9 +8,9 @@ import {
   noteHolder,
 } from '@holdfast/fuse-mount/holder';
 import { STATE_FILE } from '@holdfast/fuse-mount/restart';
-import { daemonPid, keeperPid } from '../mounts/mount-point.ts';
-import { mountsDirectory } from '../mounts/mount-target.ts';
-import { SUPERVISOR_VARIABLE } from '../stop-signal.ts';
+import { daemonPid, keeperPid } from '@holdfast/host/mounts/mount-point';
+import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
+import { SUPERVISOR_VARIABLE } from '@holdfast/host/stop-signal';
 
 /** The descriptors that a keeper and its daemon have (keeper.sh). */
 const DEVICE = 3;

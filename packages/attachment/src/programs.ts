@@ -1,56 +1,8 @@
-/** What attaching needs of the kernel and of other programs, where Node has no function for it. */
+/** Finds and runs the programs that attaching needs. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-import koffi from 'koffi';
-
-const libc = koffi.load(null);
-const cIoctl = libc.func('int ioctl(int fd, unsigned long request, void *argument)');
-const cFlock = libc.func('int flock(int fd, int operation)');
-const cSyncfs = libc.func('int syncfs(int fd)');
-
-/** Those that are not given must be 0. */
-const SYSCALL_ARGUMENTS = 5;
-/** LOCK_EX and LOCK_NB of flock(2). */
-const EXCLUSIVE_AT_ONCE = 2 | 4;
-
-/** Runs in a thread of the pool, since it may wait for the cluster. Resolves to the result, or the negative errno. */
-function inThread(call: typeof cIoctl, ...args: readonly unknown[]): Promise<number> {
-  return new Promise((resolve, reject) => {
-    call.async(...args, (error: Error | null, result: number) => {
-      if (error) reject(error);
-      else resolve(result < 0 ? -koffi.errno() : result);
-    });
-  });
-}
-
-/** ioctl(2): its result, or the negative errno. */
-export function ioctl(descriptor: number, request: number, argument?: Buffer): Promise<number> {
-  return inThread(cIoctl, descriptor, request, argument ?? null);
-}
-
-/** A call of the kernel's mount API, for which the C library may have no function: its result, or the negative errno. */
-export async function mountCall(
-  number: number,
-  ...args: readonly (number | string)[]
-): Promise<number> {
-  const held = args.map((arg) => (typeof arg === 'string' ? Buffer.from(`${arg}\0`) : arg));
-  const kinds = held.map((arg) => (typeof arg === 'number' ? 'long' : 'void *'));
-  const zeros = Array<number>(SYSCALL_ARGUMENTS - held.length).fill(0);
-  const call = libc.func('syscall', 'int', ['long', ...kinds, ...zeros.map(() => 'long')]);
-  return inThread(call, number, ...held, ...zeros);
-}
-
-/** syncfs(2): 0 or the negative errno. */
-export function syncFileSystem(descriptor: number): Promise<number> {
-  return inThread(cSyncfs, descriptor);
-}
-
-/** Takes an exclusive flock(2) on a local file. False: somebody else has it. */
-export function tryLocalLock(descriptor: number): boolean {
-  return cFlock(descriptor, EXCLUSIVE_AT_ONCE) === 0;
-}
 
 /** The programs that not every system has, and their package. */
 const PACKAGES: Readonly<Record<string, string>> = {

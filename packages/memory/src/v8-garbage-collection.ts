@@ -3,7 +3,7 @@
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { measureMemory, runInNewContext } from 'node:vm';
-import { budgeted } from '@holdfast/memory/budget';
+import { budgeted } from './budget.ts';
 
 /** Bytes of bodies after which what died young is collected: half of what makes V8 collect all. */
 const BYTES_BETWEEN = 8 * 2 ** 20;

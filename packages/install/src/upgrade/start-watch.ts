@@ -7,9 +7,9 @@ import type { HostPart } from '@holdfast/api/shapes/peer';
 import { DATA_NAMES, isMember } from '@holdfast/data-directory/names';
 import { processUsing } from '@holdfast/data-directory/process-using';
 import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
+import { keeperPid } from '@holdfast/host/mounts/mount-point';
 import { HoldfastError } from '@holdfast/protocol';
 import { sendCall } from '@holdfast/volume-driver/front/calls';
-import { keeperPid } from '../mounts/mount-point.ts';
 import { heldStateDirectories } from './held-mounts.ts';
 import { type StartLook, StartVerdict } from './start-verdict.ts';
 

@@ -2,8 +2,8 @@
 import type { FileHandle } from 'node:fs/promises';
 import { HoldfastError } from '@holdfast/protocol';
 import koffi from 'koffi';
+import { libc } from './libc.ts';
 
-const libc = koffi.load(null);
 const fadvise = libc.func('int posix_fadvise(int fd, int64_t offset, int64_t length, int advice)');
 const preadv2 = libc.func('long preadv2(int fd, void *vector, int count, int64_t at, int flags)');
 /** For cachestat(2), which has no function in glibc. */
@@ -44,7 +44,7 @@ export function readCached(descriptor: number, into: Uint8Array, position: numbe
 
 /**
  * Has the next reads of a file come from the disk: drops its pages from the kernel's cache, once what was
- * written is flushed (posix_fadvise(2), which Node.js does not have). Throws DISK_FAILED.
+ * written is flushed (posix_fadvise(2)). Throws DISK_FAILED.
  */
 export async function dropCachedPages(file: FileHandle): Promise<void> {
   await file.datasync();

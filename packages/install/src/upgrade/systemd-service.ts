@@ -13,8 +13,8 @@ import {
   statSync,
 } from 'node:fs';
 import { resolve as absolute, dirname, join } from 'node:path';
+import { LAUNCHER } from '@holdfast/host/launcher';
 import { HoldfastError } from '@holdfast/protocol';
-import { LAUNCHER } from '../launcher.ts';
 import { checkOnlyShipped } from './installed-tree.ts';
 import { firstReport, type Installation, type UpgradeSide, upgrade } from './upgrade.ts';
 

@@ -6,11 +6,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { isMember } from '@holdfast/data-directory/names';
+import { LAUNCHER } from '@holdfast/host/launcher';
+import { daemonPid, keeperPid, type MountPoint } from '@holdfast/host/mounts/mount-point';
+import { mountProbe } from '@holdfast/host/part-probes';
 import { HoldfastError } from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
-import { LAUNCHER } from '../launcher.ts';
-import { daemonPid, keeperPid, type MountPoint } from '../mounts/mount-point.ts';
-import { mountProbe } from '../part-probes.ts';
 
 /** Milliseconds between two looks at the processes of a mount, and for its daemon to answer. */
 const LOOK_MS = 100;
