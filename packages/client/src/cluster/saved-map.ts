@@ -6,6 +6,7 @@ import { noteLevel } from '@holdfast/durable/data-version';
 import { writeDurably } from '@holdfast/durable/files';
 import { sealedJson } from '@holdfast/durable/sealed-json';
 import { type ClusterMap, levelOf } from '@holdfast/protocol';
+import { Semaphore } from '@holdfast/runtime';
 import { addressesIn, type ClientIdentity, loadMember } from './identity.ts';
 
 /** Saves the map. Several processes may do so at once, since any of their maps is a good start. */
@@ -14,7 +15,7 @@ export class SavedMap {
   readonly #clusterId: string;
   #addresses: readonly string[];
   #level = 1;
-  #saving = Promise.resolve();
+  readonly #saving = new Semaphore(1);
 
   constructor(dataDirectory: string, { clusterId, addresses }: ClientIdentity) {
     this.#dataDirectory = dataDirectory;
@@ -27,8 +28,7 @@ export class SavedMap {
    * next map is tried.
    */
   offer(map: ClusterMap): Promise<void> {
-    this.#saving = this.#saving.then(() => this.#save(map)).catch(() => {});
-    return this.#saving;
+    return this.#saving.run(() => this.#save(map)).catch(() => {});
   }
 
   async #save(map: ClusterMap): Promise<void> {

@@ -3,7 +3,7 @@ import { forceVoters, type ShardHost, shardLogs, type Wal } from '@holdfast/cons
 import { encode, HoldfastError, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { commandOf, RPC, type RpcServer } from '@holdfast/rpc';
 import { describeCertificate } from '@holdfast/rpc/certificates';
-import type { Log } from '@holdfast/runtime';
+import { type Log, Semaphore } from '@holdfast/runtime';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { SystemShard } from '@holdfast/shard/system/system-shard';
 import type { WireServer } from '@holdfast/wire';
@@ -38,7 +38,7 @@ export class Survivor {
   readonly #parts: SurvivorParts;
   readonly #restart = Promise.withResolvers<void>();
   /** Requests are taken one at a time. */
-  #taking: Promise<unknown> = Promise.resolve();
+  readonly #taking = new Semaphore(1);
 
   constructor(parts: SurvivorParts) {
     this.#parts = parts;
@@ -117,9 +117,7 @@ export class Survivor {
    * from then on. A repeated request has no effect. Throws CONFLICT if another recovery came first.
    */
   take(request: Omit<RecoveryNote, 'isApplied'>): Promise<void> {
-    const taken = this.#taking.then(() => this.#take(request));
-    this.#taking = taken.catch(() => {});
-    return taken;
+    return this.#taking.run(() => this.#take(request));
   }
 
   async #take({ cluster, plan }: RecoveryNote): Promise<void> {
