@@ -25,6 +25,10 @@ export function missingIn(outcome: unknown): readonly Uint8Array[] | undefined {
  * Retries `attempt` until it misses no record, then returns or throws its outcome. An attempt that
  * misses a record must have no effect. `ask` fetches the missing keys, and returns false if that
  * cannot help. The result is undefined then, and after too many rounds.
+ *
+ * `PartialClones` and `KnownState` share only this loop. A leader fetches single immutable records, and notes which ones a command
+ * used, since the log must carry them to the other replicas. A mount knows whole ranges of keys, changes them, and forgets all
+ * when an answer does not fit the rest.
  */
 export async function askUntilKnown<T>(
   attempt: () => T | Promise<T>,
