@@ -93,6 +93,9 @@ async function useCluster(root: string): Promise<void> {
   await command(root, 'volume', 'send', 'files@first', '-o', join(root, 'files.stream'));
   await command(root, 'backup', 'repo', 'init');
   await command(root, 'backup', 'create', 'files@first');
+  await command(root, 'snapshot', 'schedule', 'set', 'bl*', 'none');
+  await command(root, 'snapshot', 'schedule', 'set', 'other-*', '@yearly');
+  await command(root, 'backup', 'schedule', 'rm', 'clone');
 }
 
 /** Leaves a restricted token, a client of it that has made a volume, and one that was removed. */

@@ -1,4 +1,5 @@
 /** Every call of the control plane. CONTRIBUTING.md says how to add one. */
+
 import type { Call } from './call.ts';
 import { ACCESS_CALLS } from './calls/access.ts';
 import { ATTACHMENT_CALLS } from './calls/attachments.ts';
@@ -11,6 +12,7 @@ import { PEER_CALLS } from './calls/peers.ts';
 import { RECOVERY_CALLS } from './calls/recovery.ts';
 import { REPOSITORY_CALLS } from './calls/repositories.ts';
 import { RESTORE_CALLS } from './calls/restores.ts';
+import { SCHEDULE_CALLS } from './calls/schedules.ts';
 import { SNAPSHOT_CALLS } from './calls/snapshots.ts';
 import { TRASH_CALLS } from './calls/trash.ts';
 import { VOLUME_CALLS } from './calls/volumes.ts';
@@ -28,6 +30,7 @@ export const CALLS = {
   bucket: BUCKET_CALLS,
   repositories: REPOSITORY_CALLS,
   backups: BACKUP_CALLS,
+  schedules: SCHEDULE_CALLS,
   restores: RESTORE_CALLS,
   tokens: ACCESS_CALLS,
   history: HISTORY_CALLS,

@@ -1,8 +1,10 @@
 /** Lists the backups in the repositories that the cluster knows by name. */
+
 import { listSnapshots } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type RepositoryAccess } from '@holdfast/protocol';
-import { backupHost, volumePath } from '@holdfast/volume-jobs/backup/backup-volume';
+import { volumePath } from '@holdfast/volume-jobs/backup/backup-volume';
+import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
 import { openKnown } from '@holdfast/volume-jobs/backup/repository-place';
 
 /** What opens a repository. Throws NOT_FOUND, and FORBIDDEN when it is kept to other hosts. */

@@ -137,6 +137,7 @@ describe('every route', () => {
         'GET /ui/live',
         'GET /ui/repositories/{name}/backups',
         'GET /v1/caller',
+        'GET /v1/default-schedules',
         'GET /v1/events',
         'GET /v1/history',
         'GET /v1/load',

@@ -1,4 +1,5 @@
 /** Puts together what manages the cluster: jobs, health, space, history, and the answers to the table of calls. */
+
 import type { DiskSet } from '@holdfast/chunk-store';
 import { BucketSettings } from '@holdfast/cold-tier/bucket-settings';
 import { tokenMaker } from '@holdfast/control/access/tokens';
@@ -14,6 +15,7 @@ import { historyHandlers } from '@holdfast/control/calls/history';
 import { peerHandlers } from '@holdfast/control/calls/peers';
 import { repositoryHandlers } from '@holdfast/control/calls/repositories';
 import { restoreHandlers } from '@holdfast/control/calls/restores';
+import { scheduleHandlers } from '@holdfast/control/calls/schedules';
 import { snapshotHandlers } from '@holdfast/control/calls/snapshots';
 import { trashHandlers } from '@holdfast/control/calls/trash';
 import { type VolumeCallParts, volumeHandlers } from '@holdfast/control/calls/volumes';
@@ -106,6 +108,7 @@ export function openControl(
     ),
     repositories: repositoryHandlers(registry),
     backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
+    schedules: scheduleHandlers({ registry, map }),
     restores: restoreHandlers({ registry, volumes }),
     tokens: accessHandlers({ registry, createToken }),
     history: historyHandlers(askHistory, past.webhook),

@@ -57,6 +57,7 @@ export { bytesText, countText, durationText, nameBytes, nameText } from './text/
 export * from './versions.ts';
 export * from './volumes/block-volumes.ts';
 export * from './volumes/databases.ts';
+export * from './volumes/default-schedules.ts';
 export type * from './volumes/fsck.ts';
 export * from './volumes/image-geometry.ts';
 export * from './volumes/image-trouble.ts';

@@ -13,6 +13,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Block volumes have a greatest size, their clones the size of the snapshot, and mounts report their troubles.
  *    The regions of Berkeley DB are shared memory files, and two boots of one host name count as two hosts.
  *    Volume drivers report the local volumes that hide those of the cluster.
+ *    Patterns give volumes default schedules, and a volume notes which backup it was restored from.
  *    A volume is renamed without a moment in the trash.
  *    Peers pass a writer's chunks on to each other.
  *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.

@@ -4,6 +4,7 @@ import type {
   BucketAccess,
   ClientRecord,
   Database,
+  DefaultSchedule,
   Epoch,
   ErrorCode,
   JobName,
@@ -17,6 +18,7 @@ import type {
   RepositoryRecord,
   RepositorySecrets,
   RestoreProgress,
+  ScheduleKind,
   ShardId,
   TokenRecord,
   VolumeNumber,
@@ -355,6 +357,14 @@ export type RegistryChange =
   | { readonly op: 'set-bucket'; readonly bucket: BucketAccess }
   /** NOT_FOUND; EBUSY while a volume archives, also one in the trash. */
   | { readonly op: 'remove-bucket' }
+  /** Sets the default schedule of a pattern, and gives it to the volumes that follow it. Fields that are absent stay. */
+  | ({ readonly op: 'set-default-schedule' } & DefaultSchedule)
+  /** NOT_FOUND. */
+  | ({ readonly op: 'remove-default-schedule' } & Omit<DefaultSchedule, 'policy'>)
+  /** Has a volume follow the default schedules again. NOT_FOUND. */
+  | { readonly op: 'reset-schedule'; readonly name: string; readonly kind: ScheduleKind }
+  /** All of the volume was restored from the backup of this id. NOT_FOUND. */
+  | { readonly op: 'note-restored'; readonly volume: VolumeNumber; readonly backupId: string }
   /** '' removes it. */
   | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */
@@ -439,6 +449,8 @@ export const REGISTRY_LIMITS = {
   clientsMax: 4_096,
   /** Repositories known by name: all are held in memory, with what opens them. */
   repositoriesMax: 1_000,
+  /** Default schedules: each change of one compares every volume's name with all of them. */
+  defaultSchedulesMax: 64,
   /** Revoked certificates: the list is part of the map. */
   revokedMax: 10_000,
   /** Hosts that have one volume attached. */

@@ -1,4 +1,5 @@
 /** The registry's records in memory, and which of them a command changed. */
+import type { DefaultSchedule } from '@holdfast/protocol';
 import {
   type BucketAccess,
   type ClientRecord,
@@ -47,6 +48,8 @@ export interface ClusterRecord {
   readonly webhook?: string;
   /** Where cold chunks are archived. Its credentials are secrets. */
   readonly bucket?: BucketAccess;
+  /** In the order in which they were set. Since feature level 3. */
+  readonly defaultSchedules?: readonly DefaultSchedule[];
 }
 
 /** Peers that are to hold nothing show a weight of 0; their own is kept for when they come back. */

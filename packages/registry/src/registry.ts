@@ -25,6 +25,7 @@ import {
   type RegistryResult,
 } from './commands.ts';
 import { noteDatabase } from './databases.ts';
+import { removeDefaultSchedule, resetSchedule, setDefaultSchedule } from './default-schedules.ts';
 import { activatePeer, drainPeer } from './drains.ts';
 import { awaitLastKeepers } from './last-keeper.ts';
 import { moveTo } from './partition-moves.ts';
@@ -40,7 +41,7 @@ import {
 import { finishRecovery, loseVolume, recoverCluster } from './recovery.ts';
 import { whyNotReplaced } from './replacements.ts';
 import { putRepository, removeRepository, setUpkeep } from './repositories.ts';
-import { claimRestore, endRestore, noteRestore } from './restores.ts';
+import { claimRestore, endRestore, noteRestore, noteRestored } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 import { addShard, openShard } from './shard-growth.ts';
 import { awaitSecondCopies } from './single-copies.ts';
@@ -400,6 +401,14 @@ function changeBackups(
       return setBucket(records, change);
     case 'remove-bucket':
       return removeBucket(records);
+    case 'set-default-schedule':
+      return setDefaultSchedule(records, change, time);
+    case 'remove-default-schedule':
+      return removeDefaultSchedule(records, change, time);
+    case 'reset-schedule':
+      return resetSchedule(records, change, time);
+    case 'note-restored':
+      return noteRestored(records, change);
     case 'set-webhook':
       return setWebhook(records, change);
     case 'put-repository':

@@ -1,4 +1,5 @@
 /** Repositories of backups that the registry knows by name, with what opens them. */
+import type { VolumePolicy } from '@holdfast/protocol';
 import { POLICY_TEXT_MAX, type RepositoryRecord, type RepositorySecrets } from '@holdfast/protocol';
 import { runsOf } from './backup-jobs.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
@@ -61,6 +62,14 @@ export function removeRepository(
 ): RegistryResult {
   if (!records.repositories.has(name))
     return refuse('NOT_FOUND', `the cluster knows no repository '${name}'`);
+  const usual = records.present.defaultSchedules?.find(
+    ({ policy }) => policy.backupRepository === name,
+  );
+  if (usual !== undefined)
+    return refuse(
+      'EBUSY',
+      `the volumes '${usual.pattern}' are backed up into repository '${name}' by default; see 'holdfast backup schedule rm'`,
+    );
   const users = [...records.volumes.values()].filter(
     ({ record }) => record.policy.backupRepository === name,
   );
@@ -186,4 +195,16 @@ export function checkCredentials(
   if (all.every(([, value]) => value.length > 0 && value.length <= CREDENTIAL_MAX))
     return undefined;
   return `a credential has 1 to ${CREDENTIAL_MAX} characters`;
+}
+
+/** Backups by schedule go where the cluster can open. */
+export function unknownRepository(
+  records: RegistryRecords,
+  { backupRepository: name }: VolumePolicy,
+): RegistryResult | undefined {
+  if (name === undefined || records.repositories.has(name)) return undefined;
+  return refuse(
+    'NOT_FOUND',
+    `the cluster knows no repository '${name}'; see 'holdfast backup repo ls' and 'repo add'`,
+  );
 }

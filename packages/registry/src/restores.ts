@@ -143,6 +143,19 @@ export function endRestore(
   });
 }
 
+export function noteRestored(
+  records: RegistryRecords,
+  { volume: number, backupId }: ChangeOf<'note-restored'>,
+): RegistryResult {
+  const volume = records.volumes.get(number);
+  if (volume === undefined) return refuse('NOT_FOUND', `there is no volume number ${number}`);
+  const wrong = checkNote({ backupId });
+  if (wrong !== undefined) return refuse('BAD_REQUEST', wrong);
+  const record = { ...volume.record, restoredBackup: backupId };
+  records.putVolume({ ...volume, record });
+  return done({ volume: record });
+}
+
 function put(
   records: RegistryRecords,
   volume: StoredVolume,
@@ -182,7 +195,7 @@ function checkNote({
   backupId,
   sourceStamp,
   progress,
-}: ChangeOf<'note-restore'>): string | undefined {
+}: Partial<ChangeOf<'note-restore'>>): string | undefined {
   const isHash = (text: string | undefined): boolean =>
     text === undefined || /^[0-9a-f]{64}$/.test(text);
   if (!isHash(sourceStamp)) return 'the stamp of a local volume has 64 hexadecimal digits';

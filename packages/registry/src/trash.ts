@@ -1,4 +1,5 @@
 /** The trash: volumes that were removed, and can be brought back until their time is over. */
+
 import {
   checkVolumeName,
   lastRemovedFirst,
@@ -8,6 +9,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RegistryResult } from './commands.ts';
+import { withDefaults } from './default-schedules.ts';
 import { cameNow, refuseLateInTrash } from './late-changes.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
@@ -39,7 +41,7 @@ export function changeTrash(
     case 'measure-trash':
       return measureTrash(records, change);
     case 'restore-trash':
-      return restoreTrash(records, change);
+      return restoreTrash(records, change, time);
     case 'delete-trash':
       return deleteTrash(records, change, time);
   }
@@ -78,7 +80,12 @@ function volumeTrashed(
   if (renamedTo === undefined) return done({ volume: record });
   // It keeps its name if another volume has taken the new one meanwhile.
   const name = records.volumeNamed(renamedTo) === undefined ? renamedTo : record.name;
-  return bringBack(records, { ...rest, record, cameRevision: records.present.answered }, name);
+  return bringBack(
+    records,
+    { ...rest, record, cameRevision: records.present.answered },
+    name,
+    time,
+  );
 }
 
 function measureTrash(
@@ -92,7 +99,11 @@ function measureTrash(
   return changed();
 }
 
-function restoreTrash(records: RegistryRecords, change: Of<'restore-trash'>): RegistryResult {
+function restoreTrash(
+  records: RegistryRecords,
+  change: Of<'restore-trash'>,
+  time: string,
+): RegistryResult {
   const { volume: number, name } = change;
   const volume = records.volumes.get(number);
   // Asked for before: the answer was lost.
@@ -108,18 +119,24 @@ function restoreTrash(records: RegistryRecords, change: Of<'restore-trash'>): Re
       'EEXIST',
       `there is a volume '${name}' now; bring the removed one back under another name (--as)`,
     );
-  return bringBack(records, { ...volume, ...cameNow(records, change) }, name);
+  return bringBack(records, { ...volume, ...cameNow(records, change) }, name, time);
 }
 
-function bringBack(records: RegistryRecords, volume: StoredVolume, name: string): RegistryResult {
+function bringBack(
+  records: RegistryRecords,
+  volume: StoredVolume,
+  name: string,
+  time: string,
+): RegistryResult {
   const { trash } = volume.record;
   const revision = records.present.answered;
-  const record: VolumeRecord = {
+  const back: VolumeRecord = {
     ...volume.record,
     name,
     state: 'creating',
     ...(trash !== undefined && { trash: { ...trash, revision } }),
   };
+  const record = withDefaults(records, back, time);
   records.putVolume({ ...volume, record });
   renameInClones(records, record);
   return done({ volume: record });

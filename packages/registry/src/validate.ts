@@ -24,6 +24,7 @@ import {
   policyField,
   type RepositorySecrets,
   type RestoreProgress,
+  SCHEDULE_KINDS,
   type Shape,
   type ShardRecord,
   type VolumePolicy,
@@ -58,6 +59,7 @@ const texts = being(
 const maybeText = optional(text);
 const maybeNumber = optional(number);
 const maybeFlag = optional(flag);
+const kind = oneOf(...SCHEDULE_KINDS);
 
 /** An object with the fields of a type. */
 const fieldsOf = <T>(shape: ChecksOf<T>): Check => object(shape);
@@ -306,6 +308,10 @@ const CHANGES: {
     }),
   },
   'remove-bucket': { op: FIELD_CHECKS.since(2, any) },
+  'set-default-schedule': { op: FIELD_CHECKS.since(3, any), kind, pattern: text, policy },
+  'remove-default-schedule': { op: FIELD_CHECKS.since(3, any), kind, pattern: text },
+  'reset-schedule': { op: FIELD_CHECKS.since(3, any), name: text, kind },
+  'note-restored': { op: FIELD_CHECKS.since(3, any), ...ofVolume, backupId: text },
   'set-webhook': { url: text },
   'create-token': { token },
   'revoke-token': { id: text },

@@ -11,7 +11,6 @@ import {
   policyField,
   replacedText,
   type ShardId,
-  type SnapshotRuns,
   SYSTEM_SHARD,
   type VolumeNumber,
   type VolumeOrigin,
@@ -19,10 +18,11 @@ import {
   type VolumeRecord,
   valueText,
 } from '@holdfast/protocol';
-import { runsAnew as backupRunsAnew, runsOf } from './backup-jobs.ts';
+import { runsAnew as backupRunsAnew } from './backup-jobs.ts';
 import { lacksBucket } from './bucket.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { noteCopies } from './copy-goals.ts';
+import { baseOfChange, baseOfNew, withChoices, withFirstOrigins } from './default-schedules.ts';
 import {
   cameNow,
   refuseLateCreate,
@@ -33,8 +33,10 @@ import {
 import { checkHostName } from './names.ts';
 import { basisOfComparison, completePolicy, inheritedPolicy, whyTypeRefuses } from './policy.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
+import { unknownRepository } from './repositories.ts';
 import { beginRestore, refuseSource, restoreAgain, sameSource, whyIncomplete } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
+import { withPolicy } from './schedule-runs.ts';
 import { chargeToken, refuseBeyondShare } from './token-shares.ts';
 import { whyInUse } from './volume-uses.ts';
 
@@ -49,7 +51,8 @@ export function createVolume(
   const existing = records.volumeNamed(change.name);
   if (existing !== undefined) return createAgain(records, existing, change, time);
   const parent = change.from === undefined ? undefined : records.volumes.get(change.from.volume);
-  const policy = completePolicy(change.policy, parent && inheritedPolicy(parent.record.policy));
+  const inherited = parent && inheritedPolicy(parent.record.policy);
+  const policy = completePolicy(change.policy, baseOfNew(records, change, inherited));
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
   const refusal =
     refuseLateCreate(records, change) ??
@@ -72,7 +75,7 @@ export function createVolume(
   if (nextVolume > LIMITS.volumesMax) {
     return refuse('CONFLICT', `this cluster has used all its ${LIMITS.volumesMax} volume numbers`);
   }
-  const record: VolumeRecord = {
+  const made: VolumeRecord = {
     number: nextVolume,
     name: change.name,
     shard,
@@ -90,6 +93,7 @@ export function createVolume(
       restore: beginRestore(change.restore, change.policy, time),
     }),
   };
+  const record = withFirstOrigins(records, made, change.policy);
   records.setCluster({ nextVolume: (nextVolume + 1) as VolumeNumber });
   records.putVolume({ record, ...cameNow(records, change), ...chargeToken(records, change.token) });
   noteCopies(records, record, 0);
@@ -412,7 +416,7 @@ export function setPolicy(
   if (volume === undefined) return noVolume(`'${change.name}'`);
   if (change.number !== undefined && change.number !== volume.record.number)
     return refuse('NOT_FOUND', replacedText(change.name));
-  const policy = completePolicy(change.policy, volume.record.policy);
+  const policy = completePolicy(change.policy, baseOfChange(volume.record, change.policy));
   if (typeof policy === 'string') return refuse('BAD_REQUEST', policy);
   const revision = records.present.answered;
   const differing = differingFields(policy, volume.record.policy);
@@ -422,8 +426,10 @@ export function setPolicy(
     change.policy.access === undefined ? volume.record : withoutDatabase(volume.record);
   const noted = { ...volume, record: present, ...setNow(records, volume, change) };
   if (differing.length === 0) {
-    if (change.since !== undefined || present !== volume.record) records.putVolume(noted);
-    return unchanged({ volume: present, revision });
+    const record = withChoices(records, present, change.policy);
+    if (change.since !== undefined || record !== volume.record)
+      records.putVolume({ ...noted, record });
+    return unchanged({ volume: record, revision });
   }
   const refusal =
     changesRoot(volume, policy) ??
@@ -432,17 +438,7 @@ export function setPolicy(
     lacksBucket(records, policy) ??
     usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
-  const { snapshotRuns: runs, backupRuns: backups, ...rest } = present;
-  const isSame = policy.snapshotSchedule === rest.policy.snapshotSchedule;
-  const snapshotRuns = isSame ? runs : runsAnew(policy, runs, time);
-  const before = { schedule: rest.policy.backupSchedule, runs: backups };
-  const backupRuns = runsOf(policy.backupSchedule, before, time);
-  const record = {
-    ...rest,
-    policy,
-    ...(snapshotRuns !== undefined && { snapshotRuns }),
-    ...(backupRuns !== undefined && { backupRuns }),
-  };
+  const record = withChoices(records, withPolicy(present, policy, time), change.policy);
   records.putVolume({ ...noted, record, doubtRevision: revision });
   noteCopies(records, record, volume.record.policy.replicas);
   return done({ volume: record, revision });
@@ -471,29 +467,6 @@ function usedByMany(
   if (access !== 'single' || before.access === 'single' || attachedTo.length < 2) return undefined;
   const message = `volume '${name}' is in use on ${attachedTo.join(', ')}; stop its containers on all hosts but one first`;
   return refuse('CONFLICT', message, { attachedTo });
-}
-
-/** Backups by schedule go where the cluster can open. */
-function unknownRepository(
-  records: RegistryRecords,
-  { backupRepository: name }: VolumePolicy,
-): RegistryResult | undefined {
-  if (name === undefined || records.repositories.has(name)) return undefined;
-  return refuse(
-    'NOT_FOUND',
-    `the cluster knows no repository '${name}'; see 'holdfast backup repo ls' and 'repo add'`,
-  );
-}
-
-/** Another schedule begins now; what the one before made is still the last that was made. */
-function runsAnew(
-  policy: VolumePolicy,
-  before: SnapshotRuns | undefined,
-  since: string,
-): SnapshotRuns | undefined {
-  if (policy.snapshotSchedule === undefined) return undefined;
-  const { due: _, ...last } = before ?? { since };
-  return { ...last, since };
 }
 
 export function noteSnapshotRun(

@@ -5,6 +5,7 @@ import type {
   ClientRecord,
   ClusterMap,
   CopyGoal,
+  DefaultSchedule,
   Epoch,
   MapUpdate,
   PeerNumber,
@@ -136,6 +137,7 @@ export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('revision') }),
   z.strictObject({ view: z.literal('webhook') }),
   z.strictObject({ view: z.literal('bucket') }),
+  z.strictObject({ view: z.literal('default-schedules') }),
 ]);
 
 /** See {@link REGISTRY_VIEW}. */
@@ -154,6 +156,8 @@ export interface RegistryViewAnswers {
   'copy-goals': { readonly goals: readonly CopyGoal[] };
   /** What a change of volumes takes as `since`. */
   revision: { readonly revision: number };
+  /** Since feature level 3. */
+  'default-schedules': { readonly defaults: readonly DefaultSchedule[] };
   /** A secret: only peers may ask for views. */
   webhook: { readonly url?: string };
   /** Likewise. */

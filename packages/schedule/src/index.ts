@@ -1,3 +1,4 @@
+export * from './backup-age.ts';
 export { Schedule } from './cron.ts';
 export {
   chooseJob,

@@ -54,6 +54,14 @@ export const RESTORE_CALLS = {
     right: byWriter,
     wire: { method: 'registry.restore-policy', by: 'confirmed-leader' },
   }),
+  noteRestored: call({
+    summary: 'Note which backup a command has restored into all of a volume; needs no claim',
+    request: { volume: VOLUME_NUMBER, backupId: z.string() },
+    answer: NOTHING,
+    roles: MEMBERS,
+    right: byWriter,
+    wire: { method: 'registry.restore-done', by: 'confirmed-leader' },
+  }),
   end: call({
     summary: 'End the claim: the volume is usable, never will be, or is left to another process',
     request: {

@@ -115,7 +115,9 @@ export const STATUS = z
     reminders: z
       .array(REASON)
       .readonly()
-      .describe('what is left to do of an upgrade; it does not count for the health'),
+      .describe(
+        'what is left to do of an upgrade, and volumes without a backup; they do not count for the health',
+      ),
     builds: z.array(BUILD).readonly().describe('of all processes that run, on all hosts'),
     work: z.array(WORK).readonly().describe('what is under way'),
     level: LEVEL,

@@ -6,6 +6,13 @@ import { JOB_RUNS, LAST_BACKUP, LAST_VERIFICATION } from './jobs.ts';
 import { ASKED_POLICY, POLICY } from './policy.ts';
 import type { Received } from './received.ts';
 
+const ORIGIN = z
+  .object({
+    pattern: z.string().optional().describe('of the default schedule that it follows'),
+    isOptedOut: z.literal(true).optional().describe('somebody has said that it has none'),
+  })
+  .meta({ id: 'ScheduleOrigin' });
+
 const RESTORE = z.object({
   source: z.object({
     repository: z.string(),
@@ -58,6 +65,10 @@ export const VOLUME = z
       })
       .optional()
       .describe('how far the snapshot schedule is; times in ISO 8601'),
+    scheduleOrigins: z
+      .object({ backup: ORIGIN.optional(), snapshot: ORIGIN.optional() })
+      .optional()
+      .describe("absent for a schedule that is the volume's own, and where no default fits"),
     state: z.enum(['creating', 'ready', 'trashed', 'removing']),
     isLost: z.literal(true).optional().describe('only hosts that are gone had its metadata'),
     createdAt: z.string(),

@@ -5,6 +5,7 @@ import { CLUSTER, type Subject } from './subject.ts';
 export const REASON_CODES = [
   'backup.damaged',
   'backup.failing',
+  'backup.missing',
   'backup.overdue',
   'bucket.failing',
   'bucket.unclaimed',

@@ -2,7 +2,12 @@ import { countText, HoldfastError, type JobRuns, type VolumeRecord } from '@hold
 import { dueJob, jobProgress, Schedule } from '@holdfast/schedule';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { addShowAndRemove, changePolicy } from '../volume-schedules.ts';
+import {
+  addScheduleCommands,
+  PATTERN_HELP,
+  type ScheduleCommands,
+  setSchedule,
+} from '../volume-schedules.ts';
 import { addKeepOptions, type KeepOptions, keepText } from './backup-keep.ts';
 import { backupText } from './backup-period.ts';
 
@@ -12,6 +17,15 @@ interface SetOptions extends KeepOptions {
   readonly repo?: string;
   readonly keepAll?: boolean;
 }
+
+const BACKUPS: ScheduleCommands = {
+  kind: 'backup',
+  show: 'show the backup schedule of a volume, what runs, what was last and what is next',
+  remove: 'stop scheduled backups; one that is running is given up, and earlier ones stay',
+  shownOf,
+  lineOf: backupText,
+  linesOf: backupScheduleLines,
+};
 
 /** `holdfast backup schedule …` */
 export function addBackupSchedule(backup: Command): void {
@@ -27,41 +41,28 @@ export function addBackupSchedule(backup: Command): void {
       await admin('POST /v1/volumes/{name}/backup', { name });
       output.result({ volume: name, asked: true }, () => [`a backup of ${name} is due now`]);
     });
-  addShowAndRemove(schedule, {
-    show: 'show the backup schedule of a volume, what runs, what was last and what is next',
-    remove: 'stop scheduled backups; one that is running is given up, and earlier ones stay',
-    without: { backupSchedule: '' },
-    none: 'no backup schedule any more',
-    shownOf,
-    linesOf: backupScheduleLines,
-  });
+  addScheduleCommands(schedule, BACKUPS);
 }
 
 function addSet(schedule: Command): void {
   const set = schedule
     .command('set <volume> <cron>')
     .description(
-      "back the volume up at these times: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly",
+      "back a volume up, or all that fit a pattern such as '*', at these times: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly",
     )
     .option(
       '--repo <name>',
-      "a repository that the cluster knows (as before); see 'backup repo add'",
+      "a repository that the cluster knows (as before; for a pattern, else its only one); see 'backup repo add'",
     );
   addKeepOptions(set)
     .option('--keep-all', 'keep all backups (the default)')
+    .addHelpText('after', PATTERN_HELP)
     .action(async (name: string, cron: string, options: SetOptions, command: Command) => {
-      const { admin, output } = contextOf(command);
-      const { repo } = options;
       if (options.keepAll === true && keepText(options) !== undefined)
         throw new HoldfastError('BAD_REQUEST', 'give either --keep-all or a rule');
       const keep = options.keepAll === true ? '' : keepText(options);
-      Schedule.parse(cron); // '' would mean none, as an unset variable of a script is
-      const volume = await changePolicy(admin, name, {
-        backupSchedule: cron,
-        ...(repo !== undefined && { backupRepository: repo }),
-        ...(keep !== undefined && { backupKeep: keep }),
-      });
-      output.result(shownOf(volume), () => [`${name}: ${backupText(volume)}`]);
+      const wanted = { schedule: cron, repository: options.repo, keep };
+      await setSchedule(contextOf(command), BACKUPS, name, wanted);
     });
 }
 

@@ -9,12 +9,12 @@ import {
 import { bytesText, countText, HoldfastError, parseSnapshotName } from '@holdfast/protocol';
 import { noteBackup, totalsOf } from '@holdfast/volume-jobs/backup/backup-reports';
 import {
-  backupHost,
   backupVolume,
   type VolumeBackup,
   volumePath,
 } from '@holdfast/volume-jobs/backup/backup-volume';
 import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
+import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
 import type { TakeSnapshot } from '@holdfast/volume-jobs/snapshot-hold';
 import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';

@@ -2,7 +2,21 @@ import type { VolumeRecord } from '@holdfast/protocol';
 import { Schedule } from '@holdfast/schedule';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { addShowAndRemove, changePolicy } from '../volume-schedules.ts';
+import {
+  addScheduleCommands,
+  PATTERN_HELP,
+  type ScheduleCommands,
+  setSchedule,
+} from '../volume-schedules.ts';
+
+const SNAPSHOTS: ScheduleCommands = {
+  kind: 'snapshot',
+  show: 'show the schedule of a volume, what it made last and when it is next due',
+  remove: 'stop scheduled snapshots; those that were made stay',
+  shownOf,
+  lineOf: scheduleText,
+  linesOf,
+};
 
 /** `holdfast snapshot schedule …` */
 export function addSchedule(snapshot: Command): void {
@@ -12,28 +26,17 @@ export function addSchedule(snapshot: Command): void {
   schedule
     .command('set <volume> <cron>')
     .description(
-      "make snapshots at these times: cron's five fields in UTC, such as '0 * * * *', or @hourly, @daily, @weekly, @monthly",
+      "make snapshots of a volume, or of all that fit a pattern such as '*', at these times: cron's five fields in UTC, such as '0 * * * *', or @hourly, @daily, @weekly, @monthly",
     )
     .option(
       '--keep <rule>',
       'which of them to keep, such as hourly=24,daily=7 (default: the rule it has; for a new schedule hourly=24,daily=7,weekly=4,monthly=12)',
     )
-    .action(async (name: string, cron: string, options: { keep?: string }, command: Command) => {
-      const { admin, output } = contextOf(command);
-      const { keep } = options;
-      Schedule.parse(cron); // '' would mean none, as an unset variable of a script is
-      const policy = { snapshotSchedule: cron, ...(keep !== undefined && { snapshotKeep: keep }) };
-      const volume = await changePolicy(admin, name, policy);
-      output.result(shownOf(volume), () => [`${name}: ${scheduleText(volume)}`]);
-    });
-  addShowAndRemove(schedule, {
-    show: 'show the schedule of a volume, what it made last and when it is next due',
-    remove: 'stop scheduled snapshots; those that were made stay',
-    without: { snapshotSchedule: '' },
-    none: 'no snapshot schedule any more',
-    shownOf,
-    linesOf,
-  });
+    .addHelpText('after', PATTERN_HELP)
+    .action((name: string, cron: string, { keep }: { keep?: string }, command: Command) =>
+      setSchedule(contextOf(command), SNAPSHOTS, name, { schedule: cron, keep }),
+    );
+  addScheduleCommands(schedule, SNAPSHOTS);
 }
 
 function shownOf({ name, policy, snapshotRuns }: VolumeRecord): object {

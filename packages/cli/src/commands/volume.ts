@@ -10,6 +10,7 @@ import {
   bytesText,
   countText,
   databaseAdvice,
+  durationText,
   HoldfastError,
   POLICY_KEYS,
   parseBackupSource,
@@ -21,6 +22,7 @@ import {
   type VolumeRecord,
   valueText,
 } from '@holdfast/protocol';
+import { type BackupCover, backupCover } from '@holdfast/schedule';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { hostsWithout, tiersText } from '../disk-lines.ts';
@@ -83,11 +85,16 @@ export function addVolume(program: Command): void {
         );
       const activityOf = output.json ? await volumeActivities(admin) : () => undefined;
       const checked = await withCompleteness(admin, volumes);
-      const all = checked.map((one) => ({ ...one, ...activityOf(one.name) }));
+      const nowMs = Date.now();
+      const all = checked.map((one) => ({
+        ...one,
+        ...activityOf(one.name),
+        backupCover: backupCover(one, nowMs),
+      }));
       output.result(all, () =>
         table(
-          ['NAME', 'SHARD', 'REPLICAS', 'USED', 'QUOTA', 'INODES', 'STATE', 'USED ON'],
-          all.map(row),
+          ['NAME', 'SHARD', 'REPLICAS', 'USED', 'QUOTA', 'INODES', 'STATE', 'USED ON', 'BACKUP'],
+          all.map((one) => [...row(one), backupCell(one, nowMs)]),
         ),
       );
     });
@@ -327,6 +334,13 @@ function stateText({ state, restore, isLost }: VolumeRecord): string {
   if (isLost === true && state === 'ready') return 'lost';
   const isComplete = restore === undefined || restore.state === 'done';
   return state === 'ready' && !isComplete ? restoreText(restore) : state;
+}
+
+function backupCell(volume: ShownVolume & { backupCover: BackupCover }, nowMs: number): string {
+  const { lastBackup, backupCover: cover } = volume;
+  if (lastBackup === undefined || cover === 'off') return cover;
+  const age = `${durationText(Math.max(0, nowMs - Date.parse(lastBackup.at)))} ago`;
+  return cover === 'old' ? `old: ${age}` : age;
 }
 
 function row(volume: ShownVolume & Completeness): string[] {

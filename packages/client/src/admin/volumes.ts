@@ -183,6 +183,11 @@ export class Volumes {
     await this.#call('registry.restore-policy', { volume, by, policy }, signal);
   }
 
+  /** Notes that all of a volume was restored from a backup, so that its own backups continue that one. Needs feature level 3. */
+  async noteRestored(volume: VolumeNumber, backupId: string, signal?: AbortSignal): Promise<void> {
+    await this.#call('registry.restore-done', { volume, backupId }, signal);
+  }
+
   async #make(
     header: RegistryRequest<'registry.volume-create'>,
     signal: AbortSignal | undefined,

@@ -35,6 +35,10 @@ export function restoreHandlers({ registry, volumes }: RestoreCallParts): Handle
         throw new HoldfastError('CONFLICT', 'another process restores the volume');
       return { volume: await volumes.update(record, policy) };
     },
+    noteRestored: async (note) => {
+      await registry.execute({ op: 'note-restored', ...note });
+      return {};
+    },
     end: async (end) => {
       // A claim ends once. A second try must get the first answer, and not hear that the claim is another's.
       const id = `restore-end-${end.volume}-${end.by}`;

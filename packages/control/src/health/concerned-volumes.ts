@@ -5,7 +5,10 @@ import { volumesText } from '@holdfast/api/status/reason';
 import type { VolumeRecord } from '@holdfast/protocol';
 
 /** What the status needs of a volume that is ready. */
-export type KnownVolume = Pick<VolumeRecord, 'name' | 'shard' | 'policy' | 'attachedTo'>;
+export type KnownVolume = Pick<
+  VolumeRecord,
+  'name' | 'shard' | 'policy' | 'attachedTo' | 'lastBackup' | 'scheduleOrigins'
+>;
 
 /** Adds the volumes to a reason and its message. Without any, the reason stays as it is. */
 export function concerning(

@@ -3,6 +3,7 @@ import { levelOf } from '@holdfast/protocol';
 import { mixedBuilds } from './builds.ts';
 import { checkHealth } from './checks.ts';
 import { levelReminders, levelStatus } from './levels.ts';
+import { missingBackups } from './missing-backups.ts';
 import { refusedHost } from './peer-reasons.ts';
 import { withLateMembers } from './shard-members.ts';
 import type { ClusterStatus, Health, StatusInput } from './status.ts';
@@ -19,13 +20,18 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     input.refusal === undefined
       ? checkHealth({ ...input, leftVolumes }, moving)
       : rated('error', [refusedHost(input.refusal)]);
+  const { builds = [], levels: replicas = [] } = input;
+  const level = levelStatus({ current: levelOf(map), peers: map.peers, builds, replicas });
+  const upgrading = [...mixedBuilds(builds), ...levelReminders(level)];
   return {
     clusterId: map.clusterId,
     clusterName: input.clusterName,
     health: healthOf(reasons),
     reasons,
     work: runningWork(input, moving, nowMs),
-    ...upgradeOf(input),
+    reminders: rated('info', [...upgrading, ...missingBackups(input, nowMs)]),
+    builds,
+    level,
     epoch: map.epoch,
     answeredBy: input.self,
     nodes: peers,
@@ -39,16 +45,6 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     leftVolumes,
     copyChanges: input.copyChanges,
     ...(trash !== undefined && { trash }),
-  };
-}
-
-function upgradeOf(input: StatusInput): Pick<ClusterStatus, 'reminders' | 'builds' | 'level'> {
-  const { map, builds = [], levels: replicas = [] } = input;
-  const level = levelStatus({ current: levelOf(map), peers: map.peers, builds, replicas });
-  return {
-    reminders: rated('info', [...mixedBuilds(builds), ...levelReminders(level)]),
-    builds,
-    level,
   };
 }
 

@@ -47,7 +47,7 @@ export interface ClusterStatus {
   readonly clusterName: string;
   readonly health: Health;
   readonly reasons: readonly RatedReason[];
-  /** What is left to do of an upgrade. It does not count for the health, which an upgrade waits for between two hosts. */
+  /** What is left to do of an upgrade, and volumes without a backup. They do not count for the health, which an upgrade waits for between two hosts. */
   readonly reminders: readonly RatedReason[];
   /** Of all peers that answer, and of all clients that are connected to them. */
   readonly builds: readonly RunningBuild[];

@@ -3212,6 +3212,240 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/default-schedules": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The default schedules. Of those that fit a name, the most exact pattern holds */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            readonly defaults: components["schemas"]["DefaultSchedule"][];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Set the schedule of all volumes that fit a pattern, present and future, unless they have their own or have opted out */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @enum {string} */
+                        kind: "backup" | "snapshot";
+                        /** @description a volume's name, in which * stands for any characters */
+                        pattern: string;
+                        /** @description five fields of cron in UTC, or @daily and the like; '': none */
+                        schedule: string;
+                        /** @description as before, or else the cluster's only one */
+                        repository?: string;
+                        /** @description as before when absent; '' keeps all backups */
+                        keep?: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            default: components["schemas"]["DefaultSchedule"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/default-schedules/{kind}/{pattern}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Remove a default schedule. Its volumes follow the next pattern that fits, if any */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    kind: "backup" | "snapshot";
+                    /** @description a volume's name, in which * stands for any characters */
+                    pattern: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Nothing"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/volumes/{name}/reset-schedule": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Have a volume follow the default schedule, in place of its own or of none */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @enum {string} */
+                        kind: "backup" | "snapshot";
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            volume: components["schemas"]["Volume"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/caller": {
         parameters: {
             query?: never;
@@ -4914,7 +5148,7 @@ export interface components {
             /** @enum {string} */
             health: "ok" | "warning" | "error";
             readonly reasons: components["schemas"]["ReasonInput"][];
-            /** @description what is left to do of an upgrade; it does not count for the health */
+            /** @description what is left to do of an upgrade, and volumes without a backup; they do not count for the health */
             readonly reminders: components["schemas"]["ReasonInput"][];
             /** @description of all processes that run, on all hosts */
             readonly builds: components["schemas"]["BuildInput"][];
@@ -5067,6 +5301,15 @@ export interface components {
             /** @description ISO 8601 */
             joinedAt: string;
         };
+        ScheduleOriginInput: {
+            /** @description of the default schedule that it follows */
+            pattern?: string;
+            /**
+             * @description somebody has said that it has none
+             * @constant
+             */
+            isOptedOut?: true;
+        };
         VolumeInput: {
             number: number;
             name: string;
@@ -5141,6 +5384,11 @@ export interface components {
                 madeAt?: string;
                 /** @description name of the last snapshot made */
                 made?: string;
+            };
+            /** @description absent for a schedule that is the volume's own, and where no default fits */
+            scheduleOrigins?: {
+                backup?: components["schemas"]["ScheduleOriginInput"];
+                snapshot?: components["schemas"]["ScheduleOriginInput"];
             };
             /** @enum {string} */
             state: "creating" | "ready" | "trashed" | "removing";
@@ -5611,6 +5859,19 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
         };
+        DefaultScheduleInput: {
+            /** @enum {string} */
+            kind: "backup" | "snapshot";
+            /** @description a volume's name, in which * stands for any characters */
+            pattern: string;
+            /** @description five fields of cron in UTC; absent: none is made */
+            schedule?: string;
+            repository?: string;
+            /** @description absent: all */
+            keep?: string;
+            /** @description that follow it now */
+            volumes: number;
+        };
         SnapshotInput: {
             name: string;
             /** @description its number in the volume, growing, never used again */
@@ -5961,7 +6222,7 @@ export interface components {
             /** @enum {string} */
             health: "ok" | "warning" | "error";
             readonly reasons: components["schemas"]["Reason"][];
-            /** @description what is left to do of an upgrade; it does not count for the health */
+            /** @description what is left to do of an upgrade, and volumes without a backup; they do not count for the health */
             readonly reminders: components["schemas"]["Reason"][];
             /** @description of all processes that run, on all hosts */
             readonly builds: components["schemas"]["Build"][];
@@ -6114,6 +6375,15 @@ export interface components {
             /** @description ISO 8601 */
             joinedAt: string;
         };
+        ScheduleOrigin: {
+            /** @description of the default schedule that it follows */
+            pattern?: string;
+            /**
+             * @description somebody has said that it has none
+             * @constant
+             */
+            isOptedOut?: true;
+        };
         Volume: {
             number: number;
             name: string;
@@ -6188,6 +6458,11 @@ export interface components {
                 madeAt?: string;
                 /** @description name of the last snapshot made */
                 made?: string;
+            };
+            /** @description absent for a schedule that is the volume's own, and where no default fits */
+            scheduleOrigins?: {
+                backup?: components["schemas"]["ScheduleOrigin"];
+                snapshot?: components["schemas"]["ScheduleOrigin"];
             };
             /** @enum {string} */
             state: "creating" | "ready" | "trashed" | "removing";
@@ -6657,6 +6932,19 @@ export interface components {
             readonly credentialNames: string[];
             /** @description ISO 8601 */
             createdAt: string;
+        };
+        DefaultSchedule: {
+            /** @enum {string} */
+            kind: "backup" | "snapshot";
+            /** @description a volume's name, in which * stands for any characters */
+            pattern: string;
+            /** @description five fields of cron in UTC; absent: none is made */
+            schedule?: string;
+            repository?: string;
+            /** @description absent: all */
+            keep?: string;
+            /** @description that follow it now */
+            volumes: number;
         };
         Snapshot: {
             name: string;

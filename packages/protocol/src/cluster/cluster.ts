@@ -4,6 +4,7 @@ import type { JobRuns } from '../backups/job-runs.ts';
 import type { LastVerification } from '../backups/repositories.ts';
 import type { Epoch, PartitionId, PeerNumber, ShardId, VolumeNumber } from '../ids.ts';
 import type { Database } from '../volumes/databases.ts';
+import type { ScheduleKind, ScheduleOrigin } from '../volumes/default-schedules.ts';
 import type { TrashRecord } from '../volumes/trash.ts';
 import type { VolumePolicy } from '../volumes/volume-policy.ts';
 import type { ClusterRecovery } from './recovery.ts';
@@ -172,6 +173,10 @@ export interface VolumeRecord {
   readonly snapshotRuns?: SnapshotRuns;
   /** Present while the volume has a backup schedule. */
   readonly backupRuns?: JobRuns;
+  /** Absent for a schedule that is the volume's own, and where no default fits. Since feature level 3. */
+  readonly scheduleOrigins?: Readonly<Partial<Record<ScheduleKind, ScheduleOrigin>>>;
+  /** The id of the backup that a command has last restored into the whole volume. Since feature level 3. */
+  readonly restoredBackup?: string;
   /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */

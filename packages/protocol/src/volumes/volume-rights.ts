@@ -1,6 +1,8 @@
 /** Rights by volume: what the token of a restricted client grants. */
+
 import { HoldfastError } from '../errors/errors.ts';
 import { LIMITS } from '../limits.ts';
+import { fitsPattern } from './name-patterns.ts';
 
 /**
  * Each right includes those before it.
@@ -56,7 +58,7 @@ export class VolumeRights {
   /** Whether the volume of this name may be used so. It need not exist. */
   allows(right: VolumeRight, volume: string): boolean {
     const needed = RIGHTS.indexOf(right);
-    return this.#parsed.some(({ parts, rank }) => rank >= needed && matches(parts, volume));
+    return this.#parsed.some(({ parts, rank }) => rank >= needed && fitsPattern(parts, volume));
   }
 
   /** Whether any volume may be used so. */
@@ -75,20 +77,6 @@ export class VolumeRights {
 }
 
 /** Takes the first place for each part. A regular expression could take very long for a name that somebody has crafted. */
-function matches(parts: readonly string[], name: string): boolean {
-  const [first = '', ...middle] = parts;
-  const last = middle.pop();
-  if (last === undefined) return name === first;
-  if (!name.startsWith(first)) return false;
-  let at = first.length;
-  for (const part of middle) {
-    const found = name.indexOf(part, at);
-    if (found < 0) return false;
-    at = found + part.length;
-  }
-  return name.length - last.length >= at && name.endsWith(last);
-}
-
 function shown(text: string): string {
   return text.replaceAll(/[^\x20-\x7e]/g, '?').slice(0, 80);
 }

@@ -224,6 +224,8 @@ function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[Reg
       const bucket = state.cluster?.bucket;
       return bucket === undefined ? {} : { bucket };
     }
+    case 'default-schedules':
+      return { defaults: state.cluster?.defaultSchedules ?? [] };
     case 'revision':
       return { revision: state.revision };
     default:

@@ -27,7 +27,9 @@ import {
   type TreeSource,
 } from '@holdfast/file-tree';
 import {
+  describeFailure,
   HoldfastError,
+  levelOf,
   nameText,
   replacedText,
   type Snapshot,
@@ -52,6 +54,7 @@ import {
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, type ExpectedWork } from '../work-done.ts';
 import { changedSource } from './change.ts';
+import { BASE_TAG, backupHost, continuationTags } from './lineage.ts';
 
 /** What long work tells while it goes on. */
 export interface WorkReport<Counts> {
@@ -66,11 +69,6 @@ export interface WorkReport<Counts> {
 /** The path under which a volume appears in backups. */
 export function volumePath(name: string): string {
   return `/volumes/${name}`;
-}
-
-/** The host under which a cluster's backups appear. */
-export function backupHost(clusterId: string): string {
-  return `holdfast-${clusterId.slice(0, 8)}`;
 }
 
 /** What a backup is taken of. */
@@ -100,8 +98,6 @@ export interface VolumeBackup extends BackupResult {
 
 /** Hexadecimal digits of what names the stage of a restore. */
 const STAGE_ID_DIGITS = 16;
-/** Binds a backup to the snapshot that it was made of. */
-const BASE_TAG = /^holdfast-base=(\d+)\/(\d+)$/;
 
 /** Says which snapshot a backup was made of, when it had a name. */
 export function snapshotTag(name: string): string {
@@ -170,6 +166,7 @@ export async function backupVolume(
           `volume=${volume}`,
           ...(name === undefined ? [] : [snapshotTag(name)]),
           baseTag(record, snapshot),
+          ...continuationTags(record),
           ...tags,
         ],
         timeNs: snapshot.timeNs,
@@ -337,6 +334,7 @@ export async function restoreToVolume(
     const counts = await fillOrGoOn(client, fill, report, (sink) =>
       restoreInto(repository, sink, { request, found, isNewRoot: true }, report),
     );
+    await noteIfWhole(client, name, request, counts, report);
     return { counts: counts ?? noneRestored(), ...(ofThen !== undefined && { policy: ofThen }) };
   } catch (error) {
     throw whyStopped(error, report.signal);
@@ -364,6 +362,9 @@ export async function restoreIntoVolume(
     const { result, kept } = await restoreOver(client, over, report, (sink, isNewRoot) =>
       restoreInto(repository, sink, { request, found, isNewRoot, canBeUndone: true }, report),
     );
+    const isReplaced = request.isExact && ['if-changed', 'always'].includes(overwrite ?? '');
+    if (isReplaced && names.length === 0)
+      await noteIfWhole(client, volume, request, result, report);
     return { counts: result, kept };
   } catch (error) {
     throw whyStopped(error, report.signal);
@@ -409,5 +410,22 @@ export async function restoreToDirectory(
     throw whyStopped(error, report.signal);
   } finally {
     await handle?.close();
+  }
+}
+
+/** Has a volume's next backups say which one they continue. If that fails, `latest` will ask which volume is meant. */
+async function noteIfWhole(
+  { volumes, cluster }: ClusterClient,
+  name: string,
+  { snapshot, path, filter }: RestoreRequest,
+  counts: RestoreCounts | undefined,
+  { onNotice, signal }: WorkReport<RestoreCounts>,
+): Promise<void> {
+  const isWhole = path === undefined && filter === undefined && !counts?.problems;
+  if (!isWhole || levelOf(cluster.map) < 3) return;
+  try {
+    await volumes.noteRestored((await volumes.byName(name, signal)).number, snapshot.id, signal);
+  } catch (error) {
+    onNotice?.(`the cluster has not noted which backup '${name}' has: ${describeFailure(error)}`);
   }
 }

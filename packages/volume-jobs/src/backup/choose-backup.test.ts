@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { initRepository } from '@holdfast/backup';
 import { DirectoryStore } from '@holdfast/object-store';
 import { expect, it, onTestFinished } from 'vitest';
-import { backupHost, snapshotTag } from './backup-volume.ts';
+import { snapshotTag } from './backup-volume.ts';
 import { chooseBackup, chooseSource } from './choose-backup.ts';
+import { backupHost } from './lineage.ts';
 
 it.each(['latest', 'nightly'])(
   "asks which cluster's backup is meant by '%s', unless that is clear",
@@ -28,7 +29,7 @@ it.each(['latest', 'nightly'])(
     await made('b', 3, 'other');
     expect(await chosenBy('b')).toBe(ofA);
     const ofB = await made('b', 4);
-    expect(await chosenBy('b')).toBe(ofB);
+    await expect(chosenBy('b')).rejects.toThrow(`${ofB.slice(0, 8)} (this cluster`);
     await expect(chosenBy('a')).rejects.toThrow(`${ofA.slice(0, 8)} (this cluster`);
     await expect(chosenBy('c')).rejects.toThrow(`${ofB.slice(0, 8)} (holdfast-b`);
   },

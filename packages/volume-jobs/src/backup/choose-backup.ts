@@ -1,4 +1,5 @@
 /** Finds the backup that a user means. */
+
 import {
   type BackupSnapshot,
   findSnapshot,
@@ -7,8 +8,8 @@ import {
   type Repository,
 } from '@holdfast/backup';
 import { type BackupSource, codeOf, HoldfastError } from '@holdfast/protocol';
-import { timeText } from '../time-text.ts';
-import { backupHost, snapshotTag, volumePath } from './backup-volume.ts';
+import { snapshotTag, volumePath } from './backup-volume.ts';
+import { newestOf } from './lineage.ts';
 
 /** Whose backup is wanted, and the cluster that asks, if any. */
 interface BackupAsked {
@@ -68,25 +69,5 @@ async function latestOf(
   return newestOf(
     all.filter((backup) => path === undefined || backup.paths.includes(path)),
     clusterId,
-  );
-}
-
-/** Another cluster's volume of the same name may be the successor of this one, or have nothing to do with it. Only the user knows. */
-function newestOf(
-  backups: readonly BackupSnapshot[],
-  clusterId: string | undefined,
-): BackupSnapshot | undefined {
-  const newest = backups.at(-1);
-  const own = clusterId === undefined ? undefined : backupHost(clusterId);
-  const ofClusters = backups.filter(({ hostname }) => hostname.startsWith(backupHost('')));
-  const newestOfEach = new Map(ofClusters.map((backup) => [backup.hostname, backup]));
-  if (newestOfEach.size < 2 || newest?.hostname === own) return newest;
-  const choices = [...newestOfEach.values()].map(
-    ({ id, hostname, timeNs }) =>
-      `${id.slice(0, 8)} (${hostname === own ? 'this cluster' : hostname}, ${timeText(timeNs)})`,
-  );
-  throw new HoldfastError(
-    'BAD_REQUEST',
-    `several clusters have backed up a volume of this name; give an id: their newest are ${choices.join(' and ')}`,
   );
 }

@@ -1,4 +1,5 @@
 /** Does one scheduled run: a backup, a prune or a verification. */
+
 import {
   type BackupSnapshot,
   forget,
@@ -17,7 +18,8 @@ import {
   noteVerification,
   verificationOf,
 } from '../backup/backup-reports.ts';
-import { backupHost, backupVolume, heldIn, volumePath } from '../backup/backup-volume.ts';
+import { backupVolume, heldIn, volumePath } from '../backup/backup-volume.ts';
+import { backupHost } from '../backup/lineage.ts';
 import { openKnown } from '../backup/repository-place.ts';
 import type { HeldRun } from './held-run.ts';
 

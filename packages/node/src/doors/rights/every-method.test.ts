@@ -63,8 +63,7 @@ beforeAll(async () => {
   await owner.write(VICTIM.number, 'name', 'secret');
   // As the owner, so that events and the load name the volume.
   await owner.call('registry.snapshot-create', { volume: VICTIM.name, name: 's', timeNs: 1n });
-  const report = wireSamples(VICTIM.number).find(({ method }) => method === 'history.report');
-  await owner.call('history.report', report?.header ?? {});
+  await reportLoad();
   await snapshots.create(VICTIM.name, 'hostile');
   // The samples call their host 'h'. Under another name it would be refused for that alone.
   stranger = await TestCaller.join(cluster, 'h', (await tokenFor(cluster, ['mine:manage'])).text);
@@ -75,6 +74,12 @@ afterAll(async () => {
   await Promise.all([owner, stranger].map((caller) => caller?.close()));
   await cluster?.close();
 });
+
+/** A report counts as present load only for some seconds. */
+async function reportLoad(): Promise<void> {
+  const report = wireSamples(VICTIM.number).find(({ method }) => method === 'history.report');
+  await owner.call('history.report', report?.header ?? {});
+}
 
 /** All that the registry and the shard know of the other volumes. */
 async function victim(): Promise<string> {
@@ -185,6 +190,7 @@ describe('the admin API', () => {
   });
 
   test('names the volume to its owner where it is hidden from others', async () => {
+    await reportLoad();
     for (const route of ['status', 'volumes', 'trash', 'load', 'events'])
       await expect
         .poll(async () => JSON.stringify(await owner.api.call(`get /v1/${route}`, {})), {

@@ -1,0 +1,40 @@
+import type { BackupSnapshot } from '@holdfast/backup';
+import type { VolumeRecord } from '@holdfast/protocol';
+import { describe, expect, it } from 'vitest';
+import { backupHost, continuationTags, newestOf } from './lineage.ts';
+
+/** A backup of the volume of this number in a cluster. `restoredBackup`: with which that volume began. */
+function backup(id: string, cluster: string, volume: number, restoredBackup?: string) {
+  const record: Partial<VolumeRecord> = restoredBackup === undefined ? {} : { restoredBackup };
+  const tags = [`holdfast-base=${volume}/1`, ...continuationTags(record as VolumeRecord)];
+  return { id: id as BackupSnapshot['id'], hostname: backupHost(cluster), tags, timeNs: 0n };
+}
+
+const BURNT = [backup('a1', 'a', 1), backup('a2', 'a', 1)];
+
+describe('the newest backup of a name', () => {
+  it('is that of the only volume, whichever cluster asks', () => {
+    expect(newestOf(BURNT, 'b')?.id).toBe('a2');
+  });
+
+  it.each([
+    ['a new cluster', 'b', /several clusters.* a2 \(holdfast-a.*last of 2\) and e1 \(this cluster/],
+    ['the same cluster', 'a', /several volumes.* a2 \(this cluster, volume number 1.* e1 \(/],
+  ])('is refused when %s has backed up another volume of that name', (_, cluster, choices) => {
+    expect(() => newestOf([...BURNT, backup('e1', cluster, 2)], cluster)).toThrow(choices);
+  });
+
+  it('is that of the volume into which the last backup was restored, also twice over', () => {
+    const all = [...BURNT, backup('b1', 'b', 1, 'a2'), backup('b2', 'b', 2, 'b1')];
+    expect(newestOf(all, 'b')?.id).toBe('b2');
+  });
+
+  it('is refused when the first volume has gone on after a drill', () => {
+    const all = [...BURNT, backup('b1', 'b', 1, 'a2'), backup('a3', 'a', 1)];
+    for (const asking of ['a', 'b']) expect(() => newestOf(all, asking)).toThrow(/a3 .* b1/);
+  });
+
+  it('is refused to a third cluster, which cannot tell a successor from a drill', () => {
+    expect(() => newestOf([...BURNT, backup('b1', 'b', 1, 'a2')], 'c')).toThrow(/a2 .* b1/);
+  });
+});

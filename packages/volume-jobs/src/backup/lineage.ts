@@ -1,0 +1,64 @@
+/** Tells apart the backups of volumes that have had the same name, in this cluster or in others. No I/O. */
+import type { BackupSnapshot } from '@holdfast/backup';
+import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
+import { timeText } from '../time-text.ts';
+
+/** Binds a backup to its volume's number, and to the generation of the snapshot that it was made of. */
+export const BASE_TAG = /^holdfast-base=(\d+)\/(\d+)$/;
+const CONTINUES_TAG = 'holdfast-continues=';
+
+/** The host under which a cluster's backups appear. */
+export function backupHost(clusterId: string): string {
+  return `holdfast-${clusterId.slice(0, 8)}`;
+}
+
+/** For the backups of a volume that was restored: the tag that names the backup with which it began. */
+export function continuationTags({ restoredBackup, restore }: VolumeRecord): string[] {
+  const id = restoredBackup ?? restore?.backupId;
+  return id === undefined ? [] : [`${CONTINUES_TAG}${id}`];
+}
+
+type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs'>;
+
+/**
+ * The newest of the backups of one name, which are given oldest first. Another volume of that name may be the successor of the
+ * one that is meant, or an empty one that a stack has made by mistake. So this throws BAD_REQUEST with the choices, unless each
+ * other volume's last backup was restored into a later one. Of several clusters, the newest backup must be the asking one's.
+ */
+export function newestOf<T extends Backup>(
+  backups: readonly T[],
+  clusterId: string | undefined,
+): T | undefined {
+  const newest = backups.at(-1);
+  const own = clusterId === undefined ? undefined : backupHost(clusterId);
+  const ofClusters = backups.filter(({ hostname }) => hostname.startsWith(backupHost('')));
+  const lastOfEach = [...new Map(ofClusters.map((one) => [sourceOf(one), one])).values()];
+  const isContinued = (last: T): boolean =>
+    ofClusters.some(({ tags }) => tags.includes(`${CONTINUES_TAG}${last.id}`));
+  const open = lastOfEach.filter((last) => !isContinued(last));
+  const isOneCluster = lastOfEach.every(({ hostname }) => hostname === lastOfEach[0]?.hostname);
+  if (open.length < 2 && (isOneCluster || newest?.hostname === own)) return newest;
+  const choices = lastOfEach.map((last) => {
+    const { id, hostname, timeNs } = last;
+    const count = ofClusters.filter((one) => sourceOf(one) === sourceOf(last)).length;
+    const number = numberOf(last);
+    const volume = number === undefined ? '' : `, volume number ${number}`;
+    return `${id.slice(0, 8)} (${hostname === own ? 'this cluster' : hostname}${volume}, ${timeText(timeNs)}, the last of ${count})`;
+  });
+  const who = isOneCluster
+    ? 'several volumes of this name have been backed up, one after the other'
+    : 'several clusters have backed up a volume of this name';
+  throw new HoldfastError(
+    'BAD_REQUEST',
+    `${who}; give the id of a backup: their newest are ${choices.join(' and ')}`,
+  );
+}
+
+function numberOf({ tags }: Backup): string | undefined {
+  return tags.map((tag) => BASE_TAG.exec(tag)?.[1]).find((number) => number !== undefined);
+}
+
+/** A cluster never gives a volume's number again. */
+function sourceOf(backup: Backup): string {
+  return `${backup.hostname}/${numberOf(backup)}`;
+}
