@@ -132,7 +132,7 @@ describe('a default schedule', () => {
       expect(policy).not.toHaveProperty('backupKeep');
   });
 
-  it('gives a volume the same whether it was made before or after any changes', () => {
+  it('gives a volume the same whether it was made before or after any changes', async () => {
     const pattern = fc.constantFrom('*', 'a*', '*b', 'a*b', 'x*');
     const step = fc.tuple(
       pattern,
@@ -156,6 +156,6 @@ describe('a default schedule', () => {
         scheduleOrigins,
       ]);
     });
-    fc.assert(property, { seed: 1, numRuns: 40 });
+    await fc.assert(property, { seed: 1, numRuns: 40 });
   });
 });
