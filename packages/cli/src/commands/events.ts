@@ -15,7 +15,7 @@ const FOLLOW_MS = 1_000;
 
 const ABOUT = `
 ${TIMES_HELP}
-Events are kept for 30 days. One that repeats within ten minutes is shown once, with its count.
+Events are kept for 30 days. A failure that repeats within ten minutes is shown once, with its count.
 
 Examples:
   holdfast events --since 12h          what happened last night

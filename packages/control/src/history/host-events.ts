@@ -28,7 +28,13 @@ export function noteHostStates({
       const was = before.find((peer) => peer.number === number)?.state;
       if (was === undefined || was === state) continue;
       const [level, text] = STATES[state];
-      outbox.note({ kind: `host.${state}`, level, text: `Host ${name} ${text}.`, host: name });
+      outbox.note({
+        kind: `host.${state}`,
+        level,
+        text: `Host ${name} ${text}.`,
+        host: name,
+        topic: `host ${name}`,
+      });
     }
     before = peers;
   });

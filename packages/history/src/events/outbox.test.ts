@@ -22,6 +22,31 @@ it('folds the repeats of ten minutes into one event', () => {
   ]);
 });
 
+it('keeps each change of a state, whose opposite another host may have noted', () => {
+  const outbox = new EventOutbox();
+  const down = { kind: 'host.down', level: 'warning', text: 'down', topic: 'host h2' } as const;
+  const made = { kind: 'volume.created', level: 'info', text: 'made' } as const;
+  for (const event of [down, made, down, made]) outbox.note(event);
+  expect(outbox.after(0).events.map(({ text }) => text)).toEqual(['down', 'made', 'down', 'made']);
+});
+
+it('folds no failure across a change of its host', () => {
+  const outbox = new EventOutbox();
+  const log = notingEvents(QUIET, outbox, 'h1');
+  const fail = () => log.error({ event: 'disk.out', path: '/d', reason: 'gone' });
+  fail();
+  log.info({ event: 'certificate.issued', name: 'h2', role: 'node' });
+  fail();
+  log.info({ event: 'disk.changed', path: '/d', state: 'up' });
+  fail();
+  expect(outbox.after(0).events.map(({ kind, count }) => `${count} ${kind}`)).toEqual([
+    '1 certificate.issued',
+    '2 disk.out',
+    '1 disk.changed',
+    '1 disk.out',
+  ]);
+});
+
 it('keeps the newest 1,000 events, and hands them out in reports of 100', () => {
   const outbox = new EventOutbox();
   for (let n = 1; n <= 1_050; n++) outbox.note({ kind: 'a', level: 'info', text: String(n) });

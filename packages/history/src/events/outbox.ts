@@ -13,7 +13,10 @@ interface Entry {
   readonly revision: number;
 }
 
-/** Gives events their id and time, and folds repeats. */
+/**
+ * Gives events their id and time, and folds the repeats of a warning or an error. A change of state is never folded: its
+ * opposite may lie in between, noted by another host.
+ */
 export class EventOutbox {
   readonly #now: () => number;
   readonly #start = randomBytes(6).toString('hex');
@@ -32,6 +35,7 @@ export class EventOutbox {
   note(happened: NewEvent): void {
     const at = new Date(this.#now()).toISOString();
     const fields = bounded(happened);
+    if (isChange(fields)) this.#endFolding(fields);
     const earlier = this.#entries.get(this.#idByText.get(fields.text) ?? '')?.event;
     const firstAt = earlier?.firstAt ?? earlier?.at ?? at;
     const revision = ++this.#revision;
@@ -41,9 +45,19 @@ export class EventOutbox {
         : { ...fields, id: `${this.#start}-${revision}`, at, count: 1 };
     this.#entries.delete(event.id);
     this.#entries.set(event.id, { event, revision });
-    this.#idByText.set(event.text, event.id);
+    if (!isChange(event)) this.#idByText.set(event.text, event.id);
     if (this.#entries.size > WAITING_MAX) this.#dropOldest();
     for (const listener of this.#listeners) listener(event);
+  }
+
+  /** What goes wrong with a host or a volume after a change of it is a new event, such as a disk that fails again. */
+  #endFolding({ host, volume }: NewEvent): void {
+    for (const [text, id] of this.#idByText) {
+      const event = this.#entries.get(id)?.event;
+      const isOfHost = host !== undefined && event?.host === host;
+      if (isOfHost || (volume !== undefined && event?.volume === volume))
+        this.#idByText.delete(text);
+    }
   }
 
   #dropOldest(): void {
@@ -71,6 +85,10 @@ export class EventOutbox {
   onEvent(listener: (event: ReportedEvent) => void): void {
     this.#listeners.add(listener);
   }
+}
+
+function isChange({ level, topic }: NewEvent): boolean {
+  return level === 'info' || topic !== undefined;
 }
 
 /** One event that breaks the schema would have its whole report refused. */
