@@ -69,7 +69,7 @@ export const SPACE = z
           state: z.enum(['creating', 'ready', 'trashed', 'removing']),
           copies: COUNT,
           space: DIVIDED.optional().describe(
-            'what its chunks take on all disks before compression; absent until they are counted',
+            'what its chunks take on the hosts that answer, before compression; absent until they are counted',
           ),
         }),
       )

@@ -22,7 +22,10 @@ function inputOf(
       ({ state, replicas }, number) => ({ number, state, policy: { replicas } }) as VolumeRecord,
     ),
     contents: new Map(volumes.map(({ chunks }, at) => [at as VolumeNumber, chunks])),
-    copiesMax: disks.length,
+    freed: new Map(),
+    partitions: disks.map((_, first) => ({
+      replicas: disks.map((_disk, at) => ((first + at) % disks.length) as PeerNumber),
+    })),
   };
 }
 
@@ -68,4 +71,31 @@ it.each([
     freed: 14,
     metadata: 6,
   });
+});
+
+it('leaves the copies on a silent host out of the volumes, as out of the total', () => {
+  const disk = { ...DISK, liveBytes: 130, tiers };
+  const volumes = [
+    { state: 'ready', replicas: 3, chunks: { ...NO_CHUNKS, files: 100 } },
+    { state: 'ready', replicas: 1, chunks: { ...NO_CHUNKS, files: 90 } },
+  ];
+  const space = breakDown(inputOf([disk, disk, undefined], volumes));
+  expect(space.volumes.map((volume) => volume.space?.parts)).toMatchObject([
+    { files: 100, copies: 100 },
+    { files: 60, copies: 0 },
+  ]);
+  expect(space.parts).toMatchObject({ files: 160, copies: 100, unexplained: 0 });
+});
+
+it('counts the chunks of a deleted volume as freed, and those of another only once', () => {
+  const disk = { ...DISK, liveBytes: 135, deadBytes: 0, tiers };
+  const input = inputOf(
+    [disk, disk],
+    [{ state: 'ready', replicas: 2, chunks: { ...NO_CHUNKS, freed: 30 } }],
+  );
+  const freed = new Map([
+    [0 as VolumeNumber, 30],
+    [7 as VolumeNumber, 100],
+  ]);
+  expect(breakDown({ ...input, freed }).parts).toMatchObject({ freed: 260, unexplained: 10 });
 });

@@ -1,6 +1,7 @@
 /** Divides the disks of a cluster into what takes them. No part is negative, and the parts add up to the byte. */
 import type { ChunkContents } from '@holdfast/metadata';
 import {
+  type PeerNumber,
   type PeerRecord,
   sumOfTiers,
   type TierBytes,
@@ -39,7 +40,7 @@ export interface SpaceBreakdown extends DividedSpace {
   readonly hosts: readonly (Pick<PeerRecord, 'number' | 'name' | 'zone'> & {
     readonly space?: DividedSpace;
   })[];
-  /** `space` is what the volume's chunks take with all their copies, before compression. It is absent until they are counted. */
+  /** `space` is what the volume's chunks take on the hosts that answer, before compression. It is absent until they are counted. */
   readonly volumes: readonly (Pick<VolumeRecord, 'number' | 'name' | 'state'> & {
     readonly copies: number;
     readonly space?: DividedSpace;
@@ -57,8 +58,10 @@ export interface BreakdownInput {
   })[];
   readonly volumes: readonly VolumeRecord[];
   readonly contents: ReadonlyMap<VolumeNumber, ChunkContents>;
-  /** The most copies that a chunk can have now: the peers in a partition. */
-  readonly copiesMax: number;
+  /** Bytes of one copy of the freed chunks that peers have not deleted yet. Of a deleted volume nothing else tells. */
+  readonly freed: ReadonlyMap<VolumeNumber, number>;
+  /** For each partition its peers. A volume with n copies uses the first n. */
+  readonly partitions: readonly { readonly replicas: readonly PeerNumber[] }[];
 }
 
 /** Where the disks have less than the volumes should take, the last of these are what is missing. */
@@ -76,15 +79,21 @@ const CHUNK_PARTS: readonly Part[] = [
  * The shards know what chunks hold, and the peers know how many bytes of chunks they have, but no peer knows whose
  * chunks they are. So the live chunks of each host are divided in the proportions of the whole cluster.
  */
-export function breakDown({ hosts, volumes, contents, copiesMax }: BreakdownInput): SpaceBreakdown {
+export function breakDown(input: BreakdownInput): SpaceBreakdown {
+  const { hosts, volumes, contents, freed, partitions } = input;
+  const copiesMax = partitions[0]?.replicas.length ?? 1;
+  const seen = seenCopies(input, copiesMax);
   const ofVolumes = volumes.map((volume) => {
     const { number, name, state, policy } = volume;
     const copies = Math.min(policy.replicas, copiesMax);
     const counted = contents.get(number);
-    const space = counted && divided(volumeParts(volume, counted, copies));
+    const space = counted && divided(volumeParts(volume, counted, seen[copies] ?? 0));
     return { number, name, state, copies, ...(space && { space }) };
   });
-  const expected = sumOf(ofVolumes.map(({ space }) => space));
+  const expected = { ...sumOf(ofVolumes.map(({ space }) => space)) };
+  // How many copies a deleted volume had is not known. The disks bound the sum.
+  for (const [volume, bytes] of freed)
+    if (!contents.has(volume)) expected.freed += Math.round(bytes * (seen[copiesMax] ?? 0));
   const tiers = sumOfTiers(hosts.map(({ disk }) => disk?.tiers));
   const onDisks = new Budget(
     hosts.reduce((sum, { disk }) => sum + (disk?.liveBytes ?? 0), tiers.saved + tiers.archived),
@@ -102,16 +111,34 @@ export function breakDown({ hosts, volumes, contents, copiesMax }: BreakdownInpu
   return { ...whole, tiers, hosts: ofHosts, volumes: ofVolumes };
 }
 
+/** By the number of copies that a chunk has: how many of them lie on hosts that answer, on average. */
+function seenCopies({ hosts, partitions }: BreakdownInput, copiesMax: number): number[] {
+  const answering = new Set(hosts.flatMap(({ number, disk }) => (disk ? number : [])));
+  return Array.from({ length: copiesMax + 1 }, (_, copies) => {
+    const places = partitions.flatMap(({ replicas }) => replicas.slice(0, copies));
+    return places.filter((peer) => answering.has(peer)).length / Math.max(1, partitions.length);
+  });
+}
+
+/** `copies` may be a fraction: see {@link seenCopies}. */
 function volumeParts({ state }: VolumeRecord, counted: ChunkContents, copies: number): SpaceParts {
   const { files, snapshots, overwritten, freed, overhead } = counted;
   const kept = files + snapshots + overwritten;
-  if (state === 'removing') return { ...NOTHING, freed: (kept + freed + overhead) * copies };
+  const ofAll = (bytes: number): number => Math.round(bytes * copies);
+  const ofFirst = (bytes: number): number => Math.round(bytes * Math.min(1, copies));
+  if (state === 'removing') return { ...NOTHING, freed: ofAll(kept + freed + overhead) };
   return {
     ...NOTHING,
-    ...(state === 'trashed' ? { trash: kept } : { files, snapshots, overwritten }),
-    copies: kept * Math.max(0, copies - 1),
-    freed: freed * copies,
-    metadata: overhead * copies,
+    ...(state === 'trashed'
+      ? { trash: ofFirst(kept) }
+      : {
+          files: ofFirst(files),
+          snapshots: ofFirst(snapshots),
+          overwritten: ofFirst(overwritten),
+        }),
+    copies: ofAll(kept) - ofFirst(kept),
+    freed: ofAll(freed),
+    metadata: ofAll(overhead),
   };
 }
 

@@ -8,6 +8,7 @@ import type { ShardHost } from '@holdfast/consensus';
 import {
   type ChunkContents,
   chunkContents,
+  freedChunks,
   type StateSource,
   type VolumeUsage,
   volumeUsage,
@@ -49,6 +50,8 @@ interface CountedChunks {
   /** When the count began, ISO 8601. */
   readonly countedAt: string;
   readonly volumes: readonly (readonly [VolumeNumber, ChunkContents])[];
+  /** See BreakdownInput. Builds before feature level 3 leave it out. */
+  readonly freed?: readonly (readonly [VolumeNumber, number])[];
 }
 
 interface Answer<T> {
@@ -74,6 +77,8 @@ export interface ReplicaFiguresParts {
 const ANSWER_MS = { records: 2_000, usage: 2_000, chunks: 10_000 } as const;
 /** Volumes that are read in one turn of the event loop, which Raft needs too. */
 const VOLUMES_PER_TURN = 256;
+/** Freed chunks that are read at a time. */
+const FREED_PAGE = 1_024;
 
 /** Answers for the replicas on this peer, and asks those on others. */
 export class ReplicaFigures {
@@ -150,7 +155,23 @@ export class ReplicaFigures {
       volumes: await this.#ofEach(shard, volumes, (state, volume) =>
         chunkContents(state, volume, recordBytes),
       ),
+      freed: await this.#freed(shard),
     }));
+  }
+
+  async #freed(shard: ShardId): Promise<[VolumeNumber, number][]> {
+    const { replicaState, stopping } = this.#parts;
+    const bytes = new Map<VolumeNumber, number>();
+    for (let after: number | undefined = 0; after !== undefined; await nextTurn()) {
+      stopping.throwIfAborted();
+      const state = replicaState(shard);
+      if (state === undefined) throw noReplica(shard);
+      const page = await freedChunks(state, after, FREED_PAGE);
+      for (const { volume, length } of page)
+        bytes.set(volume, (bytes.get(volume) ?? 0) + recordBytes(length));
+      after = page.at(-1)?.place;
+    }
+    return [...bytes];
   }
 
   /** Leaves out volumes that the shard does not have. */

@@ -5,6 +5,7 @@ import {
   HoldfastError,
   isDead,
   type PeerNumber,
+  type ShardId,
   SYSTEM_SHARD,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -90,28 +91,36 @@ export class SpaceSurvey {
   async breakdown(): Promise<SpaceBreakdown> {
     const map = this.#parts.map.current;
     const volumes = await this.knownVolumes().catch(() => []);
-    const counts = (await this.#askShards('chunks', volumes)).flatMap((one) => one?.figures ?? []);
+    // A shard whose last volume is gone may still have freed chunks.
+    const shards = (map?.shards ?? []).flatMap(({ shard }) =>
+      shard === SYSTEM_SHARD ? [] : shard,
+    );
+    const answers = await this.#askShards('chunks', volumes, shards);
+    const counts = answers.flatMap((one) => one?.figures ?? []);
     const hosts = await Promise.all(
       (map?.peers ?? []).map(async (peer) => ({ ...peer, disk: await this.#diskOf(peer.number) })),
     );
     const [countedAt] = counts.map((count) => count.countedAt).sort();
     const contents = new Map(counts.flatMap((count) => count.volumes));
-    const copiesMax = map?.partitions[0]?.replicas.length ?? 1;
+    const freed = new Map(counts.flatMap((count) => count.freed ?? []));
     return {
-      ...breakDown({ hosts, volumes, contents, copiesMax }),
+      ...breakDown({ hosts, volumes, contents, freed, partitions: map?.partitions ?? [] }),
       ...(countedAt !== undefined && { countedAt }),
     };
   }
 
-  #askShards<About extends 'usage' | 'chunks'>(about: About, volumes: readonly VolumeRecord[]) {
-    const asked = Array.from(
-      Map.groupBy(volumes, ({ shard }) => shard),
-      ([shard, some]) =>
-        this.#replicas.ask(
-          about,
-          shard,
-          some.map(({ number }) => number),
-        ),
+  #askShards<About extends 'usage' | 'chunks'>(
+    about: About,
+    volumes: readonly VolumeRecord[],
+    shards: readonly ShardId[] = [],
+  ) {
+    const byShard = Map.groupBy(volumes, ({ shard }) => shard);
+    const asked = Array.from(new Set([...byShard.keys(), ...shards]), (shard) =>
+      this.#replicas.ask(
+        about,
+        shard,
+        byShard.get(shard)?.map(({ number }) => number),
+      ),
     );
     return Promise.all(asked);
   }
