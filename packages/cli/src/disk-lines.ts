@@ -38,7 +38,7 @@ export function diskLines(hosts: readonly HostWithDisks[]): string[] {
 /** For people: '3 GiB on ssd, 1 GiB on hdd; compression saves 2 GiB'. */
 export function tiersText({ ssd, hdd, saved, archived }: TierBytes): string {
   const inBucket =
-    archived > 0 ? `, ${bytesText(archived)} archived as one copy in the bucket` : '';
+    archived > 0 ? `, ${bytesText(archived)} archived, of which the bucket keeps one copy` : '';
   return `${bytesText(ssd)} on ssd, ${bytesText(hdd)} on hdd${inBucket}; compression saves ${bytesText(saved)}`;
 }
 

@@ -32,7 +32,7 @@ export function putRepository(
   if (present !== undefined && !replace)
     return refuse(
       'EEXIST',
-      `there is a repository '${name}' already; --replace puts this in its place`,
+      `there is a repository '${name}' already; choose another name, or replace it`,
     );
   const { repositoriesMax } = REGISTRY_LIMITS;
   if (present === undefined && records.repositories.size >= repositoriesMax)

@@ -117,7 +117,7 @@ function restoreTrash(
   if (records.volumeNamed(name) !== undefined)
     return refuse(
       'EEXIST',
-      `there is a volume '${name}' now; bring the removed one back under another name (--as)`,
+      `there is a volume '${name}' now; bring the removed one back under another name`,
     );
   return bringBack(records, { ...volume, ...cameNow(records, change) }, name, time);
 }

@@ -27,6 +27,7 @@ import { credentialsIn } from '../credentials-file.ts';
 import { type Output, table } from '../output.ts';
 import { withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
+import { suggestIfTaken } from '../taken-name.ts';
 import { Warnings, warningTo } from '../warnings.ts';
 import { addRepair } from './backup-repair.ts';
 import { runLines } from './backup-schedule.ts';
@@ -153,7 +154,7 @@ function addAdd(repository: Command): void {
         hosts: await hostsOf(options, dataDirectory),
         password,
         replace: options.replace === true,
-      });
+      }).catch(suggestIfTaken('--replace'));
       output.result(known, () => [`repository '${name}' is known: ${known.place}`]);
     });
 }

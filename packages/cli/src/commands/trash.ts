@@ -6,6 +6,7 @@ import { EXIT } from '../failures.ts';
 import { table } from '../output.ts';
 import { sinceRevision } from '../since.ts';
 import { parseCount } from '../sizes.ts';
+import { suggestIfTaken } from '../taken-name.ts';
 
 /** A removed volume as the API shows it. */
 type TrashedVolume = AdminAnswer<'GET /v1/trash'>['volumes'][number];
@@ -54,7 +55,7 @@ function addRestore(trash: Command): void {
         number: chosen.number,
         name: options.as ?? name,
         since: await sinceRevision(admin),
-      });
+      }).catch(suggestIfTaken('--as'));
       output.result(volume, () => [
         `volume ${volume.name} is back${withSnapshots(chosen.snapshots)}, as it was at ${chosen.removedAt}`,
       ]);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
 import { afterAll, describe, expect, it } from 'vitest';
-import { explained, placeOf, storeOptionsOf } from './repository-place.ts';
+import { explained, openAt, placeOf, storeOptionsOf } from './repository-place.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-place-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -14,6 +14,15 @@ describe('the place of a repository', () => {
     expect(placeOf('/srv/backups')).toBe('/srv/backups');
     expect(placeOf('s3:https://host/bucket')).toBe('s3:https://host/bucket');
     expect(placeOf('S3://bucket/prefix')).toBe('S3://bucket/prefix');
+  });
+
+  it('is not to be made anew when the cluster knows it and it is missing', async () => {
+    const at = { place: join(directory, 'gone'), password: 'p' };
+    await expect(openAt(at)).rejects.toThrow(/repo init/);
+    await expect(openAt({ ...at, isKnown: true })).rejects.toMatchObject({
+      code: 'NOT_FOUND',
+      message: expect.stringMatching(/is missing, with all its backups: mount its disk(?!.*init)/),
+    });
   });
 
   it('is named in what goes wrong with it', () => {

@@ -140,6 +140,8 @@ export interface RepositoryPlace extends StoreOptions, Passwords {
   readonly place: string;
   /** The password is the one that the cluster keeps. */
   readonly isPasswordKept?: boolean;
+  /** The cluster knows it by name, so it has been there. */
+  readonly isKnown?: boolean;
   /** Kept with the repository; without, those of this host are used. */
   readonly credentials?: Readonly<Record<string, string>>;
 }
@@ -197,7 +199,7 @@ export async function openKnown(
 
 /** A repository that the cluster knows by name, as a place. */
 export function knownPlace({ repository, secrets }: RepositoryAccess): RepositoryPlace {
-  return { ...repository, ...secrets, isPasswordKept: true };
+  return { ...repository, ...secrets, isPasswordKept: true, isKnown: true };
 }
 
 /**
@@ -296,9 +298,21 @@ export async function unlockAt(
     });
   } catch (error) {
     const told = explained(error, { repo: at.place });
+    if (at.isKnown && codeOf(told) === 'NOT_FOUND') throw missingRepository(at.place, error);
     if (codeOf(told) !== 'EACCES' || at.flaw === undefined) throw told;
     throw new HoldfastError('EACCES', `${describeFailure(told)}; ${at.flaw}`, { cause: error });
   }
+}
+
+/** A new repository in its place would hide that the backups are gone. */
+function missingRepository(place: string, cause: unknown): HoldfastError {
+  const [where, note] =
+    directoryOf(place) === undefined ? ['check its bucket', ''] : ['mount its disk', unseenNote()];
+  return new HoldfastError(
+    'NOT_FOUND',
+    `the repository at ${place} is missing, with all its backups: ${where}, or bring its files back; only if it is lost for good, replace it with a new one${note}`,
+    { cause },
+  );
 }
 
 const ADD_PASSWORD = "'holdfast backup repo add-password FILE' makes restic take a file";
