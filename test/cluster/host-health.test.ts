@@ -178,9 +178,16 @@ it('calls peers that stand still slow, names the volumes that wait, and advises 
   onTestFinished(() => {
     for (const pid of pids) process.kill(pid, 'SIGCONT');
   });
-  await until('no leaders', async () => (await reasonsCalled('shard.leaderless')).length === 3);
+  await until('no leaders', async () =>
+    (await reasonsCalled('shard.leaderless')).some(({ message }) => message.startsWith('all ')),
+  );
+  expect(await reasonsCalled('shard.leaderless')).toMatchObject([
+    { volumes: expect.arrayContaining(['waiting']) },
+  ]);
   const shown = await cluster.peer(0).holdfast('status');
-  expect(shown).toMatch(/shard\.leaderless: .* this concerns volume.* 'waiting'/);
+  expect(shown).toMatch(
+    /shard\.leaderless: all volumes stand still: shards 0, 1, 2 have no leader/,
+  );
   expect(shown).toMatch(/peer\.slow: peer 2 'h2' runs.*peer\.slow: peer 3 'h3' runs.* h3 +slow /s);
   expect(shown).not.toMatch(/recover|replace|unreachable/);
 });

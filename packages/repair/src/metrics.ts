@@ -10,6 +10,8 @@ export interface RepairStatus {
   readonly behindPartitions: number;
   /** Chunks known to be missing or damaged; estimated before they are listed. */
   readonly missingChunks: number;
+  /** Its last round found no space for a copy. */
+  readonly isFull?: true;
 }
 
 /** Metrics of repair. */

@@ -78,6 +78,15 @@ describe('repair', () => {
     expect(await metric(three, 'holdfast_repair_chunks_total', 'missing')).toBe(210);
   });
 
+  it('says that it has no space for the copies that it lacks', async () => {
+    const [one, full] = [await cluster.add(), await cluster.add({ capacityBytes: 1 })];
+    await allSettled();
+    await write([one], 1);
+    await until(() =>
+      expect(full.repair.status()).toMatchObject({ missingChunks: 1, isFull: true }),
+    );
+  });
+
   it('moves partitions to new peers, says so, and drops them where they are no more', async () => {
     const one = await cluster.add();
     const chunks = await write([one], 80);

@@ -75,6 +75,9 @@ export class Repair {
   #reporting: Promise<void> | undefined;
   /** Whether a round could not report, since the last report was still on its way. */
   #isReportWaiting = false;
+  /** Why the last report has failed. The next round passes it on. */
+  #reportFailure: unknown;
+  #isFull = false;
 
   constructor(options: RepairOptions) {
     this.#options = options;
@@ -155,6 +158,7 @@ export class Repair {
     return {
       behindPartitions: behind.size,
       missingChunks: this.#catchUp.missingChunks + this.#options.store.damaged.size,
+      ...(this.#isFull && { isFull: true }),
     };
   }
 
@@ -171,6 +175,8 @@ export class Repair {
       this.#notes = new DamageNotes(this.#options.store, this.#options.directory);
       await this.#notes.check(signal);
     }
+    if (this.#reportFailure !== undefined) failed(this.#reportFailure);
+    this.#reportFailure = undefined;
     const restMs = await this.#round().catch((error: unknown) => {
       failed(error);
       return signal.aborted ? 0 : this.#restAfterFailure(error);
@@ -207,6 +213,7 @@ export class Repair {
     this.#reportSettled(holdings);
     // Run this even after a failure: dropping strays is how a full store gains free space.
     const hasMoreStrays = await this.#dropStrays(strays, map).catch(fail);
+    this.#isFull = failures.some((error) => codeOf(error) === 'ENOSPC');
     if (failures.length > 0) throw failures[0];
     return hasMoreDamaged || hasMoreMissing || hasMoreStrays ? 0 : this.#restAfter(map, peers);
   }
@@ -308,7 +315,7 @@ export class Repair {
           partitions: settled.partitions.length,
         });
       } catch (error) {
-        log.debug({ event: 'repair.unreported', error });
+        this.#reportFailure = error;
         return;
       }
     }

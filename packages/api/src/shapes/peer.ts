@@ -97,7 +97,11 @@ export const NODE_STATUS = z
       .optional()
       .describe('of its chunk store'),
     repair: z
-      .object({ behindPartitions: COUNT, missingChunks: COUNT })
+      .object({
+        behindPartitions: COUNT,
+        missingChunks: COUNT,
+        isFull: z.literal(true).optional().describe('it has no space for them'),
+      })
       .optional()
       .describe('what it lacks'),
     metadata: z

@@ -35,7 +35,10 @@ export function unreadableData(
     return [{ code: 'data.absent', message, fix, volumes }];
   }
   const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
-  const fix = "'holdfast fsck' names the files, and the snapshots and backups that have them";
+  const trashed = data.find(({ state }) => state === 'trashed')?.name;
+  const check = "'holdfast fsck' names the files, and the snapshots and backups that have them";
+  const empty = `if you no longer need '${trashed}', delete it for good with 'holdfast trash empty ${trashed}'`;
+  const fix = [...(volumes.length > 0 ? [check] : []), ...(trashed ? [empty] : [])].join('; ');
   return [{ code: 'data.lost', message, fix, volumes }];
 }
 

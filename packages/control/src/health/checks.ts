@@ -15,6 +15,7 @@ import { fewCopies } from './few-copies.ts';
 import { hiddenByDocker } from './hidden-volumes.ts';
 import { downParts, shakyParts } from './host-parts.ts';
 import { troubledImages } from './image-reasons.ts';
+import { leaderlessShards } from './leaderless-shards.ts';
 import { haltedPeers, refusedBuilds } from './levels.ts';
 import {
   absentPeers,
@@ -26,7 +27,6 @@ import {
 import { silentPeers } from './reachability.ts';
 import { unfinishedRecovery } from './recovery-reasons.ts';
 import { addingShards, growingShards, laggingMember, thinLogs } from './shard-reasons.ts';
-import { leaderlessShard } from './slow-peers.ts';
 import type { Health, StatusInput } from './status.ts';
 import { impossibleCopies, missingClasses, withoutSpace } from './unmet-policies.ts';
 import {
@@ -54,10 +54,10 @@ type Check = (facts: Facts) => readonly StatusReason[];
 /** Some operations fail. */
 const ERRORS: readonly Check[] = [
   ({ lostShards, known }) => lostShards.map((reason) => withShardVolumes(reason, known)),
-  leaderlessShards,
+  (facts) => leaderlessShards(facts, facts.known),
   ({ lostVolumes = [] }) => lostVolumes,
   (facts) => conflictsOf(facts, 'error'),
-  ({ unreadableReasons }) => unreadableReasons,
+  ({ unreadableReasons }) => unreadableReasons.filter((reason) => !isOnlyOfTrash(reason)),
   ({ blockedVolumes: all = [], known }) =>
     blockedVolumes(all).map((one) => withShardVolumes(one, known)),
   // Mounts can do without the chunks of one peer, but not without a leader.
@@ -72,6 +72,7 @@ const ERRORS: readonly Check[] = [
 
 /** All promises hold, but not with all copies, or not for long. */
 const WARNINGS: readonly Check[] = [
+  ({ unreadableReasons }) => unreadableReasons.filter(isOnlyOfTrash),
   ({ peers, halted = [] }) => haltedPeers(peers, halted),
   ({ builds = [], map }) => refusedBuilds(builds, levelOf(map)),
   silentPeers,
@@ -121,13 +122,9 @@ export function checkHealth(input: StatusInput, moving: number): RatedReason[] {
   return [...rated('error', run(ERRORS)), ...rated('warning', run(WARNINGS))];
 }
 
-function leaderlessShards({ shards, peers, known, conflicts = [] }: Facts): StatusReason[] {
-  const barred = conflicts
-    .filter(({ code }) => code === 'peer.went-back')
-    .map(({ subject }) => subject.name);
-  return shards
-    .filter(({ leader }) => leader === 0)
-    .map((shard) => withShardVolumes(leaderlessShard(shard, peers, barred), known));
+/** Nobody reads a volume in the trash, so no operation fails. */
+function isOnlyOfTrash({ volumes = [] }: StatusReason): boolean {
+  return volumes.length === 0;
 }
 
 function closedPortsOf(

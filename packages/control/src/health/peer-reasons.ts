@@ -106,15 +106,24 @@ export function movingPartitions(moving: number): StatusReason[] {
 export function missingCopies({ number, name, repair }: PeerStatus): StatusReason[] {
   if (repair === undefined || (repair.behindPartitions === 0 && repair.missingChunks === 0))
     return [];
-  const { behindPartitions, missingChunks } = repair;
+  const { behindPartitions, missingChunks, isFull } = repair;
   return [
     {
       code: 'repair.behind',
-      message: `peer ${number} '${name}' lacks copies: ${behindPartitions} partitions behind, ${missingChunks} chunks missing`,
+      message: `peer ${number} '${name}' lacks copies: ${behindPartitions} partitions behind, ${missingChunks} chunks missing${isFull ? ', and no space for them' : ''}`,
       subject: hostNamed(name),
-      fix: 'nothing: repair fetches them while the peers that hold them are up',
+      ...(isFull
+        ? moreSpace(name)
+        : { fix: 'nothing: repair fetches them while the peers that hold them are up' }),
     },
   ];
+}
+
+function moreSpace(host: string): Pick<StatusReason, 'fix' | 'command'> {
+  return {
+    command: 'holdfast df',
+    fix: `remove files, add peers, or give ${host} more space ('holdfast disk add', or --capacity)`,
+  };
 }
 
 /** Space below both is worth a word: a share of what a peer has, and bytes. */
@@ -135,8 +144,7 @@ export function lowSpace({ number, name, space }: PeerStatus): StatusReason[] {
       code: 'space.low',
       message: `peer ${number} '${name}' has ${freeBytes} of ${totalBytes} bytes left for data`,
       subject: hostNamed(name),
-      command: 'holdfast df',
-      fix: `remove files, add peers, or give ${name} more space ('holdfast disk add', or --capacity)`,
+      ...moreSpace(name),
     },
   ];
 }

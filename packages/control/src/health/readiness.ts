@@ -1,7 +1,7 @@
 import type { StatusReason } from '@holdfast/api/status/reason';
+import { shardNumbered } from '@holdfast/api/status/subject';
 import { haltedReason } from './levels.ts';
 import { type StatusParts, shardStatuses } from './peer-answer.ts';
-import { leaderlessShard } from './slow-peers.ts';
 
 /** Why this peer cannot do its work now; empty when it can. */
 export function notReady(
@@ -39,12 +39,13 @@ export function notReady(
       message: 'the leader of the system shard does not answer',
       fix: 'start peers until more than half run, or look at the firewall between them',
     });
-  for (const status of shardStatuses(parts)) {
-    const { shard, leader } = status;
+  for (const { shard, leader } of shardStatuses(parts)) {
     if (parts.map.current?.shards.some((one) => one.shard === shard && one.isOpening)) continue;
     if (leader === 0)
       reasons.push({
-        ...leaderlessShard(status, []),
+        code: 'shard.leaderless',
+        message: `shard ${shard} has no leader`,
+        subject: shardNumbered(shard),
         fix: "'holdfast status' says why, and what to do",
       });
     else if (parts.host.behind(shard).includes(parts.self)) {

@@ -125,6 +125,23 @@ describe('the health of a cluster', () => {
     for (const { fix } of reasons) expect(fix).toMatch(/^start n3(?!.*node replace)/);
   });
 
+  it('is a warning when only a volume in the trash is damaged, and advises to delete that', () => {
+    const { health, reasons } = lookAt({
+      absentData: [{ name: 'v', state: 'trashed', bytes: GIB }],
+    });
+    expect(health).toBe('warning');
+    expect(reasons).toMatchObject([
+      { code: 'data.lost', fix: expect.stringMatching(/^if .*'holdfast trash empty v'$/) },
+    ]);
+  });
+
+  it('advises to make space for a repair that has none', () => {
+    const repair = { behindPartitions: 1, missingChunks: 9, isFull: true } as const;
+    expect(lookAt({ peers: [peer(1), peer(2), peer(3, { repair })] }).reasons).toMatchObject([
+      { code: 'repair.behind', fix: expect.stringContaining('give n3 more space') },
+    ]);
+  });
+
   it('is an error when data is absent although all peers run', () => {
     const absentData = [{ name: 'v', state: 'ready', bytes: GIB }] as const;
     expect(lookAt({ absentData })).toMatchObject({
@@ -383,19 +400,44 @@ describe('an error names the volumes', () => {
   });
 
   it.each([
-    [{ isSlow: true }, false],
-    [{ isSlow: true, state: 'down' }, false],
-    [{ epoch: 1 }, false],
-    [{}, true],
+    [{ isSlow: true }, [2, 3], false],
+    [{ isSlow: true, state: 'down' }, [2, 3], false],
+    [{}, [3], false],
+    [{}, [2, 3], true],
   ] as const)(
-    'of a shard without a leader; beside a peer %j it advises recovery: %s',
-    (more, does) => {
+    'of a shard without a leader; beside a peer %j, with %j silent, it advises recovery: %s',
+    (more, silent, does) => {
       const members = [1, 2, 3] as PeerNumber[];
       const shards = [{ shard, leader: 0 as const, term: 1, commit: 1, applied: 1, members }];
       const peers = [peer(1, { epoch: 1 }), peer(2, more), peer(3)];
-      const { reasons } = lookAt({ knownVolumes, shards, peers });
+      const { reasons } = lookAt({
+        knownVolumes,
+        shards,
+        peers,
+        silent: [...silent] as PeerNumber[],
+      });
       expect(reasons[0]).toMatchObject({ code: 'shard.leaderless', volumes: ['single'] });
       expect(reasons.some(({ fix }) => /recover|replace/.test(fix))).toBe(does);
     },
   );
+
+  it('of all shards without a quorum in one reason, with the hosts to start', () => {
+    const members = [1, 2, 3] as PeerNumber[];
+    const shards = [0, 1, 2].map((number) => ({
+      shard: number as ShardId,
+      leader: 0 as const,
+      term: 1,
+      commit: 1,
+      applied: 1,
+      members,
+    }));
+    const { reasons } = lookAt({ knownVolumes, shards, silent: members.slice(1) });
+    expect(reasons.filter(({ severity }) => severity === 'error')).toMatchObject([
+      {
+        code: 'shard.leaderless',
+        message: 'all volumes stand still: shards 0, 1, 2 have no leader without n2, n3',
+        fix: expect.stringMatching(/^start n2, n3,/),
+      },
+    ]);
+  });
 });
