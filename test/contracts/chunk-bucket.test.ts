@@ -112,6 +112,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
         dropBytes: async (chunk: ChunkId) => void dropped.push(chunk),
       },
     } as unknown as ArchiverParts['store'];
+    const failures: unknown[] = [];
     const pass = (confirmBucket: () => Promise<void>) =>
       new Archiver({
         self: 1 as PeerNumber,
@@ -119,12 +120,13 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
         replicasOf: () => [],
         readFrom: async () => BYTES,
         confirmBucket,
-        log: { debug: () => {} },
+        failed: (error) => void failures.push(error),
       }).pass(bucket, { nowMs: 0, mayArchive: true }, new AbortController().signal);
     await pass(() => Promise.reject(new Error('no quorum')));
     expect(dropped).toEqual([]);
     await pass(async () => {});
     expect(dropped).toEqual([CHUNK]);
+    expect(failures).toEqual([new Error('no quorum')]);
   });
 
   it('are held through reboots of one host after the other, but not by hosts that are all new', async () => {

@@ -1,7 +1,7 @@
 /** Gives space back: copies the live records of a segment to the end of the log, then deletes the segment. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
-import { pause } from '@holdfast/runtime';
+import { pause, type Rounds, type Workers } from '@holdfast/runtime';
 import type { ChunkIndex } from './chunk-index.ts';
 import type { NoteDamage } from './damaged-chunks.ts';
 import type { FreeSpace } from './free-space.ts';
@@ -29,7 +29,9 @@ export interface CompactionParts {
    */
   readonly beforeLoss: (chunks: readonly ChunkId[]) => Promise<unknown>;
   readonly noteDamage: NoteDamage;
+  /** Told of a segment that cannot be read. */
   readonly onError: (error: unknown) => void;
+  readonly workers: Workers;
   /** Bytes per second that are moved. */
   readonly bytesPerSecond: number;
 }
@@ -44,28 +46,26 @@ export class Compaction {
   /** Segments that were ended before they were full. Their tombstones are young: copies may still be on their way. */
   readonly #endedEarly = new Set<number>();
   readonly #stop = new AbortController();
-  #turn: Promise<unknown> = Promise.resolve();
-  #isDue = false;
+  #last: Promise<unknown> = Promise.resolve();
+  readonly #rounds: Rounds;
 
   constructor(parts: CompactionParts) {
     this.#parts = parts;
+    const { compactionLookMs } = CHUNK_STORE_LIMITS;
+    this.#rounds = parts.workers.add('compaction', compactionLookMs, async (signal) => {
+      while (!signal.aborted && (await this.#onceOrWait()));
+      return compactionLookMs;
+    });
+  }
+
+  /** From now on it looks for dead segments by itself. */
+  start(): void {
+    this.#rounds.start(CHUNK_STORE_LIMITS.compactionLookMs);
   }
 
   /** Compacts in the background whatever is dead enough. */
   soon(): void {
-    if (this.#isDue || this.#stop.signal.aborted) return;
-    this.#isDue = true;
-    void this.#all();
-  }
-
-  async #all(): Promise<void> {
-    try {
-      while (!this.#stop.signal.aborted && (await this.#onceOrWait()));
-    } catch (error) {
-      this.#parts.onError(error);
-    } finally {
-      this.#isDue = false;
-    }
+    this.#rounds.wake();
   }
 
   /** When writers fill the queue of the disk, it is their turn; when others fill the disk, theirs to go. */
@@ -82,15 +82,16 @@ export class Compaction {
 
   /** Compacts the deadest segment; false when none is dead enough. One at a time. */
   once(): Promise<boolean> {
-    const turn = this.#turn.then(() => this.#compact());
-    this.#turn = turn.catch(() => undefined);
-    return turn;
+    const run = this.#last.then(() => this.#compact());
+    this.#last = run.catch(() => undefined);
+    return run;
   }
 
   /** Ends after the records under way. */
   async close(): Promise<void> {
     this.#stop.abort();
-    await this.#turn;
+    await this.#rounds.stop();
+    await this.#last;
   }
 
   /** The segment to compact next, if any. When space is short that may be the growing one, which is ended for it. */

@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { Level } from 'level';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -158,7 +159,7 @@ describe('a chunk store on a disk that lies', () => {
     const index = await ChunkIndex.open(join(whole, 'index'));
     const found: ChunkId[] = [];
     const parts = { ...scrubbed(index, files), onDamage: (chunk: ChunkId) => found.push(chunk) };
-    await new Scrub(parts).round();
+    await new Scrub(parts).round(new AbortController().signal);
     await index.close();
     await files.close();
     expect(found).toEqual([bytesOf.chunk, headOf.chunk]);
@@ -179,14 +180,16 @@ describe('a chunk store on a disk that lies', () => {
     const told = vi.fn<(error: unknown) => void>();
     index.onDamage = told;
     const scrub = new Scrub(scrubbed(index, files));
-    await scrub.round();
+    await scrub.round(new AbortController().signal);
     const name = readdirSync(join(whole, 'index')).find((one) => one.endsWith('.ldb')) ?? '';
     const image = readFileSync(join(whole, 'index', name));
     // Of the filter, which says what the table does not have.
     const at = image.lastIndexOf('filter.leveldb') - 30;
     image.writeUInt8(image.readUInt8(at) ^ 1, at);
     writeFileSync(join(whole, 'index', name), image);
-    await expect(scrub.round()).rejects.toMatchObject({ detail: { part: 'index' } });
+    await expect(scrub.round(new AbortController().signal)).rejects.toMatchObject({
+      detail: { part: 'index' },
+    });
     expect(told).toHaveBeenCalledTimes(1);
     await index.close();
     await files.close();
@@ -201,7 +204,7 @@ function scrubbed(index: ChunkIndex, files: SegmentFiles) {
     reader: new RecordReader(files),
     onDamage: vi.fn<(chunk: ChunkId) => void>(),
     onRead: vi.fn<(bytes: number) => void>(),
-    onError: vi.fn<(error: unknown) => void>(),
+    workers: new Workers(),
     periodMs: CHUNK_STORE_LIMITS.scrubPeriodMs,
   };
 }

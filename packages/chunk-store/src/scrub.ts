@@ -1,6 +1,6 @@
 /** Reads everything that is stored, slowly, and reports chunks that have rotted. */
 import type { ChunkId } from '@holdfast/protocol';
-import { pause } from '@holdfast/runtime';
+import { pause, type Rounds, type Workers } from '@holdfast/runtime';
 import type { ChunkIndex, ChunkPlace } from './chunk-index.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { recordSize } from './record.ts';
@@ -16,7 +16,7 @@ export interface ScrubParts {
   readonly onDamage: (chunk: ChunkId, place: ChunkPlace) => void;
   /** Told of bytes that were read. */
   readonly onRead: (bytes: number) => void;
-  readonly onError: (error: unknown) => void;
+  readonly workers: Workers;
   /** Milliseconds within which everything is read. */
   readonly periodMs: number;
 }
@@ -27,38 +27,29 @@ export interface ScrubParts {
  */
 export class Scrub {
   readonly #parts: ScrubParts;
-  readonly #stop = new AbortController();
-  #running: Promise<void> = Promise.resolve();
+  readonly #rounds: Rounds;
 
   constructor(parts: ScrubParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('scrub', CHUNK_STORE_LIMITS.scrubRestMs, async (signal) => {
+      await this.round(signal);
+      return CHUNK_STORE_LIMITS.scrubRestMs;
+    });
   }
 
   /** Goes round for ever. */
   start(): void {
-    this.#running = this.#run();
+    this.#rounds.start(CHUNK_STORE_LIMITS.scrubRestMs);
   }
 
   /** Ends after the record under way. */
   async close(): Promise<void> {
-    this.#stop.abort();
-    await this.#running;
-  }
-
-  async #run(): Promise<void> {
-    const { signal } = this.#stop;
-    const { scrubRestMs } = CHUNK_STORE_LIMITS;
-    while (!signal.aborted) {
-      await pause(scrubRestMs, signal);
-      await this.round().catch(this.#parts.onError);
-    }
+    await this.#rounds.stop();
   }
 
   /** Goes on after the last chunk that was read, up to the end, as slowly as the period allows. */
-  async round(): Promise<void> {
+  async round(signal: AbortSignal): Promise<void> {
     const { index, reader, onDamage, onRead } = this.#parts;
-    const { signal } = this.#stop;
-    if (signal.aborted) return;
     await index.verifyTables();
     await index.verify();
     let sinceNote = 0;

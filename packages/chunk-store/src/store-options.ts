@@ -1,5 +1,6 @@
 /** What a chunk store is opened with. */
 import type { ChunkId, HoldfastError } from '@holdfast/protocol';
+import type { Workers } from '@holdfast/runtime';
 import type { Registry } from 'prom-client';
 import type { ChunkMetrics } from './metrics.ts';
 import type { ReservationLimits } from './space-reservations.ts';
@@ -8,6 +9,8 @@ import type { ReservationLimits } from './space-reservations.ts';
 export interface ChunkStoreOptions {
   /** Where metrics are registered. */
   readonly registry: Registry;
+  /** Runs the scrub and compaction. */
+  readonly workers?: Workers;
   /** Metrics that several stores share. Then none are registered. */
   readonly metrics?: ChunkMetrics;
   /** Present for a store on an added disk. Its directory is never made: the disk may not be mounted. */

@@ -12,6 +12,7 @@ import {
   LIMITS,
   type PartitionId,
 } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { ChunkIndex, type ChunkPlace } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { CopyCheck } from './copy-check.ts';
@@ -131,7 +132,9 @@ export class ChunkStore {
       { files, space, writer: this.#writer, holders: parts.holders },
       { ...options, capacityBytes },
     );
-    this.#compaction = this.#compactor(parts);
+    const { workers = new Workers() } = options;
+    this.#compaction = this.#compactor(parts, workers);
+    this.#compaction.start();
     this.#reader = new RecordReader(files);
     this.wantedCopies = new WantedCopies(index, this.digests, this.#reader, this.#noteDamage);
     const access = { reader: this.#reader, writer: this.#writer };
@@ -143,16 +146,15 @@ export class ChunkStore {
       onRead: (chunk) => options.onFreedRead?.(chunk),
       onUndeleted: () => this.#metrics.undeletedChunks.inc(),
     });
-    this.#scrub = this.#scrubber(parts);
+    this.#scrub = this.#scrubber(parts, workers);
     index.onDamage = (error) => options.onIndexDamage?.(error);
     this.#looking = setInterval(() => {
-      this.#compaction.soon();
       void this.#freeSpace.forgetLapsed(); // never rejects
     }, CHUNK_STORE_LIMITS.compactionLookMs);
     this.#looking.unref();
   }
 
-  #compactor({ files, index, space, options }: Parts): Compaction {
+  #compactor({ files, index, space, options }: Parts, workers: Workers): Compaction {
     const { retentionMs = CHUNK_STORE_LIMITS.retentionMs } = options;
     return new Compaction({
       files,
@@ -171,17 +173,18 @@ export class ChunkStore {
       bytesPerSecond: options.moveBytesPerSecond ?? CHUNK_STORE_LIMITS.moveBytesPerSecond,
       noteDamage: this.#noteDamage,
       onError: (error) => options.onDamage?.({ error, during: 'compaction' }),
+      workers,
     });
   }
 
-  #scrubber({ index, space, options }: Parts): Scrub {
+  #scrubber({ index, space }: Parts, workers: Workers): Scrub {
     const scrub = new Scrub({
       index,
       space,
       reader: this.#reader,
       onDamage: this.#noteDamage,
       onRead: (bytes) => this.#metrics.scrubbedBytes.inc(bytes),
-      onError: (error) => options.onDamage?.({ error, during: 'reading all that is stored' }),
+      workers,
       periodMs: CHUNK_STORE_LIMITS.scrubPeriodMs,
     });
     scrub.start();

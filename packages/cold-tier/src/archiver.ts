@@ -2,7 +2,7 @@
 
 import { type ArchiveTask, type DiskSet, stubIn } from '@holdfast/chunk-store';
 import { type ChunkId, codeOf, type PeerNumber } from '@holdfast/protocol';
-import { forEachOf, type Log } from '@holdfast/runtime';
+import { forEachOf, type OnFailure } from '@holdfast/runtime';
 import type { ChunkBucket } from './objects/chunk-bucket.ts';
 
 /** Chunks that travel at a time. Reads need the other connections. */
@@ -18,7 +18,8 @@ export interface ArchiverParts {
   readonly readFrom: (peer: PeerNumber, chunk: ChunkId, length: number) => Promise<Uint8Array>;
   /** Throws unless the bucket of the pass is still that of the cluster. */
   readonly confirmBucket: () => Promise<void>;
-  readonly log: Pick<Log, 'debug'>;
+  /** Told of a chunk that could not be moved. */
+  readonly failed: OnFailure;
 }
 
 type ArchiveBucket = Pick<ChunkBucket, 'keep' | 'has' | 'read'>;
@@ -53,7 +54,7 @@ export class Archiver {
     for await (const tasks of this.#parts.store.archiving.due(nowMs / 1000)) {
       searchMs += performance.now() - fromMs;
       if (signal.aborted) break;
-      await this.#tend(
+      await this.#moveAll(
         tasks.filter(({ task }) => mayArchive || task !== 'archive'),
         bucket,
         signal,
@@ -63,26 +64,21 @@ export class Archiver {
     return searchMs;
   }
 
-  async #tend(
+  async #moveAll(
     tasks: readonly ArchiveTask[],
     bucket: ArchiveBucket,
     signal: AbortSignal,
   ): Promise<void> {
     let obstacle: unknown;
-    const tendOne = (due: ArchiveTask): Promise<void> =>
+    const move = (due: ArchiveTask): Promise<void> =>
       (due.task === 'archive' ? this.#archive(due, bucket) : this.#bringBack(due, bucket)).catch(
         (error: unknown) => {
           if (codeOf(error) === 'BUCKET_FAILED') obstacle = error;
           if (codeOf(error) === 'ENOSPC') this.#isFull = true;
-          this.#parts.log.debug({ event: 'chunk.unmoved', ...due, error });
+          if (!signal.aborted) this.#parts.failed(error);
         },
       );
-    await forEachOf(
-      tasks,
-      CHUNKS_IN_FLIGHT,
-      tendOne,
-      () => obstacle !== undefined || signal.aborted,
-    );
+    await forEachOf(tasks, CHUNKS_IN_FLIGHT, move, () => obstacle !== undefined || signal.aborted);
     if (obstacle !== undefined) throw obstacle;
   }
 

@@ -76,7 +76,7 @@ function running(map: ClusterMap | undefined): PeerNumber[] {
   return (map?.peers ?? []).filter(({ state }) => state === 'up').map(({ number }) => number);
 }
 
-function archiveInRounds({ self, map, log, workers, known, store, call }: BucketWorkParts): {
+function archiveInRounds({ self, map, workers, known, store, call }: BucketWorkParts): {
   readonly rounds: Rounds;
   readonly pauseArchiving: () => Promise<void>;
 } {
@@ -101,7 +101,7 @@ function archiveInRounds({ self, map, log, workers, known, store, call }: Bucket
       (await call(peer, 'chunk.read', { chunk, offset: 0, length }, options)).body;
     const confirmBucket = () => known.confirm(bucket);
     try {
-      const archiver = new Archiver({ self, store, replicasOf, readFrom, confirmBucket, log });
+      const archiver = new Archiver({ self, store, replicasOf, readFrom, confirmBucket, failed });
       const pass = archiver.pass(bucket, how, stop);
       archiving = how.mayArchive ? { stop: pausing, pass } : undefined;
       return Math.max(PASS_REST.ms, PASS_REST.factor * (await pass));

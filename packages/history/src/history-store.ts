@@ -14,7 +14,7 @@ import { Rings } from './load/rings.ts';
 import { loadHistory } from './load/series.ts';
 import { slotsOf, TIERS } from './load/tiers.ts';
 import type { AskHistory, HistoryAnswers, HistoryQuestion } from './questions.ts';
-import type { HiddenOnHost, HostReport, TroubleOnHost } from './reports/report.ts';
+import type { HiddenOnHost, HostReport, TroubleOnHost, WorkerOnHost } from './reports/report.ts';
 
 /** Who reports, by its certificate. */
 export interface ReportingHost {
@@ -84,6 +84,11 @@ export class HistoryStore {
   /** See {@link LastReports.hiddenVolumes}. */
   hiddenVolumes(): HiddenOnHost[] {
     return this.#last.hiddenVolumes(this.#options.now());
+  }
+
+  /** See {@link LastReports.failingWorkers}. */
+  failingWorkers(): WorkerOnHost[] {
+    return this.#last.failingWorkers(this.#options.now());
   }
 
   /** See {@link LastReports.troubledImages}. */

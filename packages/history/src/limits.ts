@@ -23,6 +23,8 @@ export const HISTORY_LIMITS = {
   reportedHiddenMax: 64,
   /** Block volumes in one report that are in trouble. */
   reportedImagesMax: 64,
+  /** Background workers in one report that keep failing. */
+  reportedWorkersMax: 16,
   /** Events in one report, in one answer, and in all. */
   reportedEventsMax: 100,
   answeredEventsMax: 1_000,

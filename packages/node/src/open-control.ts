@@ -74,7 +74,7 @@ export function openControl(
   recovery: ApiHandlers['recovery'],
 ): ControlPlane {
   const { self, identity, config, map, peers, registry, rpc, outbox, metrics, workers } = core;
-  const { queryShard, systemShard, replicaState, stopping, raft: host } = core;
+  const { queryShard, systemShard, replicaState, stopping, raft } = core;
   const statusParts = statusPartsOf(core);
   // The status shows what the jobs do, and the jobs go by the status.
   const status = sharingRuns(() => clusterStatus(statusParts, source));
@@ -83,7 +83,7 @@ export function openControl(
   const past = openHistory(core, chunks.store, status);
   const source = conditionSource({ ...facts, ...jobs, ...past, chunks, workers });
   serveShards(rpc, core.shardCalls, (how) => answerHere(statusParts, source, how));
-  const replicas = { self, host, map, peers, systemShard, replicaState, stopping };
+  const replicas = { self, raft, map, peers, systemShard, replicaState, stopping };
   const space = new SpaceSurvey({ ...replicas, rpc, queryShard, registry, config }, chunks.store);
   const { volumes, snapshots, freezes } = core;
   const { store, encryption, findAbsent } = chunks;
@@ -128,7 +128,7 @@ function statusPartsOf(core: Core): StatusParts {
   const { leaderDiskSpace, stateGuard, intentPeers, blockedVolumes, shardLevel } = core;
   const ofShards = { leaderDiskSpace, stateGuard, intentPeers, blockedVolumes, shardLevel };
   const ofPeer = { self, identity, map, registry, generations, systemShard, peers, wire };
-  return { ...ofPeer, ...ofShards, host: raft };
+  return { ...ofPeer, ...ofShards, raft };
 }
 
 function openJobs(
@@ -147,7 +147,7 @@ function openJobs(
     backups: new BackupWatch({ registry, now: Date.now, metrics, jobs: backupJobs }),
     trash: new TrashKeeper({ ...common, volumes, queryShard, spaces }),
     absent: new AbsentDataWatch({ map, registry, config, workers, findAbsent, badCopies }),
-    left: new LeftVolumesWatch({ registry, host: core.raft, queryStale, queryShard, log }),
+    left: new LeftVolumesWatch({ registry, raft: core.raft, queryStale, queryShard, workers }),
   };
 }
 
@@ -201,6 +201,7 @@ function conditionSource(sources: Sources): ConditionSource {
     isDataChecked: () => absent.isChecked,
     hiddenVolumes: () => history.hiddenVolumes(),
     troubledImages: () => history.troubledImages(),
+    reportedWorkers: () => history.failingWorkers(),
     leftVolumes: (countMax) => left.status(countMax),
     schedules: () => schedules.status(),
     backups: () => backups.status(),

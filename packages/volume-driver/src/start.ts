@@ -195,7 +195,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   server.addHook('onClose', async () => populating.close());
   const names = local && new VolumeNames({ catalogue, localVolumes: local.localVolumes, workers });
   const reporters = options.reports
-    ? [reporterOf(options.reports, outbox, { local, mounts, names })]
+    ? [reporterOf(options.reports, outbox, { local, mounts, names, workers })]
     : [];
   const watches = [
     quorum,
@@ -225,14 +225,18 @@ function reporterOf(
     local,
     mounts,
     names,
-  }: Pick<Assembly, 'mounts' | 'names'> & { readonly local: LocalEngine | undefined },
+    workers,
+  }: Pick<Assembly, 'mounts' | 'names'> & {
+    readonly local: LocalEngine | undefined;
+    readonly workers: Workers;
+  },
 ): Reporter {
   const uses = local && new ContainerUses(local.engine, mounts);
   const measure = async () => ({
     ...(uses && { containers: await uses.list() }),
     ...(names && levelOf(route.map()) >= 3 && { hidden: names.hidden }),
   });
-  return new Reporter({ ...route, source: 'volume-driver', outbox, measure });
+  return new Reporter({ ...route, source: 'volume-driver', outbox, measure, workers });
 }
 
 async function listen(server: ReturnType<typeof pluginServer>, path: string): Promise<void> {

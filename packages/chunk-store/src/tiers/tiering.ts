@@ -110,11 +110,11 @@ export class Tiering {
     while (this.#survey !== undefined && performance.now() < untilMs) {
       const { done, value } = await this.#survey.next();
       if (done === true) this.#survey = undefined;
-      else await this.#tend(value);
+      else await this.#compressOrQueue(value);
     }
   }
 
-  async #tend(copies: readonly DiskCopy[]): Promise<void> {
+  async #compressOrQueue(copies: readonly DiskCopy[]): Promise<void> {
     const tasks = Map.groupBy(copies, this.#taskNow());
     for (const [task, some] of tasks)
       if (task !== undefined && task !== 'compress') this.#remember(some);

@@ -106,7 +106,7 @@ const WARNINGS: readonly Check[] = [
   ({ leftVolumes = [] }) => incompleteVolumes(leftVolumes),
   ({ copyChanges: changes }) => shortened('copies.changing', changingCopies(changes)),
   ({ trash }) => trashUsingSpace(trash),
-  ({ peers }) => peers.flatMap(failingWorkers),
+  failingWorkers,
 ];
 
 /** What is wrong, errors first. `moving`: partitions that are being copied. */

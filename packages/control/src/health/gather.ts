@@ -70,6 +70,7 @@ export async function clusterStatus(
     knownVolumes: volumes,
     hiddenVolumes: told.flatMap((answer) => answer.hiddenVolumes ?? []),
     troubledImages: told.flatMap((answer) => answer.troubledImages ?? []),
+    reportedWorkers: told.flatMap((answer) => answer.reportedWorkers ?? []),
     tooFewPeers: told.find((answer) => answer.tooFewPeers)?.tooFewPeers ?? [],
     lostVolumes: told.find((answer) => answer.lostVolumes)?.lostVolumes ?? [],
     conflicts: told.flatMap((answer) => answer.conflicts ?? []),

@@ -7,6 +7,7 @@ import {
   type View,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
 import { describe, expect, it, vi } from 'vitest';
 import { LossyShard, RECORD } from '../testing/lossy-shard.ts';
@@ -29,10 +30,10 @@ function shardThatShows(seen: () => Seen) {
 function watchOf(queryStale: QueryShard, queryShard: QueryShard, record: VolumeRecord) {
   return new LeftVolumesWatch({
     registry: { view: async () => ({ volumes: [record] }) as never },
-    host: { shards: () => [RECORD.shard], isLeader: () => true },
+    raft: { shards: () => [RECORD.shard], isLeader: () => true },
     queryStale,
     queryShard,
-    log: { debug: () => {} },
+    workers: new Workers(),
   });
 }
 
@@ -40,11 +41,12 @@ function bench(world: { here: Seen; asked: Seen }, record: VolumeRecord = RECORD
   const look = shardThatShows(() => world.asked);
   const queryStale = shardThatShows(() => world.here);
   const watch = watchOf(queryStale as QueryShard, look as QueryShard, record);
+  const failed = vi.fn<(error: unknown) => void>();
   const search = async () => {
-    await watch.search(new AbortController().signal);
+    await watch.search(new AbortController().signal, failed);
     return watch.status();
   };
-  return { look, search, watch };
+  return { look, search, watch, failed };
 }
 
 it(`tells of a volume that has ${RECEIVING_NAME} and no lock, until it is whole`, async () => {
@@ -70,6 +72,12 @@ it.for(['whole', 'being filled', 'no answer'] as const)(
     expect(await bench({ here: 'left', asked }).search()).toEqual([]);
   },
 );
+
+it('passes on why a volume could not be checked', async () => {
+  const { search, failed } = bench({ here: 'no answer', asked: 'left' });
+  await search();
+  expect(failed).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ code: 'NO_QUORUM' }));
+});
 
 it.for([{ shard: 2 }, { state: 'trashed' }, { restore: { state: 'failed', source: {} } }])(
   'leaves out a volume with %j',
@@ -102,7 +110,7 @@ describe('before the next search, a volume is no longer told of', () => {
     const mark = { parent: ROOT_INODE, name: RECEIVING_NAME, kind: 'directory' } as const;
     shard.do({ op: 'create', ...mark, ...owner }, 1n, { ...by, sequence: 2 });
     const watch = watchOf(shard.look, shard.look, RECORD);
-    await watch.search(new AbortController().signal);
+    await watch.search(new AbortController().signal, () => {});
     expect(await watch.status()).toHaveLength(1);
     for (const operation of operations) shard.do(operation);
     expect(await watch.status()).toEqual([]);

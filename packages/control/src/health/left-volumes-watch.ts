@@ -1,8 +1,7 @@
 /** Knows for the status which volumes were left incomplete: only a volume itself shows that, and there may be thousands. */
 import type { ShardHost } from '@holdfast/consensus';
-import { ROOT_INODE, SYSTEM_SHARD, type VolumeRecord } from '@holdfast/protocol';
-import type { Log } from '@holdfast/runtime';
-import { Rounds, withDeadline } from '@holdfast/runtime';
+import { codeOf, ROOT_INODE, SYSTEM_SHARD, type VolumeRecord } from '@holdfast/protocol';
+import { type OnFailure, type Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { incompletenessOf } from '../volumes/incomplete.ts';
@@ -17,11 +16,11 @@ export interface LeftVolume {
 /** What {@link LeftVolumesWatch} works with. */
 export interface LeftVolumesWatchParts {
   readonly registry: Pick<Registry, 'view'>;
-  readonly host: Pick<ShardHost, 'shards' | 'isLeader'>;
+  readonly raft: Pick<ShardHost, 'shards' | 'isLeader'>;
   /** See VolumeShards.queryStale. */
   readonly queryStale: QueryShard;
   readonly queryShard: QueryShard;
-  readonly log: Pick<Log, 'debug'>;
+  readonly workers: Workers;
 }
 
 /** Milliseconds between searches, at least. */
@@ -34,11 +33,12 @@ const LOOK_MS = 5_000;
 /** Each peer searches the shards that it leads. It disturbs the hosts of a volume only if that seems to be left. */
 export class LeftVolumesWatch {
   readonly #parts: LeftVolumesWatchParts;
-  readonly #rounds = new Rounds((signal) => this.search(signal));
+  readonly #rounds: Rounds;
   #found: readonly VolumeRecord[] = [];
 
   constructor(parts: LeftVolumesWatchParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('incomplete-volumes', REST_MS, this.search.bind(this));
   }
 
   start(): void {
@@ -49,25 +49,33 @@ export class LeftVolumesWatch {
   async status(countMax = Number.POSITIVE_INFINITY): Promise<readonly LeftVolume[]> {
     const told = this.#found.slice(0, countMax).map(async (record) => {
       // The advice is to remove it: by now it may be whole, or its name another volume's.
-      const why = await this.#whyLeft(this.#parts.queryStale, record);
-      const isStillLeft = why !== undefined && (await this.#hasItsName(record));
-      return isStillLeft ? [{ volume: record.name, why }] : [];
+      const why = await whyLeft(this.#parts.queryStale, record);
+      if (why === undefined) return [];
+      await this.#checkName(record);
+      return [{ volume: record.name, why }];
     });
-    return (await Promise.all(told)).flat();
+    return (await Promise.allSettled(told)).flatMap((one) =>
+      one.status === 'fulfilled' ? one.value : [],
+    );
   }
 
   /** Answers the milliseconds until the next search. Does not reject. */
-  async search(signal: AbortSignal): Promise<number> {
+  async search(signal: AbortSignal, failed: OnFailure): Promise<number> {
     const { queryStale, queryShard } = this.#parts;
     const found: VolumeRecord[] = [];
     let readMs = 0;
-    for (const record of await this.#volumes()) {
+    const unchecked = (error: unknown): undefined => {
+      // A volume may have been removed since it was listed.
+      if (codeOf(error) !== 'ENOENT' && codeOf(error) !== 'ESTALE') failed(error);
+    };
+    for (const record of (await this.#volumes().catch(unchecked)) ?? []) {
       if (signal.aborted) break;
       const beganMs = performance.now();
-      const seemsLeft = (await this.#whyLeft(queryStale, record)) !== undefined;
+      const seemsLeft = (await whyLeft(queryStale, record).catch(unchecked)) !== undefined;
       readMs += performance.now() - beganMs;
       // A host may not have told yet that it has taken the lock, or removed the mark.
-      if (seemsLeft && (await this.#whyLeft(queryShard, record)) !== undefined) found.push(record);
+      if (seemsLeft && (await whyLeft(queryShard, record).catch(unchecked)) !== undefined)
+        found.push(record);
     }
     this.#found = found;
     return Math.max(REST_MS, readMs * REST_FACTOR);
@@ -79,37 +87,31 @@ export class LeftVolumesWatch {
   }
 
   async #volumes(): Promise<readonly VolumeRecord[]> {
-    const { registry, host } = this.#parts;
-    const led = host.shards().filter((shard) => shard !== SYSTEM_SHARD && host.isLeader(shard));
+    const { registry, raft } = this.#parts;
+    const led = raft.shards().filter((shard) => shard !== SYSTEM_SHARD && raft.isLeader(shard));
     if (led.length === 0) return [];
-    const all = await this.#tried('the list of volumes', () => registry.view({ view: 'volumes' }));
+    const all = await withDeadline('the list of volumes', LOOK_MS, () =>
+      registry.view({ view: 'volumes' }),
+    );
     // The status already tells of restores that the registry knows.
-    return (all?.volumes ?? []).filter(
+    return all.volumes.filter(
       ({ shard, state, restore }) =>
         led.includes(shard) && state === 'ready' && (restore?.state ?? 'done') === 'done',
     );
   }
 
-  async #whyLeft(look: QueryShard, record: VolumeRecord): Promise<string | undefined> {
-    const found = await this.#tried(`volume '${record.name}'`, () =>
-      incompletenessOf(look, record),
-    );
-    return found?.isUnderWay === false ? found.message : undefined;
-  }
-
-  async #hasItsName({ shard, number, name }: VolumeRecord): Promise<boolean> {
+  /** Throws if the volume is gone, or has another name. */
+  async #checkName({ shard, number, name }: VolumeRecord): Promise<void> {
     const view = { view: 'attributes', ino: ROOT_INODE, volumeName: name } as const;
-    const root = await this.#tried(`volume '${name}'`, () =>
+    await withDeadline(`volume '${name}'`, LOOK_MS, () =>
       this.#parts.queryStale(shard, number, view),
     );
-    return root !== undefined;
   }
+}
 
-  /** Undefined when nobody can tell now: the next search asks again. */
-  #tried<T>(what: string, ask: () => Promise<T>): Promise<T | undefined> {
-    return withDeadline(what, LOOK_MS, ask).catch((error: unknown) => {
-      this.#parts.log.debug({ event: 'completeness.unchecked', what, error });
-      return undefined;
-    });
-  }
+async function whyLeft(query: QueryShard, record: VolumeRecord): Promise<string | undefined> {
+  const found = await withDeadline(`volume '${record.name}'`, LOOK_MS, () =>
+    incompletenessOf(query, record),
+  );
+  return found?.isUnderWay === false ? found.message : undefined;
 }

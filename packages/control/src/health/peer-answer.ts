@@ -4,7 +4,7 @@ import type { RatedReason, StatusReason } from '@holdfast/api/status/reason';
 import type { StoreSpace } from '@holdfast/chunk-store';
 import type { ShardHost } from '@holdfast/consensus';
 import type { Encryption } from '@holdfast/encryption';
-import type { HiddenOnHost, TroubleOnHost } from '@holdfast/history/reports/report';
+import type { HiddenOnHost, TroubleOnHost, WorkerOnHost } from '@holdfast/history/reports/report';
 import {
   type CopyGoal,
   type CopyProgress,
@@ -45,7 +45,7 @@ import { tooFewPeers } from './too-few-peers.ts';
 export interface StatusParts {
   readonly self: PeerNumber;
   readonly identity: { readonly clusterName: string };
-  readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'behind' | 'halted'>;
+  readonly raft: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'behind' | 'halted'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'view'>;
   readonly generations: { readonly isBarred: boolean };
@@ -100,25 +100,25 @@ export interface PeerCondition {
   readonly encryption?: Exclude<Encryption, 'none'>;
 }
 
-type ShardParts = Pick<StatusParts, 'host' | 'map' | 'self'>;
+type ShardParts = Pick<StatusParts, 'raft' | 'map' | 'self'>;
 
 /** Whether others have taken this peer's place in a shard: it hears of no leader any more, and has nothing to say. */
-function isReplaced({ host, map, self }: ShardParts, shard: ShardId): boolean {
+function isReplaced({ raft, map, self }: ShardParts, shard: ShardId): boolean {
   const members = membersOf(map.current, shard);
-  return members.length > 0 && !members.includes(self) && host.leaderOf(shard) === 0;
+  return members.length > 0 && !members.includes(self) && raft.leaderOf(shard) === 0;
 }
 
 /** The shards with a replica here, as this replica sees them. */
 export function shardStatuses(parts: ShardParts): readonly ShardStatus[] {
-  const { host } = parts;
-  return host.shards().flatMap((shard) => {
-    const status = host.status(shard);
+  const { raft } = parts;
+  return raft.shards().flatMap((shard) => {
+    const status = raft.status(shard);
     if (status === undefined || isReplaced(parts, shard)) return [];
     const { term, commit, applied, membership } = status;
     return [
       {
         shard,
-        leader: host.leaderOf(shard),
+        leader: raft.leaderOf(shard),
         term,
         commit,
         applied,
@@ -219,6 +219,8 @@ export interface PeerAnswer {
   readonly hiddenVolumes?: readonly HiddenOnHost[];
   /** What mounts have reported to it. */
   readonly troubledImages?: readonly TroubleOnHost[];
+  /** What drivers have reported to it. */
+  readonly reportedWorkers?: readonly WorkerOnHost[];
   /** Of the shards that this peer leads. */
   readonly leftVolumes?: readonly LeftVolume[];
   /** Likewise. */
@@ -249,27 +251,28 @@ export interface ConditionSource {
   readonly isDataChecked: () => boolean;
   readonly hiddenVolumes: () => readonly HiddenOnHost[];
   readonly troubledImages: () => readonly TroubleOnHost[];
+  readonly reportedWorkers: () => readonly WorkerOnHost[];
   readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
 }
 
 /** A peer that went back in time has no shard open, and is late in all of which it is a member. */
 function lateMembers(
-  { host, map, self, generations }: StatusParts,
+  { raft, map, self, generations }: StatusParts,
   here: readonly ShardStatus[],
 ): LateMember[] {
   if (!generations.isBarred)
-    return here.flatMap(({ shard }) => host.behind(shard).map((peer) => ({ shard, peer })));
+    return here.flatMap(({ shard }) => raft.behind(shard).map((peer) => ({ shard, peer })));
   const own = (map.current?.shards ?? []).filter(({ members }) => members.includes(self));
   return own.map(({ shard }) => ({ shard, peer: self }));
 }
 
 function levelsHere(
-  { host, self, shardLevel }: StatusParts,
+  { raft, self, shardLevel }: StatusParts,
   shards: readonly ShardStatus[],
 ): Pick<PeerAnswer, 'halted' | 'levels'> {
   return {
-    halted: host.halted().map((shard) => ({ shard, peer: self })),
+    halted: raft.halted().map((shard) => ({ shard, peer: self })),
     levels: shards.flatMap(({ shard }) => {
       const level = shardLevel(shard);
       return level === undefined ? [] : [{ shard, level }];
@@ -310,6 +313,7 @@ export async function answerHere(
     isDataChecked: source.isDataChecked(),
     hiddenVolumes: source.hiddenVolumes().slice(0, TOLD_MAX),
     troubledImages: source.troubledImages().slice(0, TOLD_MAX),
+    reportedWorkers: source.reportedWorkers().slice(0, TOLD_MAX),
     leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes }),
     ...(space === undefined

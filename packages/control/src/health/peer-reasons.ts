@@ -149,12 +149,16 @@ export function lowSpace({ number, name, space }: PeerStatus): StatusReason[] {
   ];
 }
 
-/** One reason for each background worker of a peer that keeps failing. */
-export function failingWorkers({
-  name: host,
-  failingWorkers: all = [],
-}: PeerStatus): StatusReason[] {
-  return all.map(({ name, failures, failure }) => ({
+/** One reason for each background worker of a peer or a driver that keeps failing. */
+export function failingWorkers({ peers, reportedWorkers = [] }: StatusInput): StatusReason[] {
+  const ofPeers = peers.flatMap(({ name: host, failingWorkers: own = [] }) =>
+    own.map((one) => ({ ...one, host })),
+  );
+  // A driver reports to several peers.
+  const all = new Map(
+    [...ofPeers, ...reportedWorkers].map((one) => [`${one.host}/${one.name}`, one]),
+  );
+  return Array.from(all.values(), ({ host, name, failures, failure }) => ({
     code: 'worker.failing',
     message: `the background worker '${name}' on ${host} has failed ${failures} times in a row: ${failure}`,
     subject: hostNamed(host),

@@ -5,7 +5,7 @@ import { type StatusParts, shardStatuses } from './peer-answer.ts';
 
 /** Why this peer cannot do its work now; empty when it can. */
 export function notReady(
-  parts: Pick<StatusParts, 'host' | 'map' | 'self' | 'stateGuard'>,
+  parts: Pick<StatusParts, 'raft' | 'map' | 'self' | 'stateGuard'>,
   {
     isHeard,
     diskFailure,
@@ -25,7 +25,7 @@ export function notReady(
       message: `the metadata of ${lost.length} shards was damaged here and is being fetched from other peers`,
       fix: 'nothing: it ends by itself while other members of the shards run',
     });
-  const halted = parts.host.halted();
+  const halted = parts.raft.halted();
   if (halted.length > 0) reasons.push(haltedReason('this peer', halted));
   if (parts.map.current === undefined)
     reasons.push({
@@ -48,7 +48,7 @@ export function notReady(
         subject: shardNumbered(shard),
         fix: "'holdfast status' says why, and what to do",
       });
-    else if (parts.host.behind(shard).includes(parts.self)) {
+    else if (parts.raft.behind(shard).includes(parts.self)) {
       reasons.push({
         code: 'shard.behind',
         message: `this peer is behind with the metadata of shard ${shard}`,

@@ -63,7 +63,7 @@ function lookAt({
   ...more
 }: Pick<
   Parameters<typeof describeCluster>[0],
-  'knownVolumes' | 'hiddenVolumes' | 'isDataUnchecked'
+  'knownVolumes' | 'hiddenVolumes' | 'isDataUnchecked' | 'reportedWorkers'
 > & {
   readonly shards?: ClusterStatus['shards'];
   readonly absentData?: readonly AbsentData[];
@@ -132,6 +132,13 @@ describe('the health of a cluster', () => {
     expect(health).toBe('warning');
     expect(reasons).toMatchObject([
       { code: 'data.lost', fix: expect.stringMatching(/^if .*'holdfast trash empty v'$/) },
+    ]);
+  });
+
+  it('is a warning while a worker of a driver keeps failing, however many peers tell of it', () => {
+    const told = { host: 'web', name: 'volume-names', failures: 3, failure: 'no way' };
+    expect(lookAt({ reportedWorkers: [told, { ...told, failures: 4 }] }).reasons).toMatchObject([
+      { code: 'worker.failing', severity: 'warning', subject: { name: 'web' } },
     ]);
   });
 

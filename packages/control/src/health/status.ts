@@ -1,7 +1,7 @@
 /** The status of a cluster, and what it is made from. */
 import type { HostPart } from '@holdfast/api/shapes/peer';
 import type { RatedReason, StatusReason } from '@holdfast/api/status/reason';
-import type { HiddenOnHost, TroubleOnHost } from '@holdfast/history/reports/report';
+import type { HiddenOnHost, TroubleOnHost, WorkerOnHost } from '@holdfast/history/reports/report';
 import type {
   ClusterMap,
   HoldfastError,
@@ -96,6 +96,7 @@ export interface StatusInput extends Silences {
   readonly knownVolumes?: readonly KnownVolume[];
   readonly hiddenVolumes?: readonly HiddenOnHost[];
   readonly troubledImages?: readonly TroubleOnHost[];
+  readonly reportedWorkers?: readonly WorkerOnHost[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
   readonly lostVolumes?: readonly StatusReason[];

@@ -16,12 +16,13 @@ import {
   type MeasuredLoad,
   REPORT_METHOD,
   type TroubleOnHost,
+  type WorkerOnHost,
 } from '@holdfast/history/reports/report';
 import { REPORT_MS_MAX, Reporter } from '@holdfast/history/reports/reporter';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
 import type { Log } from '@holdfast/runtime';
-import { type OnFailure, Rounds, type Workers, withDeadline } from '@holdfast/runtime';
+import { type OnFailure, type Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { PeerIdentity, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
@@ -54,7 +55,7 @@ export interface PeerHistoryOptions {
 export class PeerHistory {
   readonly #options: PeerHistoryOptions;
   readonly #reporter: Reporter;
-  readonly #saves = new Rounds(() => this.#save());
+  readonly #saves: Rounds;
   readonly #comparisons: Rounds;
   readonly #points = new Map<PeerNumber, CatchUpPoint>();
   /** Opened at its first use, which never comes on most peers of a large cluster. */
@@ -63,10 +64,12 @@ export class PeerHistory {
   #store: HistoryStore | undefined;
   #savedMs = performance.now();
   #forecastMs = Number.NEGATIVE_INFINITY;
-  #isFailing = false;
+  /** Why the last save has failed. */
+  #failure: unknown;
 
   constructor(options: PeerHistoryOptions) {
     this.#options = options;
+    this.#saves = options.workers.add('history-saving', SAVE_MS, (_, failed) => this.#save(failed));
     this.#comparisons = options.workers.add(
       'history-comparison',
       HISTORY_LIMITS.reportMs,
@@ -143,6 +146,11 @@ export class PeerHistory {
     return this.#store?.troubledImages() ?? [];
   }
 
+  /** What the drivers report of their background work, likewise. */
+  failingWorkers(): readonly WorkerOnHost[] {
+    return this.#store?.failingWorkers() ?? [];
+  }
+
   #open(): Promise<{ store: HistoryStore; first: CatchUpPoint }> {
     const { config, log } = this.#options;
     const directory = join(config.dataDirectory, DATA_NAMES.history);
@@ -200,21 +208,22 @@ export class PeerHistory {
     await this.#withStore((store) => store.save());
   }
 
-  async #save(): Promise<number> {
+  async #save(failed: OnFailure): Promise<number> {
     const nowMs = performance.now();
     await this.#withStore(async (store) => {
       if (nowMs - this.#savedMs < SAVE_MS) {
         // On a full disk each try would write the whole file.
-        if (!this.#isFailing) await store.saveEvents();
+        if (this.#failure === undefined) await store.saveEvents();
       } else {
         this.#savedMs = nowMs;
         await store.save();
-        this.#isFailing = false;
+        this.#failure = undefined;
       }
       if (nowMs - this.#forecastMs < FORECAST_EVERY_MS) return;
       this.#forecastMs = nowMs;
       await store.forecast();
     });
+    if (this.#failure !== undefined) failed(this.#failure);
     return this.#opened === undefined ? SAVE_MS : this.#savedMs + SAVE_MS - performance.now() + 1;
   }
 
@@ -222,8 +231,9 @@ export class PeerHistory {
     try {
       if (this.#opened !== undefined) await work(await this.store());
     } catch (error) {
-      if (!this.#isFailing) this.#options.log.warn({ event: 'history.unwritten', error });
-      this.#isFailing = true;
+      if (this.#failure === undefined)
+        this.#options.log.warn({ event: 'history.unwritten', error });
+      this.#failure = error;
     }
   }
 

@@ -64,7 +64,7 @@ interface Answer<T> {
 /** What {@link ReplicaFigures} works with. */
 export interface ReplicaFiguresParts {
   readonly self: PeerNumber;
-  readonly host: Pick<ShardHost, 'leaderOf' | 'isLeader' | 'status' | 'stateless'>;
+  readonly raft: Pick<ShardHost, 'leaderOf' | 'isLeader' | 'status' | 'stateless'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly peers: Peers;
   readonly systemShard: () => SystemShard | undefined;
@@ -100,12 +100,12 @@ export class ReplicaFigures {
     shard: ShardId,
     volumes: readonly VolumeNumber[] = [],
   ): Promise<Answer<Figures[About]> | undefined> {
-    const { self, host, map } = this.#parts;
+    const { self, raft, map } = this.#parts;
     const ask = (peer: PeerNumber) =>
       this.#askPeer(peer, { about, shard, volumes: [...volumes] }) as Promise<
         Answer<Figures[About]> | undefined
       >;
-    const leader = host.leaderOf(shard);
+    const leader = raft.leaderOf(shard);
     const fromLeader = leader === 0 ? undefined : await ask(leader);
     if (fromLeader !== undefined) return fromLeader;
     const others = membersOf(map.current, shard).filter(
@@ -124,15 +124,15 @@ export class ReplicaFigures {
   }
 
   async #answer({ about, shard, volumes }: Question): Promise<Answer<unknown>> {
-    const { host } = this.#parts;
-    const applied = host.status(shard)?.applied ?? 0;
-    if (applied === 0 || host.stateless().includes(shard)) throw noReplica(shard);
+    const { raft } = this.#parts;
+    const applied = raft.status(shard)?.applied ?? 0;
+    if (applied === 0 || raft.stateless().includes(shard)) throw noReplica(shard);
     const figures = await (about === 'records'
       ? this.#records()
       : about === 'usage'
         ? this.#usage(shard, volumes)
         : this.#chunks(shard, volumes));
-    return { figures, applied, isLeader: host.isLeader(shard) };
+    return { figures, applied, isLeader: raft.isLeader(shard) };
   }
 
   #records(): Figures['records'] {

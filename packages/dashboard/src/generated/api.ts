@@ -5009,6 +5009,11 @@ export interface components {
             repair?: {
                 behindPartitions: number;
                 missingChunks: number;
+                /**
+                 * @description it has no space for them
+                 * @constant
+                 */
+                isFull?: true;
             };
             metadata?: {
                 /** @description shards whose metadata it fetches from others */
@@ -5638,7 +5643,7 @@ export interface components {
                 /** @enum {string} */
                 state: "creating" | "ready" | "trashed" | "removing";
                 copies: number;
-                /** @description what its chunks take on all disks before compression; absent until they are counted */
+                /** @description what its chunks take on the hosts that answer, before compression; absent until they are counted */
                 space?: components["schemas"]["DividedSpaceInput"];
             }[];
             /** @description ISO 8601: when the oldest count of chunks began */
@@ -6083,6 +6088,11 @@ export interface components {
             repair?: {
                 behindPartitions: number;
                 missingChunks: number;
+                /**
+                 * @description it has no space for them
+                 * @constant
+                 */
+                isFull?: true;
             };
             metadata?: {
                 /** @description shards whose metadata it fetches from others */
@@ -6712,7 +6722,7 @@ export interface components {
                 /** @enum {string} */
                 state: "creating" | "ready" | "trashed" | "removing";
                 copies: number;
-                /** @description what its chunks take on all disks before compression; absent until they are counted */
+                /** @description what its chunks take on the hosts that answer, before compression; absent until they are counted */
                 space?: components["schemas"]["DividedSpace"];
             }[];
             /** @description ISO 8601: when the oldest count of chunks began */

@@ -2,7 +2,7 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { HISTORY_LIMITS } from '../limits.ts';
 import type { PresentLoad } from '../questions.ts';
-import type { HiddenOnHost, HostReport, TroubleOnHost } from '../reports/report.ts';
+import type { HiddenOnHost, HostReport, TroubleOnHost, WorkerOnHost } from '../reports/report.ts';
 import {
   type Amounts,
   added,
@@ -16,7 +16,7 @@ import {
 /** Milliseconds for which a silent host is still listed. */
 const LISTED_MS = 86_400_000;
 
-type Source = Pick<HostReport, 'load' | 'containers' | 'hidden' | 'images'> & {
+type Source = Pick<HostReport, 'load' | 'containers' | 'hidden' | 'images' | 'workers'> & {
   readonly atMs: number;
 };
 
@@ -34,7 +34,7 @@ export class LastReports {
   /** Notes a report. Throws OVERLOADED when the host reports too often or for too many parts, or there are too many hosts. */
   take(
     name: string,
-    { source, load, containers, hidden, images }: HostReport,
+    { source, load, containers, hidden, images, workers }: HostReport,
     nowMs: number,
   ): void {
     const host = this.#hosts.get(name) ?? this.#newHost(name, nowMs);
@@ -43,11 +43,11 @@ export class LastReports {
     if (++host.taken.count > HISTORY_LIMITS.reportsMax)
       throw new HoldfastError('OVERLOADED', `host '${name}' reports too often`);
     host.atMs = nowMs;
-    if (load === undefined && containers === undefined) return;
+    if (load === undefined && containers === undefined && workers === undefined) return;
     for (const [known, last] of host.sources) if (!isFresh(last, nowMs)) host.sources.delete(known);
     if (!host.sources.has(source) && host.sources.size >= HISTORY_LIMITS.sourcesMax)
       throw new HoldfastError('OVERLOADED', `too many parts of host '${name}' report`);
-    host.sources.set(source, { atMs: nowMs, load, containers, hidden, images });
+    host.sources.set(source, { atMs: nowMs, load, containers, hidden, images, workers });
   }
 
   #newHost(name: string, nowMs: number): Host {
@@ -72,19 +72,27 @@ export class LastReports {
 
   /** What the parts that are not silent have reported as hidden. */
   hiddenVolumes(nowMs: number): HiddenOnHost[] {
-    return [...this.#hosts].flatMap(([host, { sources }]) =>
-      [...sources.values()]
-        .filter((source) => isFresh(source, nowMs))
-        .flatMap(({ hidden = [] }) => hidden.map((one) => ({ ...one, host }))),
-    );
+    return this.#ofAllParts(nowMs, ({ hidden }) => hidden);
   }
 
   /** What the mounts that are not silent have reported of their block volumes. */
   troubledImages(nowMs: number): TroubleOnHost[] {
+    return this.#ofAllParts(nowMs, ({ images }) => images);
+  }
+
+  /** What the drivers that are not silent have reported of their background work. */
+  failingWorkers(nowMs: number): WorkerOnHost[] {
+    return this.#ofAllParts(nowMs, ({ workers }) => workers);
+  }
+
+  #ofAllParts<T extends object>(
+    nowMs: number,
+    listOf: (source: Source) => readonly T[] | undefined,
+  ): (T & { host: string })[] {
     return [...this.#hosts].flatMap(([host, { sources }]) =>
       [...sources.values()]
         .filter((source) => isFresh(source, nowMs))
-        .flatMap(({ images = [] }) => images.map((one) => ({ ...one, host }))),
+        .flatMap((source) => (listOf(source) ?? []).map((one) => ({ ...one, host }))),
     );
   }
 

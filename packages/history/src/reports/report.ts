@@ -58,6 +58,12 @@ const IMAGE_TROUBLE = z.discriminatedUnion('kind', [
   z.object({ volume: VOLUME_NAME, kind: z.enum(['read-only', 'not-grown']) }),
 ]);
 
+const FAILING_WORKER = z.object({
+  name: printableText(64),
+  failures: z.int().min(1),
+  failure: printableText(HISTORY_LIMITS.textMax),
+});
+
 /** One report. */
 export const HOST_REPORT = z.object({
   /** Which part of the host reports, such as 'peer'. It stays the same when that part restarts. */
@@ -69,6 +75,8 @@ export const HOST_REPORT = z.object({
   hidden: z.array(HIDDEN_VOLUME).max(HISTORY_LIMITS.reportedHiddenMax).optional(),
   /** What is wrong with block volumes that are attached through a mount. Since feature level 3. */
   images: z.array(IMAGE_TROUBLE).max(HISTORY_LIMITS.reportedImagesMax).optional(),
+  /** Background workers of a driver that keep failing. Since feature level 3. */
+  workers: z.array(FAILING_WORKER).max(HISTORY_LIMITS.reportedWorkersMax).optional(),
   events: z.array(REPORTED_EVENT).max(HISTORY_LIMITS.reportedEventsMax).optional(),
 });
 
@@ -84,5 +92,7 @@ export type HiddenVolume = z.infer<typeof HIDDEN_VOLUME>;
 export type HiddenOnHost = HiddenVolume & { readonly host: string };
 /** What is wrong with a block volume, with the host that has reported it. */
 export type TroubleOnHost = ImageTrouble & { readonly host: string };
+/** A background worker that keeps failing, with the host that has reported it. */
+export type WorkerOnHost = z.infer<typeof FAILING_WORKER> & { readonly host: string };
 /** A container that uses a volume. */
 export type ContainerUse = z.infer<typeof CONTAINER_USE>;

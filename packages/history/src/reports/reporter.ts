@@ -1,6 +1,7 @@
 /** Sends the load and the events of one process to the peers that keep the history. */
-import { type ClusterMap, HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { pause, Rounds } from '@holdfast/runtime';
+import { type ClusterMap, HoldfastError, levelOf, type PeerNumber } from '@holdfast/protocol';
+import { pause, Rounds, type Workers } from '@holdfast/runtime';
+import { printable } from '../events/event.ts';
 import type { EventOutbox } from '../events/outbox.ts';
 import { HISTORY_LIMITS } from '../limits.ts';
 import { historyPeers } from './history-peers.ts';
@@ -27,6 +28,8 @@ export interface ReporterOptions extends ReportRoute {
   /** See {@link HostReport}. */
   readonly source: string;
   readonly outbox: EventOutbox;
+  /** Those that keep failing then show in the status. A peer tells of its own when it is asked. */
+  readonly workers?: Pick<Workers, 'failing'>;
   /** Asked for each regular report. If it rejects, that report is left out. */
   readonly measure: () => Promise<Pick<HostReport, 'load' | 'containers' | 'hidden' | 'images'>>;
 }
@@ -60,10 +63,17 @@ export class Reporter {
     const startedMs = performance.now();
     const measured = await measure().catch(() => undefined);
     if (measured !== undefined) {
-      const report = { source, ...measured };
+      const report = { source, ...measured, ...this.#failingWorkers() };
       await Promise.allSettled(historyPeers(map()).map(async (peer) => send(peer, report, signal)));
     }
     return Math.max(0, startedMs + HISTORY_LIMITS.reportMs - performance.now());
+  }
+
+  #failingWorkers(): Pick<HostReport, 'workers'> {
+    const { workers, map } = this.#options;
+    const failing = workers?.failing().slice(0, HISTORY_LIMITS.reportedWorkersMax) ?? [];
+    if (failing.length === 0 || levelOf(map()) < 3) return {};
+    return { workers: failing.map((one) => ({ ...one, failure: printable(one.failure) })) };
   }
 
   /** Sends each peer the events that it lacks. Tells for each whether there were any. */
