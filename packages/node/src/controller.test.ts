@@ -21,7 +21,7 @@ describe('the leader of the system shard', () => {
         isLeader: true,
         applied: () => ({ map: { peers: [], shards: [] }, volumes: [] }),
       },
-      host: { status: () => ({ term: 1 }) },
+      raft: { status: () => ({ term: 1 }) },
       liveness: { begin: () => {}, verdicts },
       groups: { reconcile: async () => {} },
       leadership: {
@@ -55,7 +55,7 @@ describe('the leader of the system shard', () => {
     });
     const registry = new Registry({
       self: 1,
-      host: { isLeader: () => leader === 1, leaderOf: () => leader, propose },
+      raft: { isLeader: () => leader === 1, leaderOf: () => leader, propose },
       shard: () => ({ state: { map } }),
       map: { current: map },
       peers: { to: () => ({ call }) },
@@ -66,7 +66,7 @@ describe('the leader of the system shard', () => {
     const controller = new Controller({
       workers: new Workers(),
       registry,
-      host: { status: () => ({ term: 1 }) },
+      raft: { status: () => ({ term: 1 }) },
       map: { current: map },
       liveness: new Liveness(limits as LivenessOptions),
       groups: { reconcile: async () => {} },
@@ -96,7 +96,7 @@ it('a leader that was deposed and elected again within a round gives all a whole
   const controller = new Controller({
     workers: new Workers(),
     registry: { isLeader: true, applied: () => ({ map }), executeAsLeader },
-    host: { status: () => ({ term }) },
+    raft: { status: () => ({ term }) },
     liveness: new Liveness(limits as LivenessOptions),
     groups: { reconcile: async () => {} },
     leadership: {

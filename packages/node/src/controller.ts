@@ -24,7 +24,7 @@ const VOLUME_ROUNDS = 10;
 /** What {@link Controller} works with. */
 export interface ControllerOptions extends AddedShardParts {
   readonly registry: Registry;
-  readonly host: Pick<ShardHost, 'status'>;
+  readonly raft: Pick<ShardHost, 'status'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly liveness: Liveness;
   readonly groups: ShardGroups;
@@ -68,7 +68,7 @@ export class Controller {
   }
 
   async #round(round: number): Promise<void> {
-    const { registry, host, groups, leadership, liveness } = this.#options;
+    const { registry, raft, groups, leadership, liveness } = this.#options;
     await groups.reconcile();
     // Not waited for: one of them may be silent.
     void leadership.askFollowers(performance.now());
@@ -76,7 +76,7 @@ export class Controller {
     await leadership.leaveFullDisk();
     if (round % SPREAD_ROUNDS === 0) await leadership.spread();
     const { isLeader } = registry;
-    const term = isLeader ? host.status(SYSTEM_SHARD)?.term : undefined;
+    const term = isLeader ? raft.status(SYSTEM_SHARD)?.term : undefined;
     if (isLeader && term !== this.#ledTerm) {
       liveness.begin();
       this.#options.log.info({ event: 'controller.leading' });

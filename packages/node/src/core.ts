@@ -124,25 +124,25 @@ export async function buildCore(input: CoreInput): Promise<Core> {
   const ofProcess = { config, identity, log, meter, teardown, onFatal, consensusMetrics };
   const ofNetwork = { rpc, peers, book, map, incarnation, generations };
   const consensus = await openConsensus({ ...ofProcess, ...ofNetwork });
-  const { raft: host, wal } = consensus;
-  const stateGuard = new StateGuard({ self, host, map: () => map.current, metrics, log });
+  const { raft, wal } = consensus;
+  const stateGuard = new StateGuard({ self, raft, map: () => map.current, metrics, log });
   const system = new SystemReplica({ dataDirectory: config.dataDirectory, stateGuard, map, wal });
   const systemShard = (): SystemShard | undefined => system.current;
-  const registry = new Registry({ self, host, shard: systemShard, map, peers, stopping });
+  const registry = new Registry({ self, raft, shard: systemShard, map, peers, stopping });
   const shared = { ...consensus, ...network, registry, metrics, stateGuard, systemShard };
-  const caller = { self, host, map, peers, stopping };
+  const caller = { self, raft, map, peers, stopping };
   const volumeShards = await openVolumeShards(input, shared, caller);
   volumeShards.register(wire);
   consensusMetrics.observe({
     wal,
-    proposals: () => host.proposals(),
+    proposals: () => raft.proposals(),
     sessions: () => volumeShards.sessions(),
   });
   watchState(input, shared, volumeShards);
   const parts = peerShards(system, volumeShards);
   const groups = new ShardGroups({
     self,
-    host,
+    raft,
     parts,
     map,
     registry,
@@ -209,14 +209,14 @@ function watchState(
   core: Pick<Core, 'rpc' | 'peers' | 'raft' | 'stateGuard' | 'systemShard'>,
   shards: VolumeShards,
 ): void {
-  const { rpc, peers, raft: host, stateGuard, systemShard } = core;
+  const { rpc, peers, raft, stateGuard, systemShard } = core;
   stateGuard.start(() => [async () => systemShard()?.inspect(), ...shards.inspections()]);
   teardown.add('state guard', () => stateGuard.close());
   const digests = (): DigestsAnswer => shards.digests();
   rpc.handle(RPC.digests, ['node'], nothing, () => Promise.resolve(digests()));
   void compareStates({
     self: identity.number,
-    host,
+    raft,
     peers,
     digests,
     onOutvoted: (shard, index) => shards.outvoted(shard, index),
@@ -289,7 +289,7 @@ async function openVolumeShards(
     map,
     book,
     wal,
-    raft: host,
+    raft,
     registry,
     metrics,
     stateGuard,
@@ -318,7 +318,7 @@ async function openVolumeShards(
   const [look, askReplica] = [shardQuerier(calls), replicaAsker(calls)];
   const intents = await openIntentLogs({ config, teardown, log }, { wal, generations, bulk });
   const shards: VolumeShards = await VolumeShards.open(path, {
-    host,
+    raft,
     workers,
     incarnation,
     beforeCommand: generations.beforeCommand,

@@ -229,7 +229,7 @@ async function serve(
   hostParts: ConditionSource['hostParts'],
 ): Promise<(tls: TlsMaterial) => void> {
   const { self, config, map, book, peers, registry, rpc, wire, log, workers, teardown } = core;
-  const { raft: host, groups, leadership, volumes, freezes, stopping } = core;
+  const { raft, groups, leadership, volumes, freezes, stopping } = core;
   const liveness = newLiveness(core);
   const chunks = await openChunks(core);
   const { store, repair, orphans, copies, tierPolicies, bucketWork } = chunks;
@@ -269,7 +269,7 @@ async function serve(
   guard.start(heartbeat);
   void watchOwnReach({ self, map, peers, log, stopping }, leadership.reach);
   const { runInShard, queryShard } = core;
-  const ofShards = { host, groups, leadership, runInShard, queryShard };
+  const ofShards = { raft, groups, leadership, runInShard, queryShard };
   const controller = new Controller({
     ...ofShards,
     registry,
@@ -306,17 +306,17 @@ function observe(
 
 function newPastGuard(core: Core): PastGuard {
   const { self, config, map, book, peers, registry, incarnation, generations } = core;
-  const { raft: host, rpc, log, workers, onFatal } = core;
+  const { raft, rpc, log, workers, onFatal } = core;
   const ofCluster = { map, book, peers, registry, incarnation, generations };
-  return new PastGuard({ ...ofCluster, self, config, host, rpc, log, workers, onFatal });
+  return new PastGuard({ ...ofCluster, self, config, raft, rpc, log, workers, onFatal });
 }
 
 /** Applies the plan of a recovery, if one is stored, and answers the peers that run one. */
 async function openRecovery(core: Core): Promise<{ survivor: Survivor; recovery: Recovery }> {
-  const { self, config, identity, map, incarnation, generations, wal, raft: host, wire } = core;
+  const { self, config, identity, map, incarnation, generations, wal, raft, wire } = core;
   const { systemShard, log, peers, book, registry, volumes, queryShard, stopping } = core;
   const common = { self, map, incarnation };
-  const own = { config, identity, generations, wal, host, wire, systemShard, log };
+  const own = { config, identity, generations, wal, raft, wire, systemShard, log };
   const survivor = new Survivor({ ...common, ...own });
   await survivor.applyPlan();
   survivor.register(core.rpc);
@@ -338,8 +338,8 @@ async function takePart(core: Core, guard: PastGuard): Promise<void> {
 
 /** The shards of a new cluster have its feature level before the peer has started. */
 async function keepLevels(core: Core): Promise<void> {
-  const { raft: host, map, registry, shardCalls, shardLevel, log, workers } = core;
-  const levels = new ShardLevels({ host, map, registry, shardCalls, shardLevel, log, workers });
+  const { raft, map, registry, shardCalls, shardLevel, log, workers } = core;
+  const levels = new ShardLevels({ raft, map, registry, shardCalls, shardLevel, log, workers });
   if (core.identity.founding !== undefined) await levels.raise(core.stopping);
   core.teardown.start({ levels });
 }
@@ -402,7 +402,7 @@ function newHeartbeat(
 
 async function listenWire(core: Core): Promise<void> {
   const { wire, config, identity, self, map, teardown } = core;
-  wire.restrict(wireGate({ identity, host: core.raft, replicaState: core.replicaState }));
+  wire.restrict(wireGate({ identity, raft: core.raft, replicaState: core.replicaState }));
   await wire.listen();
   teardown.add('wire', () => wire.close());
   const local = localSocketOf(config.dataDirectory, {

@@ -56,7 +56,7 @@ export function peerMetricFacts(): readonly MetricFacts[] {
   new InlineMetrics(registry);
   new StateGuard({
     self: 1 as PeerNumber,
-    host: { status: () => undefined, stateless: () => [] },
+    raft: { status: () => undefined, stateless: () => [] },
     map: () => undefined,
     metrics: registry,
     log: createLog('silent'),

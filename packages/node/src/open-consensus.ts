@@ -133,7 +133,7 @@ function leadershipOf(
   });
   const leadership: Leadership = new Leadership({
     self: identity.number,
-    host: raft,
+    raft,
     isUp: (peer) => map.peer(peer)?.state === 'up',
     isWitness: (peer) => map.peer(peer)?.isWitness === true,
     isDraining: () => map.peer(identity.number)?.state === 'draining',

@@ -30,7 +30,7 @@ export interface IncarnationSource {
 
 /** What {@link ShardRecovery} works with. */
 export interface ShardRecoveryOptions
-  extends Pick<VolumeServiceOptions, 'host' | 'takeIntents' | 'onSyncedLost'> {
+  extends Pick<VolumeServiceOptions, 'raft' | 'takeIntents' | 'onSyncedLost'> {
   readonly incarnation?: IncarnationSource;
 }
 
@@ -104,9 +104,9 @@ export class ShardRecovery {
   }
 
   async #enter(signal: AbortSignal): Promise<void> {
-    const { host, incarnation: source, onSyncedLost: onLost } = this.#options;
+    const { raft, incarnation: source, onSyncedLost: onLost } = this.#options;
     const { shard, state } = this.#shard;
-    await host.readBarrier(shard, { signal });
+    await raft.readBarrier(shard, { signal });
     if (!this.#isPending) return;
     // Only the new map says that the intent logs of the lost hosts need not be waited for.
     if (source?.isInMap !== true)
@@ -136,7 +136,7 @@ export class ShardRecovery {
       volume,
       operation,
     };
-    return (await this.#options.host.propose(this.#shard.shard, encode(command))) as CommandResult;
+    return (await this.#options.raft.propose(this.#shard.shard, encode(command))) as CommandResult;
   }
 
   /** Stops after the attempt in progress. */

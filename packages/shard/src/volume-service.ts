@@ -66,7 +66,7 @@ import type { VolumeShard } from './shard.ts';
 export interface VolumeServiceOptions {
   /** Default: their failures are told to nobody. */
   readonly workers?: Workers;
-  readonly host: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
+  readonly raft: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
   /** See Housekeeping; when absent, this replica is asked alone. */
   readonly confirmFreed?: (
@@ -238,11 +238,11 @@ export class VolumeService {
 
   async #beginLeading(leadership: number): Promise<void> {
     try {
-      await this.#options.host.readBarrier(this.#id);
+      await this.#options.raft.readBarrier(this.#id);
     } catch {
       // Leadership was not confirmed. Retry while this peer still leads; else leaderChanged
       // follows.
-      if (leadership === this.#leadership && this.#options.host.isLeader(this.#id)) {
+      if (leadership === this.#leadership && this.#options.raft.isLeader(this.#id)) {
         setTimeout(() => {
           if (leadership === this.#leadership) this.#beginning = this.#beginLeading(leadership);
         }, SWEEP_MS).unref();
@@ -279,7 +279,7 @@ export class VolumeService {
     const command = this.#internalCommand(operation, volume);
     return this.#retryAfterFetch(
       command,
-      async () => (await this.#options.host.propose(this.#id, encode(command))) as CommandResult,
+      async () => (await this.#options.raft.propose(this.#id, encode(command))) as CommandResult,
     );
   }
 
@@ -320,7 +320,7 @@ export class VolumeService {
    * NO_QUORUM, OVERLOADED, ENOSPC or DELEGATED, and is safe to retry after any of them.
    */
   async execute(command: Command, signal?: AbortSignal): Promise<CommandResult> {
-    const isLeader = this.#options.host.isLeader(this.#id);
+    const isLeader = this.#options.raft.isLeader(this.#id);
     const known = isLeader ? repeatedBatch(this.#shard.state, command) : undefined;
     if (known !== undefined) return known;
     const data = encode(command);
@@ -390,15 +390,15 @@ export class VolumeService {
   }
 
   async #proposeData(data: Uint8Array, options: ShardCallOptions): Promise<CommandResult> {
-    const { host } = this.#options;
+    const { raft } = this.#options;
     try {
       // The log keeps the buffer, so each attempt needs its own copy.
       const copy = new Uint8Array(data);
-      return (await host.propose(this.#id, copy, options)) as CommandResult;
+      return (await raft.propose(this.#id, copy, options)) as CommandResult;
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'UNKNOWN_OUTCOME') throw error;
       // A retry at the new leader is safe: it recognizes the command by its sequence number.
-      const detail = { leader: host.leaderOf(this.#id), isOutcomeUnknown: true };
+      const detail = { leader: raft.leaderOf(this.#id), isOutcomeUnknown: true };
       throw new HoldfastError('NOT_LEADER', undefined, { detail, cause: error });
     }
   }
@@ -441,7 +441,7 @@ export class VolumeService {
     let writers: readonly SessionId[] = [];
     const answer = await this.#retryAfterRecall({ volume, signal, waitMs }, async () => {
       if (!this.#isNewEnoughFor(view))
-        await this.#options.host.readBarrier(this.#id, signal === undefined ? {} : { signal });
+        await this.#options.raft.readBarrier(this.#id, signal === undefined ? {} : { signal });
       this.#delegator.queried(volume, session, view);
       const writer = writerToAsk(this.#shard.state, call);
       const subtrees = conflictingDelegations(this.#shard.state, call);
@@ -493,7 +493,7 @@ export class VolumeService {
   #isNewEnoughFor(view: View): boolean {
     if (view.view !== 'records' || view.since === undefined) return false;
     // Leadership may have ended while the query waited for a recall.
-    return view.since <= this.#shard.applied && this.#options.host.isLeader(this.#id);
+    return view.since <= this.#shard.applied && this.#options.raft.isLeader(this.#id);
   }
 
   /** Enters a volume with access 'single' for a query by the session. Throws DELEGATED. */
@@ -528,7 +528,7 @@ export class VolumeService {
     o: SessionHeartbeat,
   ): Promise<{ leaseMs: number; intentPeers: readonly number[] }> {
     // A leader that was deposed during a stall must not renew a lease that its successor has ended.
-    await this.#options.host.readBarrier(this.#id);
+    await this.#options.raft.readBarrier(this.#id);
     await this.#beginning;
     await this.leases.heard(session, channel, o);
     this.blocked.heard(session);

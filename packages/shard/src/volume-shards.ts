@@ -49,8 +49,8 @@ import type { VolumeServiceOptions } from './volume-service.ts';
 import { VolumeService } from './volume-service.ts';
 
 /** Options of {@link VolumeShards}. */
-export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'host'>, LevelStoreOptions {
-  readonly host: ShardHost;
+export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'raft'>, LevelStoreOptions {
+  readonly raft: ShardHost;
   /** Absent: the cluster was never recovered. */
   readonly incarnation?: IncarnationSource;
   /** Told before each command of a client that names a volume. */
@@ -142,7 +142,7 @@ export class VolumeShards {
   private constructor(store: LevelStore, options: VolumeShardsOptions) {
     this.#store = store;
     this.#options = options;
-    this.#stopListening = options.host.onLeader((change) => {
+    this.#stopListening = options.raft.onLeader((change) => {
       const open = this.#open.get(change.shard);
       open?.service.leaderChanged(change);
       open?.recovery.leaderChanged(change);
@@ -165,8 +165,8 @@ export class VolumeShards {
 
   /** All states lie in one database: when it is damaged, none of them is trusted any more. */
   #loseAll(): void {
-    const { host, isOnlyCopy, onFatal } = this.#options;
-    for (const shard of this.#open.keys()) host.loseState(shard);
+    const { raft, isOnlyCopy, onFatal } = this.#options;
+    for (const shard of this.#open.keys()) raft.loseState(shard);
     if (isOnlyCopy?.() !== true) {
       void this.#store.beginAnew();
       return;
@@ -245,14 +245,14 @@ export class VolumeShards {
    */
   async replicaReply(question: ReplicaQuestion, signal: AbortSignal): Promise<ReplicaReply> {
     const { shard, applied, chunks, freed } = question;
-    const { host } = this.#options;
+    const { raft } = this.#options;
     const machine = this.#open.get(shard)?.machine;
-    const status = host.status(shard);
+    const status = raft.status(shard);
     if (machine === undefined || status === undefined)
       throw new HoldfastError('NOT_LEADER', undefined, {
-        detail: { leader: host.leaderOf(shard) },
+        detail: { leader: raft.leaderOf(shard) },
       });
-    if (applied === 0) await host.readBarrier(shard, { signal });
+    if (applied === 0) await raft.readBarrier(shard, { signal });
     else await this.#reached(shard, applied, signal);
     this.#open.get(shard)?.recovery.refuseWhilePending();
     const { installs, state } = machine;
@@ -270,7 +270,7 @@ export class VolumeShards {
       second: Math.floor(Date.now() / 1000),
     };
     // A state that was discarded or replaced meanwhile would wrongly report chunks as unknown.
-    const isThere = this.#open.get(shard)?.machine === machine && !host.stateless().includes(shard);
+    const isThere = this.#open.get(shard)?.machine === machine && !raft.stateless().includes(shard);
     if (machine.installs !== installs || !isThere)
       throw new HoldfastError('OVERLOADED', `the replica of shard ${shard} is being replaced`);
     return word;
@@ -278,7 +278,7 @@ export class VolumeShards {
 
   /** Waits until the replica has applied an entry. Throws OVERLOADED if the signal aborts first. */
   async #reached(shard: ShardId, applied: number, signal: AbortSignal): Promise<void> {
-    while ((this.#options.host.status(shard)?.applied ?? 0) < applied) {
+    while ((this.#options.raft.status(shard)?.applied ?? 0) < applied) {
       if (signal.aborted)
         throw new HoldfastError('OVERLOADED', `the replica of shard ${shard} here is behind`);
       await pause(CATCH_UP_POLL_MS, signal);
@@ -291,7 +291,7 @@ export class VolumeShards {
       serveIntents(server, this.#options.intents, (id) => this.#sessionOwner(id));
     server.handle('meta.execute', EVERYONE, EXECUTE, (request) => this.#execute(request));
     server.handle('meta.view', EVERYONE, VIEW, (request) => this.#view(request));
-    this.#options.host.onLeader(({ shard, leader, term }) => {
+    this.#options.raft.onLeader(({ shard, leader, term }) => {
       if (leader === 0) return;
       for (const connection of server.connections)
         connection.notify('shard.leader', { shard, leader, term });
@@ -338,11 +338,11 @@ export class VolumeShards {
    * NO_QUORUM while the shard is being recovered.
    */
   service(shard: ShardId): VolumeService {
-    const { host } = this.#options;
+    const { raft } = this.#options;
     const open = this.#open.get(shard);
-    if (open === undefined || !host.isLeader(shard))
+    if (open === undefined || !raft.isLeader(shard))
       throw new HoldfastError('NOT_LEADER', undefined, {
-        detail: { leader: host.leaderOf(shard) },
+        detail: { leader: raft.leaderOf(shard) },
       });
     open.recovery.refuseWhilePending();
     return open.service;
@@ -422,7 +422,7 @@ export class VolumeShards {
 
   /** Looks again, since a new leader may not yet have applied the opening of the session. Throws outages. */
   async #isOwnByNow(caller: PeerIdentity, shard: ShardId, session: SessionId): Promise<boolean> {
-    await this.#options.host.readBarrier(shard);
+    await this.#options.raft.readBarrier(shard);
     return this.#isOwn(caller, shard, session);
   }
 
@@ -436,7 +436,7 @@ export class VolumeShards {
    * client with an outdated list of voters is refused, and asks again.
    */
   #checkIntentPeers(shard: ShardId, peers: readonly PeerNumber[]): void {
-    const { voters = [], votersOutgoing = [] } = this.#options.host.status(shard)?.membership ?? {};
+    const { voters = [], votersOutgoing = [] } = this.#options.raft.status(shard)?.membership ?? {};
     const all: readonly number[] = [...new Set([...voters, ...votersOutgoing])];
     const count = new Set(peers).size;
     if (count <= all.length / 2 || !peers.every((peer) => all.includes(peer)))

@@ -75,7 +75,7 @@ export class TestShard {
         propose: (_shard: ShardId, data: Uint8Array) => this.#propose(number, data),
       };
       return new VolumeService(this.#machine, {
-        host,
+        raft: host,
         takeIntents: this.intents.take,
         deleteChunks: async (chunks) => {
           deleteChunks(chunks);

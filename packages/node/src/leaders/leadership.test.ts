@@ -9,7 +9,7 @@ const FREE_BYTES = { roomy: 2 ** 31, short: 2 ** 29, full: 0 };
 /** Peer 0 leads; the others are as the list says when they are asked. */
 function leaderOf(followers: readonly Follower[]): Leadership {
   const voters = [0, ...followers.map((_, index) => index + 1)];
-  const host = {
+  const raft = {
     shards: () => [SHARD],
     isLeader: () => true,
     leaderOf: () => 0,
@@ -17,7 +17,7 @@ function leaderOf(followers: readonly Follower[]): Leadership {
   };
   return new Leadership({
     self: 0 as PeerNumber,
-    host,
+    raft,
     isWitness: () => false,
     isUp: (peer: number) => followers[peer - 1] !== 'down',
     spaceAt: async (peer: number) => {
@@ -75,7 +75,7 @@ describe('a leader of two shards', () => {
   async function triesOf(act: Act, voters: readonly Voter[], witness?: number): Promise<number[]> {
     const tries: number[] = [];
     const leaders = new Map<number, number>();
-    const host = {
+    const raft = {
       shards: () => [SHARD, 2],
       isLeader: (shard: number) => !leaders.has(shard),
       leaderOf: (shard: number) => leaders.get(shard) ?? 0,
@@ -101,7 +101,7 @@ describe('a leader of two shards', () => {
     const spaceHere = async () => ({ isFull: true });
     const options = {
       self: 0,
-      host,
+      raft,
       spaceAt,
       spaceHere,
       log: { warn: () => {} },
@@ -165,7 +165,7 @@ describe('a leader near a full disk', () => {
       isFull: false,
       freeBytes: (free[peer] ?? 0) * 2 ** 30,
     });
-    const host = {
+    const raft = {
       shards: () => [1, 2].slice(0, led),
       isLeader: () => true,
       leaderOf: () => 0,
@@ -175,7 +175,7 @@ describe('a leader near a full disk', () => {
     };
     await new Leadership({
       self: 0,
-      host,
+      raft,
       spaceAt,
       spaceHere: () => spaceAt(0),
       log: { warn: () => {} },
@@ -190,7 +190,7 @@ describe('a leader near a full disk', () => {
 it('a leader whose disk does not tell its space logs that, when it is asked whether it leaves', async () => {
   const error = new Error('statfs has failed');
   const logged = Promise.withResolvers<unknown>();
-  const host = {
+  const raft = {
     shards: () => [SHARD],
     isLeader: () => true,
     leaderOf: () => 0,
@@ -198,7 +198,7 @@ it('a leader whose disk does not tell its space logs that, when it is asked whet
   };
   const leadership = new Leadership({
     self: 0,
-    host,
+    raft,
     spaceHere: () => Promise.reject(error),
     log: { warn: logged.resolve },
     isWitness: () => false,

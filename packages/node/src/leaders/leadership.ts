@@ -21,7 +21,7 @@ const SLOW_MS = 600_000;
 /** What {@link Leadership} works with. */
 export interface LeadershipOptions {
   readonly self: PeerNumber;
-  readonly host: Pick<
+  readonly raft: Pick<
     ShardHost,
     'shards' | 'isLeader' | 'leaderOf' | 'status' | 'transfer' | 'behind'
   >;
@@ -84,20 +84,20 @@ export class Leadership {
       const others = this.#others(shard);
       const ready = others.filter((peer) => this.#isReady(shard, peer, spaces.get(peer)));
       for (const to of ready.length > 0 || mayWait ? ready.slice(0, 2) : others.slice(0, 1))
-        if (this.#options.host.isLeader(shard)) await this.#transfer(shard, to);
+        if (this.#options.raft.isLeader(shard)) await this.#transfer(shard, to);
     }
   }
 
   /** Whether a member is catching up: another leader would have to begin its state transfer anew. */
   #hasMemberBehind(shard: ShardId): boolean {
-    return this.#options.host.behind(shard).some(this.#options.isUp);
+    return this.#options.raft.behind(shard).some(this.#options.isUp);
   }
 
   /** A try with a peer that is not ready stops the shard's changes for a second. */
   #isReady(shard: ShardId, peer: PeerNumber, space: LeaderDiskSpace | undefined): boolean {
     if (space === undefined || space.isUnreachable === true) return false;
     if (space.unready?.includes(shard) === true) return false;
-    return !this.#options.host.behind(shard).includes(peer);
+    return !this.#options.raft.behind(shard).includes(peer);
   }
 
   /**
@@ -139,7 +139,7 @@ export class Leadership {
    */
   async leaveUnreachablePeer(): Promise<void> {
     if (!this.reach.isUnreachable) return;
-    const { host, reaches, log } = this.#options;
+    const { raft, reaches, log } = this.#options;
     const led = this.#led();
     // Also those that are down: their heartbeats may have been meant for this peer.
     const voters = new Set(led.flatMap((shard) => this.#voters(shard)));
@@ -150,7 +150,7 @@ export class Leadership {
         .filter((peer) => this.#isReady(shard, peer, spaces.get(peer)))
         .sort((a, b) => rankOf(spaces.get(a)) - rankOf(spaces.get(b)));
       for (const to of ready) {
-        if (!host.isLeader(shard)) break;
+        if (!raft.isLeader(shard)) break;
         log.warn({ event: 'shard.leaves-unreachable-peer', shard, to });
         await this.#transfer(shard, to);
       }
@@ -248,7 +248,7 @@ export class Leadership {
   }
 
   #isQuorum(shard: ShardId, peers: number): boolean {
-    return peers > (this.#options.host.status(shard)?.membership.voters.length ?? 0) / 2;
+    return peers > (this.#options.raft.status(shard)?.membership.voters.length ?? 0) / 2;
   }
 
   async #leave(): Promise<void> {
@@ -286,15 +286,15 @@ export class Leadership {
   }
 
   async #transfer(shard: ShardId, to: PeerNumber): Promise<void> {
-    const { host, log } = this.#options;
-    await host
+    const { raft, log } = this.#options;
+    await raft
       .transfer(shard, to)
       .catch((error: unknown) => log.warn({ event: 'shard.kept', shard, to, error }));
   }
 
   #led(): ShardId[] {
-    const { host } = this.#options;
-    return host.shards().filter((shard) => host.isLeader(shard));
+    const { raft } = this.#options;
+    return raft.shards().filter((shard) => raft.isLeader(shard));
   }
 
   /** The other voters of a shard that are up; those that lead least first, and witnesses last. */
@@ -304,8 +304,8 @@ export class Leadership {
 
   /** The same, up or not. */
   #voters(shard: ShardId): PeerNumber[] {
-    const { host, self, isWitness } = this.#options;
-    const voters = (host.status(shard)?.membership.voters ?? []) as readonly PeerNumber[];
+    const { raft, self, isWitness } = this.#options;
+    const voters = (raft.status(shard)?.membership.voters ?? []) as readonly PeerNumber[];
     return voters
       .filter((member) => member !== self)
       .sort(
@@ -315,8 +315,8 @@ export class Leadership {
   }
 
   #leads(member: PeerNumber): number {
-    const { host } = this.#options;
-    return host.shards().filter((shard) => host.leaderOf(shard) === member).length;
+    const { raft } = this.#options;
+    return raft.shards().filter((shard) => raft.leaderOf(shard) === member).length;
   }
 }
 

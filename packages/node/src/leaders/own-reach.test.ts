@@ -61,7 +61,7 @@ describe('peer 0, which leads two shards', () => {
     const leaders = new Map<number, number>();
     const is = (peer: number, how: Voter): boolean => voters[peer - 1] === how;
     const others = voters.map((_, index) => index + 1);
-    const host = {
+    const raft = {
       shards: () => [1, 2],
       isLeader: (shard: ShardId) => !leaders.has(shard),
       leaderOf: (shard: ShardId) => leaders.get(shard) ?? 0,
@@ -74,7 +74,7 @@ describe('peer 0, which leads two shards', () => {
     };
     const leadership = new Leadership({
       self: 0,
-      host,
+      raft,
       spaceAt: async (peer: number) => ({
         isFull: false,
         freeBytes: 2 ** 31,

@@ -27,7 +27,7 @@ it('does not take the voters of a shard back to those of an old map', async () =
     openMachine: TallyMachine.open,
     killMachines: async () => {},
   });
-  const host = cluster.peers.get(ONE)!.driver;
+  const raft = cluster.peers.get(ONE)!.driver;
   const map = await MapCache.open(cluster.directoryOf(ONE), () => {});
   onTestFinished(() => map.close().then(() => cluster.stop()));
   let newest = mapOf(2, [ONE, TWO]);
@@ -43,26 +43,26 @@ it('does not take the voters of a shard back to those of an old map', async () =
   const parts = { open: () => open(ONE), close: async () => {} };
   const groups = new ShardGroups({
     self: ONE,
-    host,
+    raft,
     parts,
     map,
     registry,
     log: createLog('silent'),
   });
-  const voters = () => host.status(SHARD)!.membership.voters;
+  const voters = () => raft.status(SHARD)!.membership.voters;
   await groups.open(SHARD, [ONE]);
   await cluster.peers.get(TWO)!.driver.openShard(SHARD, await open(TWO), 'join');
   await cluster.leader(SHARD);
   // As an earlier leader would have, by a map that this peer has not heard of.
-  await host.changeMembers(SHARD, { voters: [ONE, TWO], learners: [] });
-  const { lastIndex } = host.status(SHARD)!;
+  await raft.changeMembers(SHARD, { voters: [ONE, TWO], learners: [] });
+  const { lastIndex } = raft.status(SHARD)!;
 
   map.offer(mapOf(1, [ONE]));
   await groups.reconcile();
   expect(voters()).toEqual([ONE, TWO]);
   await cluster.until(() => map.current === newest);
-  await host.readBarrier(SHARD);
-  expect(host.status(SHARD)!.lastIndex).toBe(lastIndex);
+  await raft.readBarrier(SHARD);
+  expect(raft.status(SHARD)!.lastIndex).toBe(lastIndex);
 
   newest = mapOf(3, [ONE]);
   map.offer(newest);

@@ -17,7 +17,7 @@ export interface ShardParts {
 /** What {@link ShardGroups} works with. */
 export interface ShardGroupsOptions {
   readonly self: PeerNumber;
-  readonly host: ShardHost;
+  readonly raft: ShardHost;
   readonly parts: ShardParts;
   readonly map: MapCache;
   readonly registry: Pick<Registry, 'refreshMap'>;
@@ -44,17 +44,17 @@ export class ShardGroups {
 
   /** Opens a shard; see ShardHost.openShard for `members`. */
   async open(shard: ShardId, members: readonly PeerNumber[] | 'join'): Promise<void> {
-    const { host, parts, generations, log } = this.#options;
+    const { raft, parts, generations, log } = this.#options;
     if (this.#opened.has(shard) || generations?.isBarred === true) return;
     const machine = await parts.open(shard);
     try {
-      await host.openShard(shard, machine, members);
+      await raft.openShard(shard, machine, members);
     } catch (error) {
       await parts.close(shard);
       throw error;
     }
     this.#opened.add(shard);
-    if (host.stateless().includes(shard))
+    if (raft.stateless().includes(shard))
       log.error({ event: 'metadata.lost', shard, next: 'fetching it from other members' });
   }
 
@@ -86,10 +86,10 @@ export class ShardGroups {
   }
 
   async #follow(record: ShardRecord): Promise<void> {
-    const { host } = this.#options;
+    const { raft } = this.#options;
     await this.openIfMember(record);
     if (!this.#opened.has(record.shard)) return;
-    if (host.isLeader(record.shard)) this.#lead(record.shard);
+    if (raft.isLeader(record.shard)) this.#lead(record.shard);
   }
 
   /** The members wanted become the members; takes as long as a new one needs to catch up, so others go on. */
@@ -102,22 +102,22 @@ export class ShardGroups {
   }
 
   async #change(shard: ShardId): Promise<void> {
-    const { host, registry, log } = this.#options;
-    const term = host.status(shard)?.term;
+    const { raft, registry, log } = this.#options;
+    const term = raft.status(shard)?.term;
     // An earlier leader may have followed a newer map. The voters of the old one may be gone for good.
     await registry.refreshMap();
-    const status = host.status(shard);
+    const status = raft.status(shard);
     const members = this.#membersDue(shard);
     if (members === undefined || status?.term !== term) return;
     log.info({ event: 'shard.changing', shard, from: status?.membership.voters, to: members });
-    await host.changeMembers(shard, { voters: members, learners: [] });
+    await raft.changeMembers(shard, { voters: members, learners: [] });
     log.info({ event: 'shard.changed', shard, voters: members });
   }
 
   /** The members that the map wants, unless the shard has just these. */
   #membersDue(shard: ShardId): readonly PeerNumber[] | undefined {
-    const { host, map } = this.#options;
-    const membership = host.status(shard)?.membership;
+    const { raft, map } = this.#options;
+    const membership = raft.status(shard)?.membership;
     const members = map.current?.shards.find((record) => record.shard === shard)?.members;
     if (membership === undefined || members === undefined) return undefined;
     const isSettled = membership.votersOutgoing.length === 0 && membership.learners.length === 0;
@@ -125,11 +125,11 @@ export class ShardGroups {
     return isDone ? undefined : members;
   }
 
-  /** Closes all; the host itself is closed before. */
+  /** Closes all; the Raft driver is closed before. */
   async close(): Promise<void> {
     await this.#reconciling;
     for (const shard of this.#opened) {
-      await this.#options.host.closeShard(shard).catch(ignoreStopped);
+      await this.#options.raft.closeShard(shard).catch(ignoreStopped);
       await this.#options.parts.close(shard);
     }
     this.#opened.clear();

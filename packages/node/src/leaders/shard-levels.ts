@@ -14,7 +14,7 @@ const RECALLS_MAX = 32;
 
 /** What {@link ShardLevels} works with. */
 export interface ShardLevelsOptions {
-  readonly host: Pick<ShardHost, 'shards' | 'isLeader'>;
+  readonly raft: Pick<ShardHost, 'shards' | 'isLeader'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly registry: Pick<Registry, 'view'>;
   readonly shardCalls: Pick<ShardCalls, 'run'>;
@@ -42,12 +42,12 @@ export class ShardLevels {
 
   /** Tries once for each shard. Never rejects: a failure is logged. */
   async raise(signal: AbortSignal, failed?: OnFailure): Promise<void> {
-    const { host, map, shardLevel, log } = this.#options;
+    const { raft, map, shardLevel, log } = this.#options;
     const level = levelOf(map.current);
     if (level > FEATURE_LEVEL) return;
-    const due = host
+    const due = raft
       .shards()
-      .filter((shard) => host.isLeader(shard) && (shardLevel(shard) ?? level) < level);
+      .filter((shard) => raft.isLeader(shard) && (shardLevel(shard) ?? level) < level);
     const raising = due.map((shard) =>
       this.#raise(shard, level, signal).catch((error: unknown) => {
         log.warn({ event: 'level.unraised', shard, error });

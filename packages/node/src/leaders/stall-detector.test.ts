@@ -12,7 +12,7 @@ function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } 
   }
   const tries: number[] = [];
   const space = { isFull: false, freeBytes: 2 ** 31 };
-  const host = {
+  const raft = {
     shards: () => [1],
     isLeader: () => true,
     leaderOf: () => 0,
@@ -22,7 +22,7 @@ function peerAfter(gapsMs: readonly number[], { isWorking = false, slow = [0] } 
   };
   const options = {
     self: 0,
-    host,
+    raft,
     spaceAt: async (peer: number) => ({ ...space, isSlow: slow.includes(peer) }),
     spaceHere: async () => space,
     log: { warn: () => {} },

@@ -19,12 +19,12 @@ afterAll(() => cluster?.close());
 
 const mapOn = (name: string): ClusterMap | undefined => cluster.peer(name).core.map.current;
 const votersOn = (name: string): readonly string[] => {
-  const { raft: host } = cluster.peer(name).core;
-  return host
+  const { raft } = cluster.peer(name).core;
+  return raft
     .shards()
     .map(
       (shard) =>
-        `${host.leaderOf(shard) === 0 ? '?' : ''}${host.status(shard)?.membership.voters.join()}`,
+        `${raft.leaderOf(shard) === 0 ? '?' : ''}${raft.status(shard)?.membership.voters.join()}`,
     );
 };
 
@@ -121,13 +121,9 @@ describe('a cluster that grows', () => {
     await cluster.start('n5', flags);
     await eventually('n5 up', () => mapOn('n5')?.peers.at(-1)?.state === 'up');
     const cores = ['n2', 'n3', 'n4'].map((name) => cluster.peer(name).core);
-    const {
-      self,
-      raft: host,
-      registry,
-      groups,
-    } = cores.find((core) => core.registry.isLeader) ?? cores[0]!;
-    const { commit } = host.status(SYSTEM_SHARD)!;
+    const { self, raft, registry, groups } =
+      cores.find((core) => core.registry.isLeader) ?? cores[0]!;
+    const { commit } = raft.status(SYSTEM_SHARD)!;
     const members = ([2, 3, 4, 5] as PeerNumber[]).filter((peer) => peer !== self);
     await registry.execute({ op: 'set-shard-members', shard: SYSTEM_SHARD, members });
     await eventually(
@@ -135,7 +131,7 @@ describe('a cluster that grows', () => {
       () => votersOn('n5')[0] === members.join() && !registry.isLeader,
     );
     await groups.reconcile();
-    expect(host.status(SYSTEM_SHARD)?.commit).toBeGreaterThanOrEqual(commit);
+    expect(raft.status(SYSTEM_SHARD)?.commit).toBeGreaterThanOrEqual(commit);
   });
 });
 
@@ -144,11 +140,11 @@ it('two peers both vote, until one is drained', async () => {
   onTestFinished(() => pair.close());
   await pair.join('n2');
   const { peer } = await pair.start('n2', flags);
-  const { raft: host, registry, volumes } = pair.peer('n1').core;
+  const { raft, registry, volumes } = pair.peer('n1').core;
   const untilVoters = (wanted: string): Promise<void> =>
     eventually(`the voters ${wanted}`, () =>
-      host.shards().every((shard) => {
-        const status = host.status(shard);
+      raft.shards().every((shard) => {
+        const status = raft.status(shard);
         return status?.isMembershipSettled && status.membership.voters.join() === wanted;
       }),
     );

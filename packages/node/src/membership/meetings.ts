@@ -21,7 +21,7 @@ export interface MeetingParts {
   readonly map: Pick<MapCache, 'current'>;
   readonly book: Pick<AddressBook, 'of'>;
   readonly peers: Pick<Peers, 'at'>;
-  readonly host: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'onLeader'>;
+  readonly raft: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'onLeader'>;
   readonly generations: GenerationKeeper;
 }
 
@@ -62,27 +62,27 @@ export class Meetings {
 
   start(): void {
     // At once: until a new majority has met, a peer that returns cannot tell that it has gone on.
-    this.#stopListening = this.#parts.host.onLeader(() => this.#rounds.wake());
+    this.#stopListening = this.#parts.raft.onLeader(() => this.#rounds.wake());
     this.#rounds.start();
   }
 
   #fellows(): PeerNumber[] {
-    const { self, map, host } = this.#parts;
+    const { self, map, raft } = this.#parts;
     if (levelOf(map.current) < 3) return [];
     // The map says who should vote, and a change of voters takes a while.
-    const voters = host
+    const voters = raft
       .shards()
-      .filter((shard) => host.leaderOf(shard) !== 0)
-      .flatMap((shard) => host.status(shard)?.membership.voters ?? []) as PeerNumber[];
+      .filter((shard) => raft.leaderOf(shard) !== 0)
+      .flatMap((shard) => raft.status(shard)?.membership.voters ?? []) as PeerNumber[];
     const all = new Set([...fellowMembers(map.current, self), ...voters]);
     return [...all].filter((peer) => peer !== self);
   }
 
   /** The commits of the shards that have a leader, as a text; empty if none has one. */
   #progress(): string {
-    const { host } = this.#parts;
-    const led = host.shards().filter((shard) => host.leaderOf(shard) !== 0);
-    return led.map((shard) => `${shard}:${host.status(shard)?.commit}`).join();
+    const { raft } = this.#parts;
+    const led = raft.shards().filter((shard) => raft.leaderOf(shard) !== 0);
+    return led.map((shard) => `${shard}:${raft.status(shard)?.commit}`).join();
   }
 
   async #meetIfDue(peer: PeerNumber): Promise<void> {

@@ -11,9 +11,9 @@ it('a running copy from when it was the only peer gives way to the second one', 
   execFileSync('cp', ['-a', '--sparse=always', data, copy]);
   await cluster.start('n1');
   await cluster.join('n2');
-  const { raft: host, generations, volumes } = (await cluster.start('n2')).core;
+  const { raft, generations, volumes } = (await cluster.start('n2')).core;
   await eventually('two voters that know each other', () => {
-    const voters = host.shards().map((shard) => host.status(shard)?.membership.voters.length);
+    const voters = raft.shards().map((shard) => raft.status(shard)?.membership.voters.length);
     return voters.join() === '2,2,2' && '1' in generations.note.generations;
   });
   await volumes.create('newer', {});

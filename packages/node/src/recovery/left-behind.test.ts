@@ -20,8 +20,8 @@ async function threeVoters() {
     await cluster.start(name, { 'down-after': '3s' });
   }
   await eventually('three voters', () => {
-    const { raft: host } = cluster.peer('n3').core;
-    const voters = host.shards().map((shard) => host.status(shard)?.membership.voters.length);
+    const { raft } = cluster.peer('n3').core;
+    const voters = raft.shards().map((shard) => raft.status(shard)?.membership.voters.length);
     return voters.join() === '3,3,3';
   });
   const failures: unknown[] = [];

@@ -24,7 +24,7 @@ export interface SurvivorParts {
   readonly incarnation: Incarnation;
   readonly generations: { readonly isBarred: boolean };
   readonly wal: Wal;
-  readonly host: Pick<ShardHost, 'status' | 'stateless' | 'leaderOf'>;
+  readonly raft: Pick<ShardHost, 'status' | 'stateless' | 'leaderOf'>;
   readonly wire: Pick<WireServer, 'dropRevoked'>;
   readonly systemShard: () => SystemShard | undefined;
   readonly log: Log;
@@ -91,11 +91,11 @@ export class Survivor {
   }
 
   #replicas(): ReplicaSurvey[] {
-    const { wal, host, incarnation } = this.#parts;
+    const { wal, raft, incarnation } = this.#parts;
     if (incarnation.note?.plan !== undefined && incarnation.note.isApplied !== true)
       throw new HoldfastError('UNREACHABLE', 'the peer restarts to go on with a recovery');
     return shardLogs(wal).map(([shard, log]) => {
-      const status = host.status(shard);
+      const status = raft.status(shard);
       // It listens before its shards are open, and must not be taken for a peer that has none.
       if (status === undefined) throw new HoldfastError('UNREACHABLE', 'the peer is starting');
       return {
@@ -103,10 +103,10 @@ export class Survivor {
         term: status.term,
         lastIndex: log.lastIndex(),
         lastTerm: Number(log.term(log.lastIndex())),
-        hasState: !host.stateless().includes(shard),
+        hasState: !raft.stateless().includes(shard),
         voters: status.membership.voters as readonly PeerNumber[],
         votersOutgoing: status.membership.votersOutgoing as readonly PeerNumber[],
-        leader: host.leaderOf(shard),
+        leader: raft.leaderOf(shard),
         isCatchingUp: status.isCatchingUp,
       };
     });

@@ -50,7 +50,7 @@ it('asks a replica on another peer what the search for chunks to delete asks', a
   });
   const ask = replicaAsker({
     self: SELF,
-    host: { leaderOf: () => SELF },
+    raft: { leaderOf: () => SELF },
     here: callsOf(SELF),
     map: {} as MapCache,
     peers,
@@ -73,7 +73,7 @@ describe('a call that waits at the leader of a shard on another peer', () => {
   const caller = (peers: Peers, stopping = new AbortController().signal): ShardCallerOptions => {
     return {
       self: SELF,
-      host: { leaderOf: () => OTHER },
+      raft: { leaderOf: () => OTHER },
       here: {} as ShardCalls,
       map,
       peers,

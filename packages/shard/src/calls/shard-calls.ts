@@ -97,7 +97,7 @@ export interface ShardCalls {
 /** What {@link shardRunner} and {@link shardQuerier} work with. */
 export interface ShardCallerOptions {
   readonly self: PeerNumber;
-  readonly host: Pick<ShardHost, 'leaderOf'>;
+  readonly raft: Pick<ShardHost, 'leaderOf'>;
   readonly here: ShardCalls;
   readonly map: MapCache;
   readonly peers: Peers;
@@ -187,9 +187,9 @@ export function withLeader<Request extends { readonly shard: ShardId }, Answer>(
     readonly waitMs: number;
   },
 ): Promise<Answer> {
-  const { self, host, map, peers, stopping } = options;
+  const { self, raft, map, peers, stopping } = options;
   const search: LeaderSearch = {
-    leader: () => host.leaderOf(request.shard),
+    leader: () => raft.leaderOf(request.shard),
     members: () => membersOf(map.current, request.shard),
     wait: new BoundedWait(call.waitMs, stopping, 'SHUTTING_DOWN'),
   };

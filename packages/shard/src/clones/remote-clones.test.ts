@@ -55,7 +55,7 @@ class World {
         const volumes: VolumeShards =
           known ??
           (await VolumeShards.open(join(directory, 'volumes'), {
-            host: peer.driver,
+            raft: peer.driver,
             deleteChunks: async (chunks) => chunks,
             queryBase: async ({ shard: other, volume }, view) => {
               if (way.isCut)

@@ -69,7 +69,7 @@ export type DigestsAnswer = readonly (readonly [ShardId, readonly DigestMark[]])
 /** What {@link compareStates} works with. */
 export interface ComparisonOptions {
   readonly self: PeerNumber;
-  readonly host: Pick<ShardHost, 'status'>;
+  readonly raft: Pick<ShardHost, 'status'>;
   readonly peers: Peers;
   readonly digests: () => DigestsAnswer;
   /** Called when a majority of the voters has a different state than this peer. */
@@ -87,9 +87,9 @@ export async function compareStates(options: ComparisonOptions): Promise<void> {
 }
 
 async function compareOnce(options: ComparisonOptions): Promise<void> {
-  const { self, host, digests, onOutvoted } = options;
+  const { self, raft, digests, onOutvoted } = options;
   const votersOf = (shard: ShardId): readonly number[] =>
-    host.status(shard)?.membership.voters ?? [];
+    raft.status(shard)?.membership.voters ?? [];
   const others = new Set(digests().flatMap(([shard]) => votersOf(shard)));
   others.delete(self);
   const answers = await Promise.all(

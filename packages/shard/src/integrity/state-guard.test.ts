@@ -12,7 +12,7 @@ it.each([
 ])('knows what a lost state means for %s', (_who, members, voters, isElsewhere, fetching) => {
   const guard = new StateGuard({
     self: 1 as PeerNumber,
-    host: { status: () => ({ membership: { voters } }) as never, stateless: () => [1 as ShardId] },
+    raft: { status: () => ({ membership: { voters } }) as never, stateless: () => [1 as ShardId] },
     map: () => ({ peers: [], shards: [{ shard: 1, members }] }) as never,
     metrics: new Registry(),
     log: createLog('silent'),

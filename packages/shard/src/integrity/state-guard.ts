@@ -31,7 +31,7 @@ export interface MetadataCondition {
 /** What {@link StateGuard} works with. */
 export interface StateGuardOptions {
   readonly self: PeerNumber;
-  readonly host: Pick<ShardHost, 'status' | 'stateless'>;
+  readonly raft: Pick<ShardHost, 'status' | 'stateless'>;
   readonly map: () => ClusterMap | undefined;
   readonly metrics: Registry;
   readonly log: Log;
@@ -85,23 +85,23 @@ export class StateGuard {
 
   /** Whether other peers have a replica of every shard that is here. */
   isElsewhere(): boolean {
-    const { self, host, map } = this.#options;
+    const { self, raft, map } = this.#options;
     const here = (map()?.shards ?? []).filter(
-      ({ shard, members }) => members.includes(self) || host.status(shard) !== undefined,
+      ({ shard, members }) => members.includes(self) || raft.status(shard) !== undefined,
     );
     // Prefer the actual voters: the map lists a group's new members before they have the state.
     return (
       here.length > 0 &&
       here.every(({ shard, members }) =>
-        (host.status(shard)?.membership.voters ?? members).some((voter) => voter !== self),
+        (raft.status(shard)?.membership.voters ?? members).some((voter) => voter !== self),
       )
     );
   }
 
   /** For status and readiness. A former member needs no state, and gets none until it is a member again. */
   condition(): MetadataCondition {
-    const { self, host, map } = this.#options;
-    return { fetching: host.stateless().filter((shard) => membersOf(map(), shard).includes(self)) };
+    const { self, raft, map } = this.#options;
+    return { fetching: raft.stateless().filter((shard) => membersOf(map(), shard).includes(self)) };
   }
 
   /** Scrubs everything once in each period, until closed. */

@@ -39,7 +39,7 @@ const NEW_MAP_MS = 2_000;
 /** What {@link Registry} works with. */
 export interface RegistryOptions {
   readonly self: PeerNumber;
-  readonly host: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
+  readonly raft: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
   /** The system shard on this peer; undefined while it is no member. */
   readonly shard: () => SystemShard | undefined;
   readonly map: MapCache;
@@ -58,12 +58,12 @@ export class Registry {
 
   /** Whether this peer leads the system shard, as far as it knows. */
   get isLeader(): boolean {
-    return this.#options.shard() !== undefined && this.#options.host.isLeader(SYSTEM_SHARD);
+    return this.#options.shard() !== undefined && this.#options.raft.isLeader(SYSTEM_SHARD);
   }
 
   /** The leader of the system shard, 0 when unknown. */
   get leader(): PeerNumber | 0 {
-    return this.#options.shard() === undefined ? 0 : this.#options.host.leaderOf(SYSTEM_SHARD);
+    return this.#options.shard() === undefined ? 0 : this.#options.raft.leaderOf(SYSTEM_SHARD);
   }
 
   /** Throws NOT_LEADER with who leads, as a client expects it. */
@@ -75,7 +75,7 @@ export class Registry {
   /** The state as of now, linearizable; on the leader only. Throws NOT_LEADER, NO_QUORUM. */
   async read(): Promise<RegistryState> {
     this.assertLeader();
-    await this.#options.host.readBarrier(SYSTEM_SHARD, { signal: this.#options.stopping });
+    await this.#options.raft.readBarrier(SYSTEM_SHARD, { signal: this.#options.stopping });
     return this.applied();
   }
 
@@ -155,7 +155,7 @@ export class Registry {
     const data = encode(command);
     if (data.byteLength > LIMITS.entryBytesMax)
       throw new HoldfastError('BAD_REQUEST', `a command has at most ${LIMITS.entryBytesMax} bytes`);
-    const result = (await this.#options.host.propose(SYSTEM_SHARD, data)) as RegistryResult;
+    const result = (await this.#options.raft.propose(SYSTEM_SHARD, data)) as RegistryResult;
     if (result.ok) return result.answer;
     throw new HoldfastError(result.code, result.message, { detail: result.detail ?? {} });
   }

@@ -79,7 +79,7 @@ export async function start(
       });
       intents.set(peer.number, logs);
       const volumes = await VolumeShards.open(join(directory, 'volumes'), {
-        host: peer.driver,
+        raft: peer.driver,
         intents: logs,
         takeIntents: (from, id, index) => intents.get(from)!.take(id, index),
         deleteChunks: async (chunks) => {

@@ -123,7 +123,7 @@ describe('the framed protocol', () => {
   test('has a rule for each method that a client may call, and for no other', () => {
     const { core } = cluster.peer('n1');
     const open = [...core.wire.methods].filter((one) => core.wire.rolesOf(one).includes('client'));
-    expect([...wireRules({ ...core, host: core.raft }).keys()].sort()).toEqual(open.sort());
+    expect([...wireRules(core).keys()].sort()).toEqual(open.sort());
   });
 
   test('refuses every method for another volume', async () => {

@@ -119,7 +119,7 @@ const VIEW_NEEDS: Readonly<Record<View['view'], VolumeRight | 'never'>> = {
 
 /** What the rules look at. */
 export interface ShardRuleParts {
-  readonly host: Pick<ShardHost, 'isLeader' | 'leaderOf' | 'readBarrier'>;
+  readonly raft: Pick<ShardHost, 'isLeader' | 'leaderOf' | 'readBarrier'>;
   readonly replicaState: (shard: ShardId) => StateReader | undefined;
 }
 
@@ -202,14 +202,14 @@ async function checkRight(
   right: VolumeRight,
   place: Place,
 ): Promise<void> {
-  const { host } = parts;
+  const { raft } = parts;
   const { shard, volume } = place;
   const known = nameHere(parts, place);
   if (known !== undefined && rights.allows(right, known)) return;
-  if (!host.isLeader(shard))
-    throw new HoldfastError('NOT_LEADER', undefined, { detail: { leader: host.leaderOf(shard) } });
+  if (!raft.isLeader(shard))
+    throw new HoldfastError('NOT_LEADER', undefined, { detail: { leader: raft.leaderOf(shard) } });
   // A new leader may not yet have applied the making of the volume.
-  await host.readBarrier(shard);
+  await raft.readBarrier(shard);
   const name = nameHere(parts, place);
   if (name === undefined || !rights.allows(right, name)) throw refusal(rights, name, volume);
 }
