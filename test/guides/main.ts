@@ -5,6 +5,7 @@ import { damagePhotos } from './damage.ts';
 import { follow, type Tell } from './follow.ts';
 import { databaseImage, nextRelease } from './prepare.ts';
 import { followRecover } from './recover.ts';
+import { sambaImage } from './samba.ts';
 import { onFreshHosts, pathOf, WAYS, type Way } from './ways.ts';
 
 /** The pages that are followed on the same hosts after the guide of a way. */
@@ -20,7 +21,7 @@ const SEQUELS: Readonly<Record<Way, readonly string[]>> = {
   ],
   stack: ['dashboard', 'upgrade', 'recover'],
   plugin: ['dashboard', 'recover'],
-  systemd: ['dashboard', 'upgrade', 'compose', 'database', 'recover'],
+  systemd: ['dashboard', 'upgrade', 'compose', 'database', 'samba', 'recover'],
 };
 
 /** The section of the guide to upgrading for each way. */
@@ -40,6 +41,7 @@ async function followPage(lab: Lab, way: Way, page: string): Promise<void> {
   if (page === 'replace-host') await lab.host(3).powercut();
   if (page === 'check') await damagePhotos(lab);
   if (page === 'database') await databaseImage(lab);
+  if (page === 'samba') await sambaImage(lab);
   if (page === 'upgrade') await nextRelease(lab, way === 'systemd' ? 'archive' : 'image');
   const others =
     page === 'upgrade' ? Object.values(UPGRADES).filter((one) => one !== UPGRADES[way]) : [];
