@@ -1286,6 +1286,9 @@ importers:
 
   packages/volume-jobs:
     dependencies:
+      '@holdfast/api':
+        specifier: workspace:*
+        version: link:../api
       '@holdfast/archive':
         specifier: workspace:*
         version: link:../archive
@@ -1325,6 +1328,9 @@ importers:
       '@holdfast/volume-options':
         specifier: workspace:*
         version: link:../volume-options
+      zod:
+        specifier: 'catalog:'
+        version: 4.7.3
 
   packages/volume-options:
     dependencies:

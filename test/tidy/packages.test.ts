@@ -132,6 +132,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   backup: ['file-tree', 'object-store', 'protocol', 'runtime', 'schedule'],
   'send-stream': ['file-tree', 'protocol'],
   'volume-jobs': [
+    'api',
     'archive',
     'attachment',
     'backup',

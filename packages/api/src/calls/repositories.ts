@@ -1,5 +1,10 @@
 /** Calls about the repositories of backups that the cluster knows by name. */
-import type { RepositoryAccess, RepositoryRecord } from '@holdfast/protocol';
+import type {
+  BucketAccess,
+  DefaultSchedule,
+  RepositoryAccess,
+  RepositoryRecord,
+} from '@holdfast/protocol';
 import { z } from 'zod';
 import { ADMINS, call, EVERYONE, trusted } from '../call.ts';
 import { closed } from '../rights/right.ts';
@@ -43,6 +48,18 @@ export const REPOSITORY_CALLS = {
     answer: trusted<{ readonly access?: RepositoryAccess }>(),
     roles: ADMINS,
     wire: { method: 'registry.repository-access', by: 'leader' },
+  }),
+  settings: call({
+    summary: 'The settings and secrets that a worker saves beside the backups, for a rebuild',
+    request: {},
+    answer: trusted<{
+      readonly repositories: readonly RepositoryAccess[];
+      readonly defaultSchedules: readonly DefaultSchedule[];
+      readonly bucket: BucketAccess | undefined;
+      readonly webhook: string | undefined;
+    }>(),
+    roles: ADMINS,
+    wire: { method: 'registry.settings', by: 'leader' },
   }),
   add: call({
     summary: 'Have the cluster know a repository by name; nobody looks whether it can be opened',

@@ -1,4 +1,4 @@
-/** A repository that is open: its key, its config, and the encrypted objects outside packs. */
+/** A repository that is open: its key, its config, and the encrypted objects outside packs. restic knows the first three, and passes over the others. */
 
 import type { Store } from '@holdfast/object-store';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
@@ -30,7 +30,7 @@ import { ownSurroundings, type Surroundings } from './surroundings.ts';
 const KEY_SLOTS_MAX = 20;
 
 /** The folders of objects outside packs. */
-export type ObjectFolder = 'index' | 'snapshots' | 'locks' | 'doomed';
+export type ObjectFolder = 'index' | 'snapshots' | 'locks' | 'doomed' | 'holdfast';
 
 /** Where and as whom to open. */
 export interface RepositoryOptions {

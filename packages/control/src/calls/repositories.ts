@@ -26,6 +26,14 @@ export function repositoryHandlers(
       const access = (await registry.read()).repositoryAccess(name);
       return access === undefined ? {} : { access };
     },
+    settings: async () => {
+      const state = await registry.read();
+      const { defaultSchedules = [], bucket, webhook } = state.cluster ?? {};
+      const repositories = state.repositories.flatMap(
+        ({ name }) => state.repositoryAccess(name) ?? [],
+      );
+      return { repositories, defaultSchedules, bucket, webhook };
+    },
     add: ({ password, credentials, replace, ...repository }) =>
       changed({ op: 'put-repository', repository, secrets: { password, credentials }, replace }),
     schedule: ({ name, pruneSchedule, verifySchedule, verifyParts }) => {

@@ -12,9 +12,14 @@ export function backupHost(clusterId: string): string {
   return `holdfast-${clusterId.slice(0, 8)}`;
 }
 
+/** The id of the backup that was last restored into all of a volume, if any. */
+export function continuedBackup({ restoredBackup, restore }: VolumeRecord): string | undefined {
+  return restoredBackup ?? restore?.backupId;
+}
+
 /** For the backups of a volume that was restored: the tag that names the backup with which it began. */
-export function continuationTags({ restoredBackup, restore }: VolumeRecord): string[] {
-  const id = restoredBackup ?? restore?.backupId;
+export function continuationTags(volume: VolumeRecord): string[] {
+  const id = continuedBackup(volume);
   return id === undefined ? [] : [`${CONTINUES_TAG}${id}`];
 }
 
@@ -41,7 +46,7 @@ export function newestOf<T extends Backup>(
   const choices = lastOfEach.map((last) => {
     const { id, hostname, timeNs } = last;
     const count = ofClusters.filter((one) => sourceOf(one) === sourceOf(last)).length;
-    const number = numberOf(last);
+    const number = volumeNumberOf(last);
     const volume = number === undefined ? '' : `, volume number ${number}`;
     return `${id.slice(0, 8)} (${hostname === own ? 'this cluster' : hostname}${volume}, ${timeText(timeNs)}, the last of ${count})`;
   });
@@ -54,11 +59,13 @@ export function newestOf<T extends Backup>(
   );
 }
 
-function numberOf({ tags }: Backup): string | undefined {
-  return tags.map((tag) => BASE_TAG.exec(tag)?.[1]).find((number) => number !== undefined);
+/** The number that a backup's volume has in its cluster. Undefined if Holdfast has not made the backup. */
+export function volumeNumberOf({ tags }: Pick<Backup, 'tags'>): number | undefined {
+  const number = tags.map((tag) => BASE_TAG.exec(tag)?.[1]).find((one) => one !== undefined);
+  return number === undefined ? undefined : Number(number);
 }
 
 /** A cluster never gives a volume's number again. */
 function sourceOf(backup: Backup): string {
-  return `${backup.hostname}/${numberOf(backup)}`;
+  return `${backup.hostname}/${volumeNumberOf(backup)}`;
 }

@@ -9,7 +9,7 @@ import {
   verify,
 } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
-import { HoldfastError, type JobOrder, type VolumeRecord } from '@holdfast/protocol';
+import { HoldfastError, type JobOrder, levelOf, type VolumeRecord } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/runtime';
 import { parseBackupKeep } from '@holdfast/schedule';
 import {
@@ -21,6 +21,7 @@ import {
 import { backupVolume, heldIn, volumePath } from '../backup/backup-volume.ts';
 import { backupHost } from '../backup/lineage.ts';
 import { openKnown } from '../backup/repository-place.ts';
+import { saveSettings } from '../rebuild/saved-settings.ts';
 import type { HeldRun } from './held-run.ts';
 
 /** What the backups of schedules carry: their rule of what to keep is applied to no others. */
@@ -89,6 +90,7 @@ async function backUp(order: JobOrder, repository: Repository, parts: RunParts):
     report('backup.found', { volume: volume.name, backup: made.id });
     await noteMade(order, { repository, volume, made }, parts);
   }
+  if (levelOf(client.cluster.map) >= 3) await saveSettings(client, repository, signal);
   const { place } = order.repository;
   const keep = { volume, signal, onDamaged: told };
   await applyKeep(client, repository, keep).catch((error: unknown) => {

@@ -170,6 +170,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     }),
     on('registry.restore-claim', { ...BY, host: 'h' }),
     on('registry.restore-note', { ...BY, progress: counted }),
+    on('registry.settings', {}),
     on('registry.restore-done', { volume: BY.volume, backupId: 'ab'.repeat(32) }),
     on('registry.restore-end', { ...BY, outcome: 'done' }),
     on('registry.restore-policy', { ...BY, policy: { quotaBytes: 1 } }),

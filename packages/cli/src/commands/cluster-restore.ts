@@ -1,0 +1,160 @@
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
+import { stopReason } from '@holdfast/host/stop-signal';
+import { bytesText, countText, HoldfastError, type RestoreProgress } from '@holdfast/protocol';
+import { passwordsOf } from '@holdfast/volume-jobs/backup/password';
+import {
+  checkLasting,
+  type PlaceOptions,
+  placeOf,
+  storeOptionsOf,
+  unlockAt,
+} from '@holdfast/volume-jobs/backup/repository-place';
+import type { PlannedVolume } from '@holdfast/volume-jobs/rebuild/plan';
+import { rebuild } from '@holdfast/volume-jobs/rebuild/rebuild';
+import { type RebuildPlan, surveyRebuild } from '@holdfast/volume-jobs/rebuild/survey';
+import { connectToCluster } from '@holdfast/volume-jobs/this-host';
+import { timeText } from '@holdfast/volume-jobs/time-text';
+import type { CommandContext } from '../context.ts';
+import { credentialsIn } from '../credentials-file.ts';
+import { table } from '../output.ts';
+import { warningTo } from '../warnings.ts';
+import { ID_SHOWN } from './backup-work.ts';
+
+/** Milliseconds between two lines of progress of one volume. */
+const PROGRESS_MS = 2_000;
+
+/** The options of `holdfast cluster restore`. */
+export interface ClusterRestoreOptions extends PlaceOptions {
+  readonly credentialsFile?: string;
+  readonly cluster?: string;
+  readonly yes?: boolean;
+}
+
+/** `holdfast cluster restore`: brings a lost cluster back from a repository, into this one. */
+export async function restoreCluster(
+  { admin, startingAdmin, dataDirectory, output }: CommandContext,
+  options: ClusterRestoreOptions,
+): Promise<void> {
+  const place = placeOf(options.repo);
+  await checkLasting(place);
+  const credentials = await credentialsIn(options.credentialsFile);
+  const way = { place, credentials, ...(await storeOptionsOf(options)) };
+  const opening = warningTo(output);
+  const { repository, password } = await unlockAt(
+    { ...way, ...(await passwordsOf(options)) },
+    opening,
+  );
+  // It waits for a peer that has only just been started, and refuses a host that may not set up the cluster.
+  await startingAdmin('GET /v1/bucket');
+  const client = await connectToCluster(dataDirectory, { triesAgain: true });
+  try {
+    const given = { repository, at: { ...way, password } };
+    const plan = await surveyRebuild(client, given, {
+      cluster: options.cluster,
+      warn: opening.warn,
+    });
+    if (options.yes !== true) {
+      const next = 'Nothing was changed. To go on, run the same command with --yes.';
+      output.result({ ...shownPlan(plan), isRestored: false }, () => [
+        ...planLines(plan),
+        '',
+        next,
+      ]);
+      return;
+    }
+    if (!output.json) output.result(undefined, () => [...planLines(plan), '']);
+    const failed = await rebuild(plan, {
+      client,
+      admin,
+      mounts: hostMounts(dataDirectory),
+      onProgress: progressTo(output),
+      signal: stopReason((signal) => `stopped by ${signal}; run it again to go on`),
+    });
+    const left = plan.volumes.filter(({ step }) => step === 'taken' || step === 'unreachable');
+    const failures = [...left.map((one) => `volume '${one.name}': ${stepText(one)}`), ...failed];
+    if (failures.length > 0)
+      throw new HoldfastError(
+        'CONFLICT',
+        `not everything is back; mend this, and run the command again: ${failures.join('; ')}`,
+        { detail: { failures } },
+      );
+    output.result({ ...shownPlan(plan), isRestored: true }, () => [doneLine(plan)]);
+  } finally {
+    await client.close();
+  }
+}
+
+function progressTo(output: CommandContext['output']): Parameters<typeof rebuild>[1]['onProgress'] {
+  let told = { name: '', atMs: 0 };
+  return ({ name, position, count }, progress?: RestoreProgress) => {
+    if (name === told.name && performance.now() - told.atMs < PROGRESS_MS) return;
+    told = { name, atMs: performance.now() };
+    const { bytes = 0, bytesExpected } = progress ?? {};
+    const done =
+      bytesExpected === undefined ? '' : `: ${bytesText(bytes)} of ${bytesText(bytesExpected)}`;
+    output.progress(`restoring ${name} (${position} of ${count})${done}`);
+  };
+}
+
+/** Without secrets. */
+function shownPlan({ savedAt, settings, volumes, unreachable }: RebuildPlan) {
+  return {
+    clusterId: settings.clusterId,
+    savedAt,
+    repositories: settings.repositories.map(({ name, place }) => ({
+      name,
+      place,
+      failure: unreachable.get(name),
+    })),
+    defaultSchedules: settings.defaultSchedules,
+    bucket: settings.bucket?.place,
+    webhook: settings.webhook && URL.parse(settings.webhook)?.origin,
+    volumes: volumes.map(({ backup, ...volume }) => ({
+      ...volume,
+      backup: backup && {
+        repository: backup.repository,
+        id: backup.id,
+        time: timeText(backup.timeNs),
+      },
+    })),
+  };
+}
+
+function planLines(plan: RebuildPlan): string[] {
+  const { clusterId, savedAt, repositories, defaultSchedules, bucket, webhook } = shownPlan(plan);
+  const rows = plan.volumes.map((one) => [
+    one.name,
+    one.policy.type ?? 'file',
+    one.backup === undefined ? '-' : `${one.backup.repository} ${one.backup.id.slice(0, ID_SHOWN)}`,
+    one.backup === undefined ? '-' : timeText(one.backup.timeNs),
+    stepText(one),
+  ]);
+  return [
+    `cluster ${clusterId.slice(0, 8)}, with its settings of ${savedAt}`,
+    ...repositories.map(
+      ({ name, place, failure }) =>
+        `repository '${name}' at ${place}${failure ? ` cannot be opened: ${failure}` : ''}`,
+    ),
+    ...defaultSchedules.map(({ kind, pattern }) => `default ${kind} schedule of '${pattern}'`),
+    ...(bucket === undefined ? [] : [`bucket at ${bucket}`]),
+    ...(webhook === undefined ? [] : [`webhook at ${webhook}`]),
+    '',
+    ...table(['VOLUME', 'TYPE', 'BACKUP', 'MADE AT', 'PLAN'], rows),
+  ];
+}
+
+function stepText({ name, step, backup }: PlannedVolume): string {
+  return {
+    restore: 'restore it',
+    create: 'it has NO BACKUP: make it empty',
+    done: backup === undefined ? 'it has NO BACKUP, and is there' : 'it is back',
+    taken: `this cluster has another volume of that name, which 'holdfast volume rm --force ${name}' moves to the trash`,
+    unreachable: 'the repository of its backups cannot be opened',
+  }[step];
+}
+
+function doneLine({ volumes }: RebuildPlan): string {
+  const empty = volumes.filter(({ backup }) => backup === undefined).map(({ name }) => name);
+  const restored = countText(volumes.length - empty.length, 'volume');
+  return `the cluster is back, with ${restored} restored${empty.length > 0 ? `; without a backup: ${empty.join(', ')}` : ''}`;
+}

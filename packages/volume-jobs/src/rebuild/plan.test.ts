@@ -1,0 +1,81 @@
+import type { BackupSnapshot } from '@holdfast/backup';
+import type { VolumeRestore } from '@holdfast/protocol';
+import { describe, expect, it } from 'vitest';
+import { backupHost } from '../backup/lineage.ts';
+import { planVolumes } from './plan.ts';
+import type { SavedSettings } from './saved-settings.ts';
+
+type Saved = SavedSettings['volumes'][number];
+
+const DB: Saved = { name: 'db', number: 2, policy: { backupRepository: 'r' }, scheduleOrigins: {} };
+
+function backup(id: string, day: number, cluster: string, volume: number) {
+  const tags = [`holdfast-base=${volume}/1`];
+  return {
+    id: id as BackupSnapshot['id'],
+    hostname: backupHost(cluster),
+    tags,
+    paths: ['/volumes/db'],
+    timeNs: BigInt(day),
+  };
+}
+
+const BACKUPS = [
+  backup('own-1', 1, 'old', 2),
+  backup('own-2', 2, 'old', 2),
+  backup('earlier-volume', 3, 'old', 1),
+  backup('new-cluster', 4, 'new', 2),
+];
+
+function planOf(volume: Saved, present: Parameters<typeof planVolumes>[2] = []) {
+  return planVolumes(
+    { clusterId: 'old', volumes: [volume] },
+    new Map([['r', BACKUPS]]),
+    present,
+  )[0];
+}
+
+function restoredFrom(id: string, state: VolumeRestore['state']) {
+  const source = { repository: 'r', volume: 'db', backup: id };
+  return [{ name: 'db', restore: { source, state, since: '', withPolicy: false, asked: {} } }];
+}
+
+describe('a volume of the lost cluster', () => {
+  it('gets its own newest backup, and none of another volume or cluster', () => {
+    expect(planOf(DB)).toMatchObject({ step: 'restore', backup: { id: 'own-2', repository: 'r' } });
+  });
+
+  it('gets the backup that it was restored from, if it has made none since', () => {
+    expect(planOf({ ...DB, number: 9, continues: 'own-1' })?.backup?.id).toBe('own-1');
+  });
+
+  it('is made empty if it has no backup, but not if its repository is out of reach', () => {
+    expect(planOf({ ...DB, number: 9 })?.step).toBe('create');
+    const elsewhere = { ...DB, policy: { backupRepository: 'away' } };
+    expect(planOf(elsewhere)).toEqual({
+      name: 'db',
+      step: 'unreachable',
+      policy: elsewhere.policy,
+    });
+  });
+
+  it('goes on with the backup that an earlier run has begun with', () => {
+    const begun = planOf(DB, restoredFrom('own-1', 'restoring'));
+    expect(begun).toMatchObject({ step: 'restore', backup: { id: 'own-1' } });
+    expect(planOf(DB, restoredFrom('own-1', 'done'))?.step).toBe('done');
+  });
+
+  it('never replaces another volume of its name', () => {
+    for (const present of [[{ name: 'db' }], restoredFrom('earlier-volume', 'done')])
+      expect(planOf(DB, present)?.step).toBe('taken');
+  });
+
+  it('follows its patterns again, stays opted out, and keeps its other options', () => {
+    const policy = { type: 'block', uid: 5, backupRepository: 'r', backupSchedule: '0 0 * * *' };
+    const scheduleOrigins = { backup: { pattern: '*' }, snapshot: { isOptedOut: true } } as const;
+    expect(planOf({ ...DB, policy, scheduleOrigins })?.policy).toEqual({
+      type: 'block',
+      snapshotSchedule: '',
+    });
+  });
+});

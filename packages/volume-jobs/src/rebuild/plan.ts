@@ -1,0 +1,100 @@
+/** Decides what becomes of each volume of a lost cluster. No I/O. */
+import { basename } from 'node:path';
+import type { BackupSnapshot } from '@holdfast/backup';
+import {
+  SCHEDULE_FIELDS,
+  SCHEDULE_KINDS,
+  type VolumePolicy,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { readablePolicy } from '@holdfast/volume-options';
+import { backupHost, volumeNumberOf } from '../backup/lineage.ts';
+import type { SavedSettings } from './saved-settings.ts';
+
+type SavedVolume = SavedSettings['volumes'][number];
+type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs' | 'paths'>;
+
+/** A backup, and the name of the repository that has it. */
+export interface FoundBackup {
+  readonly repository: string;
+  /** The name that the volume had then. */
+  readonly volume: string;
+  readonly id: string;
+  readonly timeNs: bigint;
+}
+
+/**
+ * `restore`: it is filled from `backup`, or that goes on. `create`: it has no backup, and is made empty. `done`: an earlier run has
+ * done either. `taken`: another volume has its name, and stays as it is. `unreachable`: the repository of its schedule cannot be opened.
+ */
+export type RebuildStep = 'restore' | 'create' | 'done' | 'taken' | 'unreachable';
+
+/** One volume of the plan. */
+export interface PlannedVolume {
+  readonly name: string;
+  readonly step: RebuildStep;
+  /** To be asked for when it is made. */
+  readonly policy: Partial<VolumePolicy>;
+  readonly backup?: FoundBackup;
+}
+
+/**
+ * @param backups Of each repository that could be opened, by its name.
+ * @param present The volumes that the new cluster has.
+ */
+export function planVolumes(
+  { clusterId, volumes }: Pick<SavedSettings, 'clusterId' | 'volumes'>,
+  backups: ReadonlyMap<string, readonly Backup[]>,
+  present: readonly Pick<VolumeRecord, 'name' | 'restore' | 'restoredBackup'>[],
+): PlannedVolume[] {
+  const all = [...backups]
+    .flatMap(([repository, some]) =>
+      some.map((one) => ({ ...one, repository, volume: basename(one.paths[0] ?? '') })),
+    )
+    .sort((one, other) => Number(one.timeNs - other.timeNs));
+  const ofCluster = all.filter(({ hostname }) => hostname === backupHost(clusterId));
+  // By number, since a name may have been another volume's before, and a volume may have had another name.
+  const newest = new Map(ofCluster.map((one) => [volumeNumberOf(one), one]));
+  const byId = new Map<string | undefined, FoundBackup>(all.map((one) => [one.id, one]));
+  const existing = new Map(present.map((volume) => [volume.name, volume]));
+  return volumes.map((volume) => {
+    const { name, number, continues } = volume;
+    const there = existing.get(name);
+    // What an earlier run has begun with goes on, even if the old cluster still makes backups.
+    const begun = byId.get(there?.restoredBackup ?? there?.restore?.source.backup);
+    const isOwn = begun !== undefined && (begun.id === continues || isOf(begun, ofCluster, number));
+    const found = isOwn ? begun : (newest.get(number) ?? byId.get(continues));
+    const policy = policyOf(volume, found !== undefined);
+    const planned = { name, policy, ...(found && { backup: found }) };
+    if (isOwn)
+      return {
+        ...planned,
+        step: (there?.restore?.state ?? 'done') === 'done' ? 'done' : 'restore',
+      };
+    const { backupRepository: own } = volume.policy;
+    if (own !== undefined && !backups.has(String(own)))
+      return { name, policy, step: 'unreachable' };
+    if (found === undefined) return { ...planned, step: there ? 'done' : 'create' };
+    return { ...planned, step: there ? 'taken' : 'restore' };
+  });
+}
+
+function isOf({ id }: FoundBackup, backups: readonly Backup[], volume: number): boolean {
+  return backups.some((one) => one.id === id && volumeNumberOf(one) === volume);
+}
+
+/** A schedule that came from a pattern comes from it again, and a restore brings the owner and mode of the root along. */
+function policyOf(
+  { policy, scheduleOrigins }: SavedVolume,
+  isRestored: boolean,
+): Partial<VolumePolicy> {
+  const left = new Set<string>(isRestored ? ['uid', 'gid', 'mode'] : []);
+  const optedOut: Record<string, string> = {};
+  for (const kind of SCHEDULE_KINDS) {
+    const { pattern, isOptedOut } = scheduleOrigins[kind] ?? {};
+    if (pattern !== undefined) for (const field of SCHEDULE_FIELDS[kind]) left.add(field);
+    if (isOptedOut) optedOut[SCHEDULE_FIELDS[kind][0]] = '';
+  }
+  const kept = Object.entries(policy).filter(([field]) => !left.has(field));
+  return { ...readablePolicy(Object.fromEntries(kept)), ...optedOut };
+}

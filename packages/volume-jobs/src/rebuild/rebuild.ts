@@ -1,0 +1,139 @@
+/** Carries out the plan of a rebuild. Each step leaves alone what is there already, so it can be interrupted and repeated. */
+import type { Admin } from '@holdfast/api/client';
+import type { ClusterClient } from '@holdfast/client';
+import { describeFailure, HoldfastError, type RestoreProgress } from '@holdfast/protocol';
+import { pause } from '@holdfast/runtime';
+import type { OnThisHost } from '../block/image-files.ts';
+import { restoreClaimed } from '../restore/volume-restorer.ts';
+import type { PlannedVolume } from './plan.ts';
+import type { SavedSettings } from './saved-settings.ts';
+import type { RebuildPlan } from './survey.ts';
+
+/** Milliseconds between two tries to claim a restore that another process has. */
+const CLAIM_RETRY_MS = 2_000;
+
+/** What {@link rebuild} works with. */
+export interface RebuildParts extends OnThisHost {
+  readonly client: ClusterClient;
+  readonly admin: Admin;
+  /** `position` counts from 1 to `count`. */
+  readonly onProgress: (
+    volume: { readonly name: string; readonly position: number; readonly count: number },
+    progress?: RestoreProgress,
+  ) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Returns what has failed, a sentence each; the rest is done all the same. Throws the signal's reason, and if a repository or a schedule is refused. */
+export async function rebuild(plan: RebuildPlan, parts: RebuildParts): Promise<string[]> {
+  const { client, admin, signal } = parts;
+  const failures: string[] = [];
+  const attempt = (what: string, step: () => Promise<unknown>): Promise<boolean> =>
+    step().then(
+      () => true,
+      (error: unknown) => {
+        signal.throwIfAborted();
+        failures.push(`${what}: ${describeFailure(error)}`);
+        return false;
+      },
+    );
+  const { bucket, webhook } = plan.settings;
+  await addRepositories(plan.settings, parts);
+  await addDefaultSchedules(plan.settings, admin);
+  if (bucket !== undefined && (await admin('GET /v1/bucket')).bucket === undefined)
+    await attempt('the bucket', () => admin('POST /v1/bucket', bucket));
+  if (webhook !== undefined && (await admin('GET /v1/webhook')).origin === undefined)
+    await attempt('the webhook', () => admin('POST /v1/webhook', { url: webhook }));
+  // All volumes are made before any is filled. From then on a container waits for its data, and gets no empty volume.
+  const begun: string[] = [];
+  for (const volume of plan.volumes.filter(({ step }) => step === 'restore' || step === 'create')) {
+    const isMade = await attempt(`volume '${volume.name}'`, () => make(client, volume, signal));
+    if (isMade && volume.backup !== undefined) begun.push(volume.name);
+  }
+  for (const [at, name] of begun.entries())
+    await attempt(`volume '${name}'`, () =>
+      fill({ name, position: at + 1, count: begun.length }, parts),
+    );
+  return failures;
+}
+
+async function addRepositories(
+  { repositories }: SavedSettings,
+  { client, admin }: RebuildParts,
+): Promise<void> {
+  const known = await client.repositories.list();
+  for (const { pruneSchedule, verifySchedule, verifyParts, ...repository } of repositories) {
+    const { name, place } = repository;
+    const there = known.find((one) => one.name === name);
+    // The hosts that were named are gone. A directory is taken for this host's alone, as by 'backup repo add'.
+    const isOwn = place.startsWith('/') && repository.hosts.length > 0;
+    const hosts = isOwn ? [client.cluster.identity.name] : [];
+    if (there === undefined) await admin('POST /v1/repositories', { ...repository, hosts });
+    const upkeep = {
+      ...(pruneSchedule && { pruneSchedule }),
+      ...(verifySchedule && { verifySchedule, verifyParts }),
+    };
+    const hasUpkeep = (there?.pruneSchedule ?? there?.verifySchedule) !== undefined;
+    if (!hasUpkeep && Object.keys(upkeep).length > 0)
+      await admin('PATCH /v1/repositories/{name}', { name, ...upkeep });
+  }
+}
+
+async function addDefaultSchedules(
+  { defaultSchedules }: SavedSettings,
+  admin: Admin,
+): Promise<void> {
+  const { defaults } = await admin('GET /v1/default-schedules');
+  for (const { kind, pattern, policy } of defaultSchedules) {
+    if (defaults.some((one) => one.kind === kind && one.pattern === pattern)) continue;
+    const [schedule = '', keep, repository] = [
+      `${kind}Schedule`,
+      `${kind}Keep`,
+      'backupRepository',
+    ].map((field) => policy[field]?.toString());
+    await admin('POST /v1/default-schedules', { kind, pattern, schedule, keep, repository });
+  }
+}
+
+async function make(
+  { volumes }: ClusterClient,
+  { name, policy, backup }: PlannedVolume,
+  signal: AbortSignal,
+): Promise<void> {
+  if (backup === undefined) {
+    await volumes.create(name, policy, signal);
+    return;
+  }
+  const source = { repository: backup.repository, volume: backup.volume, backup: backup.id };
+  // Asking again restarts a restore that has failed. The options may have been changed since.
+  const isNew = (await volumes.get(name, signal)) === undefined;
+  await volumes.createRestored(name, { source, withPolicy: false }, isNew ? policy : {}, signal);
+}
+
+/** Waits while another process fills the volume, as the volume driver does for a container that needs it. */
+async function fill(
+  volume: Parameters<RebuildParts['onProgress']>[0],
+  { client, mounts, onProgress, signal }: RebuildParts,
+): Promise<void> {
+  const { name } = volume;
+  const options = {
+    mounts,
+    signal,
+    report: () => {},
+    localVolume: () => Promise.reject(new HoldfastError('INTERNAL', 'a rebuild imports nothing')),
+    onProgress: (progress: RestoreProgress) => onProgress(volume, progress),
+  };
+  for (let outcome: string | undefined; ;) {
+    signal.throwIfAborted();
+    const { restore } = (await client.volumes.get(name, signal)) ?? {};
+    if (restore?.state === 'done') return;
+    if (restore?.state !== 'restoring' || outcome === 'left')
+      throw new HoldfastError('CONFLICT', restore?.trouble ?? 'its restore has stopped');
+    onProgress(volume, restore.progress);
+    outcome = await restoreClaimed(client, name, options).catch(async (error: unknown) => {
+      if (!(error instanceof HoldfastError && error.code === 'CONFLICT')) throw error;
+      await pause(CLAIM_RETRY_MS, signal);
+      return undefined;
+    });
+  }
+}

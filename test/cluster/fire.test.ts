@@ -1,0 +1,152 @@
+/** An operator's way through a fire: one schedule for all volumes, a new cluster, a stack that starts too early, and the rebuild. */
+
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { LAUNCHER } from '../demo/launcher.ts';
+import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+
+const scratch = mkdtempSync(join(tmpdir(), 'holdfast-fire-'));
+const password = join(scratch, 'password');
+writeFileSync(password, 'secret', { mode: 0o600 });
+const REPOSITORY = join(scratch, 'repository');
+const ADD_REPOSITORY = ['backup', 'repo', 'add', 'nightly', '--repo', REPOSITORY];
+
+const ROWS = 'with recursive n(i) as (values (1) union all select i + 1 from n limit 50000)';
+
+const receiver = createServer((_, response) => response.end()).listen(0, '127.0.0.1');
+await once(receiver, 'listening');
+const WEBHOOK = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+
+let cluster: LocalCluster | undefined;
+let rebuilt: Awaited<ReturnType<typeof begin>>;
+
+afterAll(async () => {
+  await cluster?.close();
+  receiver.close();
+  rmSync(scratch, { recursive: true });
+});
+
+function sqlite(path: string, statement: string): string {
+  return execFileSync('sqlite3', [path, statement], { encoding: 'utf8' }).trim();
+}
+
+/** Destroys the cluster, if there is one, and begins another. */
+async function begin() {
+  await cluster?.close();
+  cluster = await startLocalCluster({ peers: 1 });
+  const peer = cluster.peer(0);
+  peer.startBackupWorker();
+  const holdfast = (...words: string[]) => peer.holdfast(...words);
+  const missing = async () =>
+    (await peer.status()).reminders.find(({ code }) => code === 'backup.missing')?.volumes ?? [];
+  const untilBackedUp = () => until('all backups', async () => (await missing()).length === 0);
+  return { holdfast, missing, untilBackedUp, peer, mount: peer.mountPath };
+}
+
+test('one command backs up all volumes, present and future, but those that say no', async () => {
+  const { holdfast, missing, untilBackedUp, peer, mount } = await begin();
+  await holdfast('volume', 'create', 'db');
+  await holdfast('volume', 'create', 'cache', '--backup-schedule', 'none');
+  writeFileSync(join(mount, 'db', 'rows'), 'all of them');
+  expect(await missing()).toEqual([]);
+  await holdfast(...ADD_REPOSITORY, '--password-file', password, '--init');
+  expect(await holdfast('status')).toContain("volume 'db' has no recent backup");
+
+  const said = await holdfast('backup', 'schedule', 'set', '*', '@yearly', '--keep-daily', '7');
+  expect(said).toMatch(/into 'nightly', keeps daily=7; this holds for 1 volume now/);
+  await untilBackedUp();
+  await holdfast('snapshot', 'schedule', 'set', '*', '@yearly');
+  await holdfast('volume', 'create', 'later');
+  expect(await missing()).toEqual(['later']);
+  const listed = await holdfast('volume', 'ls');
+  for (const row of [/^db .* ago$/m, /^cache .* off$/m, /^later .* none$/m])
+    expect(listed).toMatch(row);
+  expect(await holdfast('snapshot', 'schedule', 'show', 'later')).toContain("default of '*'");
+  expect(await holdfast('backup', 'schedule', 'ls')).toMatch(
+    /^\* \(2\) +0 0 1 1 \* +daily=7 +nightly\ncache \(opted out\) +none/m,
+  );
+
+  // What the fire is to destroy.
+  await holdfast('volume', 'create', 'fast', '--type', 'block', '--size', '64M', '--iops', '500');
+  await holdfast('backup', 'repo', 'schedule', 'nightly', '--verify', '@yearly');
+  await holdfast('webhook', 'set', `${WEBHOOK}/hidden`);
+  sqlite(
+    join(mount, 'later', 'shop.db'),
+    `create table orders as ${ROWS} select i, randomblob(200) from n`,
+  );
+  for (const name of ['later', 'fast']) await holdfast('backup', 'schedule', 'run', name);
+  await until('both runs to end', async () => {
+    const { backups } = await peer.status();
+    return backups.every(({ job }) => job?.doneAt !== undefined);
+  });
+});
+
+test("'latest' does not take the empty volume of a new cluster for the lost one", async () => {
+  rebuilt = await begin();
+  const { holdfast, untilBackedUp, mount } = rebuilt;
+  await holdfast(...ADD_REPOSITORY, '--password-file', password);
+  await holdfast('volume', 'create', 'db');
+  await holdfast('backup', 'schedule', 'set', '*', '@yearly');
+  await untilBackedUp();
+  const restore = (name: string, backup: string) =>
+    holdfast('volume', 'create', name, '--from-backup', backup);
+  const refusal = await restore('rescued', 'nightly:db').catch(String);
+  const [, lost = ''] =
+    /newest are (\w{8}) \(holdfast-.* and \w{8} \(this cluster/.exec(refusal) ?? [];
+  expect([refusal, lost.length]).toEqual([expect.stringContaining('give the id'), 8]);
+
+  const over = ['--repo', 'nightly', '--to', 'db', '--overwrite', '--delete'];
+  await holdfast('backup', 'restore', lost, ...over);
+  await holdfast('backup', 'create', 'db', '--repo', 'nightly');
+  await restore('copy', 'nightly:db');
+  expect(readFileSync(join(mount, 'copy', 'rows'), 'utf8')).toBe('all of them');
+});
+
+test('one command brings the rest back, also when it is killed on the way', async () => {
+  const { holdfast, peer, mount } = rebuilt;
+  const restore = ['cluster', 'restore', '--repo', REPOSITORY, '--password-file', password];
+  const names = async () => (await holdfast('--json', 'volume', 'ls')).match(/"name": ?"\w+"/g);
+  await holdfast('volume', 'create', 'fast');
+  const before = await names();
+  const plan = await holdfast(...restore);
+  for (const row of [
+    /^db .* it is back$/m,
+    /^cache .* NO BACKUP/m,
+    /^later .* restore it$/m,
+    /^fast +block .* another volume/m,
+  ])
+    expect(plan).toMatch(row);
+  expect([plan.includes('hidden'), await names()]).toEqual([false, before]);
+
+  const first = spawn(LAUNCHER, ['--data', peer.dataDirectory, ...restore, '--yes']);
+  for await (const text of first.stderr) if (String(text).includes('restoring later')) break;
+  first.kill('SIGKILL');
+  await expect(holdfast(...restore, '--yes')).rejects.toThrow(/not everything is back.*'fast'/);
+  await holdfast('volume', 'rm', '--force', 'fast');
+  expect(await holdfast(...restore, '--yes')).toContain(
+    'with 3 volumes restored; without a backup: cache',
+  );
+
+  expect(sqlite(join(mount, 'later', 'shop.db'), 'select count(*) from orders')).toBe('50000');
+  expect(JSON.parse(await holdfast('--json', 'volume', 'inspect', 'fast'))).toMatchObject({
+    policy: { type: 'block', quotaBytes: 64 * 2 ** 20, iops: 500, snapshotSchedule: '0 0 1 1 *' },
+    scheduleOrigins: { backup: { pattern: '*' }, snapshot: { pattern: '*' } },
+  });
+  expect(await holdfast('backup', 'schedule', 'show', 'cache')).toContain('opted out');
+  expect(await holdfast('backup', 'repo', 'schedule', 'nightly')).toContain('0 0 1 1 *');
+  expect(await holdfast('webhook', 'show')).toContain(WEBHOOK);
+  execFileSync('restic', [
+    '--no-cache',
+    '--repo',
+    REPOSITORY,
+    '--password-file',
+    password,
+    'check',
+  ]);
+});
