@@ -68,7 +68,7 @@ it('refuses a scheduled backup into the container, but no verification', async (
     return doRun(order as JobOrder, { signal: new AbortController().signal } as RunParts);
   };
   await expect(doing('backup')).rejects.toThrow(LOST);
-  await expect(doing('verify')).rejects.toThrow('there is no repository');
+  await expect(doing('verify')).rejects.toThrow('is missing, with all its backups');
 });
 
 it.each(['OWN/bound/new/a', '/mnt/a', '-', '/dev/stdout', '/dev/null'])(

@@ -2,7 +2,7 @@
 import { type ClusterMap, membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 
 /**
- * The voters of the system shard, in the order of their numbers. A cluster of two has one voter, so there both peers keep it:
+ * The voters of the system shard, in the order of their numbers. Of two peers both keep it, also before the second one votes:
  * the one that survives must be able to tell of the other.
  */
 export function historyPeers(map: ClusterMap | undefined): PeerNumber[] {
