@@ -3,8 +3,8 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../lab/processes.ts';
 
-/** A commit of main, in full. After a release, this becomes that release's commit. */
-export const EARLIER_COMMIT = '9363aabf5364d625bd9e3e3a2888fd945a8c783e';
+/** A commit of main, in full, of this feature level or the one before. After a release, this becomes that release's commit. */
+export const EARLIER_COMMIT = 'bcfd8ed483ad2d1702c70522dfcd28727fa9ad5f';
 
 const ROOT = join(import.meta.dirname, '../..');
 

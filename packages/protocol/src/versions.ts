@@ -2,8 +2,8 @@
 import { HoldfastError } from './errors/errors.ts';
 
 /**
- * The highest feature level that this build supports. It supports all lower ones too, and uses nothing above the level that the
- * cluster has committed.
+ * The highest feature level that this build supports. It opens the data of all lower ones, and uses nothing above the level that
+ * the cluster has committed. It runs beside builds of the level before its own, and no older ones.
  *
  * 1. Shared file volumes on one disk for each peer.
  * 2. Block volumes and close-to-open; disk classes, compression and the archive; rights by volume, witnesses and added shards.
@@ -25,12 +25,17 @@ export function levelOf(map: { readonly level?: number } | undefined): number {
   return map?.level ?? 1;
 }
 
-/** Throws OTHER_VERSION, in words for the caller, if its build supports less than the cluster's level. */
+/** Throws OTHER_VERSION, in words for the caller, if its build supports less than the cluster's level, or is too old for this one. */
 export function checkCallerLevel(supported: number, level: number): void {
-  if (supported >= level) return;
+  const oldest = FEATURE_LEVEL - 1;
+  if (supported >= Math.max(level, oldest)) return;
+  const reason =
+    supported < level
+      ? `the cluster is at feature level ${level}`
+      : `a peer runs a build that works only beside those of feature level ${oldest} or higher`;
   throw new HoldfastError(
     'OTHER_VERSION',
-    `the cluster is at feature level ${level}, and this build of Holdfast supports only level ${supported}; upgrade this host`,
+    `${reason}, and this build of Holdfast supports only level ${supported}; upgrade this host`,
     { detail: { supported, level } },
   );
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, connect as netConnect, type Socket } from 'node:net';
 import { connect, createServer as createTlsServer } from 'node:tls';
 import { crc32 } from 'node:zlib';
-import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
+import { FEATURE_LEVEL, HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { WireClient } from './client.ts';
 import type { WireConnection } from './connection.ts';
@@ -455,6 +455,17 @@ describe('calls over mutual TLS', () => {
     await vi.waitUntil(() => server.callers.length === 1);
     const garbled = client({ greeting: { ...greeting, level: 9, part: '\u001b[2J' } });
     await expect(garbled.call('echo', {})).rejects.toMatchObject({ code: 'UNREACHABLE' });
+  });
+
+  it('refuses a build that is two feature levels behind, also while the cluster is at its level', async () => {
+    const build = { part: 'mount', version: '1.0.0', commit: 'abcdef1' };
+    level = 1;
+    await client({ greeting: { ...build, level: FEATURE_LEVEL - 1 } }).call('echo', {});
+    const tooOld = client({ greeting: { ...build, level: FEATURE_LEVEL - 2 } });
+    await expect(tooOld.call('echo', {})).rejects.toMatchObject({
+      code: 'OTHER_VERSION',
+      message: expect.stringMatching(/only beside those of feature level .*; upgrade this host/),
+    });
   });
 
   it('tells its user when the called host speaks another protocol version', async () => {

@@ -28,11 +28,10 @@ it('sends only the partitions that have changed since the map of the caller', ()
   expect(() => updatedMap(undefined, update)).toThrow(/do not fit/);
 });
 
-it('sends the whole map after an epoch that it has not seen, after a recovery, and at level 1', () => {
+it('sends the whole map after an epoch that it has not seen, after a recovery, and to who asks for it', () => {
   const back = { ...MOVING, epoch: 3 } as ClusterMap;
   expect(seen(MOVING, back).answer(mapQuestion(SETTLED))).toEqual({ map: back });
   const recovered = mapOf(3, { replicas: [2] }, { recovery: { incarnation: 1 } });
   expect(seen(SETTLED, recovered).answer(mapQuestion(SETTLED))).toEqual({ map: recovered });
-  expect(mapQuestion({ ...MOVING, level: 1 })).toEqual({ sinceEpoch: 1 });
   expect(seen(MOVING, SETTLED).answer({ sinceEpoch: 1 })).toEqual({ map: SETTLED });
 });

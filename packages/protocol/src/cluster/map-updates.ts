@@ -3,7 +3,6 @@
  * moves, every host fetches a new map each second.
  */
 import { HoldfastError } from '../errors/errors.ts';
-import { levelOf } from '../versions.ts';
 import type { ClusterMap, PartitionPlacement } from './cluster.ts';
 
 /** Epochs from which changes can be told. A host with an older map gets the whole one. */
@@ -12,7 +11,7 @@ const EPOCHS_MAX = 1_024;
 /** Asks for a map that is newer than `sinceEpoch`. */
 export interface MapQuestion {
   readonly sinceEpoch: number;
-  /** The caller has the map of that epoch, and understands `changed`. From feature level 2 on. */
+  /** The caller has the map of that epoch, and applies `changed` to it. Without this it gets the whole map. */
   readonly takesChanges?: boolean | undefined;
 }
 
@@ -25,7 +24,7 @@ export interface MapUpdate {
 
 /** What a host asks that has this map, or none. */
 export function mapQuestion(known: ClusterMap | undefined): MapQuestion {
-  return { sinceEpoch: known?.epoch ?? 0, ...(levelOf(known) >= 2 && { takesChanges: true }) };
+  return { sinceEpoch: known?.epoch ?? 0, takesChanges: known !== undefined };
 }
 
 /** The whole newer map, if there is one. `known` is the map that the question was made of. Throws BAD_REQUEST if the changes do not fit it. */
