@@ -157,6 +157,9 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
+      '@holdfast/durable':
+        specifier: workspace:*
+        version: link:../durable
       '@holdfast/fuse-mount':
         specifier: workspace:*
         version: link:../fuse-mount

@@ -7,6 +7,7 @@ import {
   type NodeReference,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { MountCounts } from '../../packages/attachment/src/mount-counts.ts';
 import { noteStaleFiles, staleFilesOf } from '../../packages/fuse-mount/src/fencing/stale-files.ts';
 import { OpenHandles } from '../../packages/fuse-mount/src/inodes/handles.ts';
 import { DeferredRelease } from '../../packages/fuse-mount/src/locks/deferred-release.ts';
@@ -22,7 +23,6 @@ import {
   Watermark,
 } from '../../packages/fuse-mount/src/restart/restart.ts';
 import { Catalogue } from '../../packages/volume-driver/src/catalogue.ts';
-import { Mounts } from '../../packages/volume-driver/src/mounts.ts';
 import { QuorumWatch } from '../../packages/volume-driver/src/quorum-watch.ts';
 import { MemoryBackend } from '../../packages/volume-driver/src/testing/memory-backend.ts';
 import { QuietLog } from '../../packages/volume-driver/src/testing/quiet-log.ts';
@@ -41,12 +41,15 @@ function pagesIn(mount: string, records: readonly PageRecord[]): PageJournal {
   });
 }
 
-function driverIn(root: string, backend: MemoryBackend): { mounts: Mounts; catalogue: Catalogue } {
+function driverIn(
+  root: string,
+  backend: MemoryBackend,
+): { mounts: MountCounts; catalogue: Catalogue } {
   const [directory, log] = [join(root, 'driver'), new QuietLog()];
   mkdirSync(directory, { recursive: true });
   const copies = [join(directory, 'volumes.json')];
   return {
-    mounts: new Mounts(join(directory, 'mounts.json'), 'boot', log),
+    mounts: new MountCounts(join(directory, 'mounts.json'), 'boot', log),
     catalogue: new Catalogue(backend, new QuorumWatch(backend), copies, log),
   };
 }

@@ -39,7 +39,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'wire',
   ],
   'fuse-mount': ['client', 'history', 'linux', 'memory', 'protocol', 'runtime', 'wire'],
-  attachment: ['client', 'fuse-mount', 'linux', 'memory', 'protocol', 'runtime'],
+  attachment: ['client', 'durable', 'fuse-mount', 'linux', 'memory', 'protocol', 'runtime'],
   'volume-driver': [
     'attachment',
     'client',

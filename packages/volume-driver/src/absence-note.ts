@@ -1,8 +1,8 @@
 /** Keeps the engine from waiting for this driver when it boots first. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '@holdfast/durable/state-file';
 import type { DriverLog } from './log.ts';
-import { replaceFile } from './state-file.ts';
 
 /**
  * An address that the engine gives up at once: sun_path of unix(7) has 108 bytes, and this is longer. The engine quotes it

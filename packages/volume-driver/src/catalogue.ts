@@ -1,11 +1,12 @@
 /** Remembers the volumes, so that Docker gets an answer while the cluster cannot be reached. */
+
+import { StateFile } from '@holdfast/durable/state-file';
 import { HoldfastError } from '@holdfast/protocol';
 import { interruptible, Rounds } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
 import type { QuorumWatch } from './quorum-watch.ts';
-import { StateFile } from './state-file.ts';
 
 /** Milliseconds for a question about known volumes: the engine asks several for one container, and at its start one for each. */
 const KNOWN_MS = 1_500;

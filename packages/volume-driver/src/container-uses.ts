@@ -1,9 +1,9 @@
 /** Knows which containers of this host use which volume, for the host's reports. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { MountCountsView } from '@holdfast/attachment/mount-counts';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import type { EngineClient } from './engine.ts';
-import type { Mounts } from './mounts.ts';
 
 /** Milliseconds for which the engine's answer is used again, if there was no Mount or Unmount. A rename shows after that. */
 const VALID_MS = 60_000;
@@ -15,7 +15,7 @@ const ANSWER_MS = 2_000;
 /** Asks the engine seldom, and never while no volume is mounted. */
 export class ContainerUses {
   readonly #engine: Pick<EngineClient, 'containerUses'>;
-  readonly #mounts: Pick<Mounts, 'volumes' | 'changes'>;
+  readonly #mounts: Pick<MountCountsView, 'volumes' | 'changes'>;
   readonly #clock: () => number;
   #uses: ContainerUse[] = [];
   #changes = -1;
@@ -26,7 +26,7 @@ export class ContainerUses {
   /** @param clock Milliseconds that only grow. */
   constructor(
     engine: Pick<EngineClient, 'containerUses'>,
-    mounts: Pick<Mounts, 'volumes' | 'changes'>,
+    mounts: Pick<MountCountsView, 'volumes' | 'changes'>,
     clock = () => performance.now(),
   ) {
     this.#engine = engine;

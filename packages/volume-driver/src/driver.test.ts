@@ -1,17 +1,19 @@
 import { type Dirent, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import type { Attachments } from '@holdfast/attachment';
+import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { ENGINE_USE, MountCounts } from '@holdfast/attachment/mount-counts';
 import { MountRoot } from '@holdfast/attachment/mount-root';
 import { HoldfastError, LIMITS } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Catalogue } from './catalogue.ts';
-import { PATIENCE_MS, VolumeDriver } from './driver.ts';
+import { VolumeDriver } from './driver.ts';
+import { PATIENCE_MS } from './driver-parts.ts';
 import { EngineApi } from './engine-api.ts';
 import { STARTED_LATER } from './front/local-answers.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
 import { LocalVolumes } from './local-volumes.ts';
-import { Mounts } from './mounts.ts';
 import { Populating } from './populating.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { attachmentsIn } from './testing/attachments.ts';
@@ -47,11 +49,22 @@ class SilentMount extends MountRoot {
 describe('calls of the engine', () => {
   let folder: string;
   let driver: VolumeDriver;
-  let mounts: Mounts;
+  let mounts: MountCounts;
   let queue: KeyedQueue;
   let backend: MemoryBackend;
   let unsettled: number;
   let log: QuietLog;
+  let attachments: Attachments;
+
+  /** A container that has the volume since before the cluster's trouble. */
+  async function running(volume: string, id: string): Promise<void> {
+    const { trouble } = backend;
+    backend.trouble = 'none';
+    await backend.create(volume, {});
+    await attachments.attach(volume, { id: ENGINE_USE });
+    mounts.add(volume, id);
+    backend.trouble = trouble;
+  }
 
   beforeEach(() => {
     vi.useFakeTimers();
@@ -60,30 +73,33 @@ describe('calls of the engine', () => {
     backend = new MemoryBackend();
     backend.trouble = 'silence';
     unsettled = 0;
-    mounts = new Mounts(join(folder, 'mounts.json'), 'boot', log);
-    queue = new KeyedQueue();
+    mounts = new MountCounts(join(folder, 'mounts.json'), 'boot', log);
+    attachments = attachmentsIn(folder, {
+      cluster: backend,
+      engine: { mounts, view: undefined },
+      log,
+    });
+    queue = attachments.queue;
+    vi.spyOn(attachments.reconciliation, 'request').mockImplementation(() => {
+      unsettled += 1;
+    });
     const quorum = new QuorumWatch(backend);
     quorum.start();
     const givenUp = new GivenUpContainers(new EngineApi('/nowhere'), 'holdfast', log);
     vi.spyOn(givenUp, 'request').mockReturnValue();
     const mountRoot = new SilentMount('/nowhere');
     driver = new VolumeDriver({
-      attachments: attachmentsIn(folder, backend),
+      attachments,
       quorum,
       backend,
       catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),
-      mounts,
       mountRoot,
       populating: new Populating({ backend, mountRoot, engine: undefined, host: 'h1', log }),
       localVolumes: new LocalVolumes(new EngineApi('/nowhere')),
       host: 'h1',
-      queue,
       log,
       patienceMs: PATIENCE_MS,
       givenUp,
-      onUnsettled: () => {
-        unsettled += 1;
-      },
     });
   });
   afterEach(() => {
@@ -121,7 +137,7 @@ describe('calls of the engine', () => {
     mounts.add('used', 'a');
     driver.unmount('used', 'a').catch(() => {});
     await vi.advanceTimersByTimeAsync(100);
-    expect(new Mounts(join(folder, 'mounts.json'), 'boot', log).count('used')).toBe(1);
+    expect(new MountCounts(join(folder, 'mounts.json'), 'boot', log).count('used')).toBe(1);
   });
 
   it('take the count of an Unmount whose turn never came: the engine sends no second one', async () => {
@@ -146,7 +162,7 @@ describe('calls of the engine', () => {
     using _folder = vi
       .spyOn(SilentMount.prototype, 'requireFolder')
       .mockRejectedValue(new Error('no answer'));
-    mounts.add('used', 'a');
+    await running('used', 'a');
     await expect(driver.mount('used', 'a')).rejects.toThrow('no answer'); // nothing is mounted
     using _fuse = vi.spyOn(SilentMount.prototype, 'isFuse').mockResolvedValue(true);
     expect(await driver.mount('used', 'a')).toBe('/nowhere/used');
@@ -212,7 +228,7 @@ describe('calls of the engine', () => {
   it('say soon which hosts are missing, when the cluster can decide nothing', async () => {
     backend.missing = 'h2 and h3 cannot be reached';
     await vi.advanceTimersByTimeAsync(2_000);
-    mounts.add('used', 'c0');
+    await running('used', 'c0');
     vi.spyOn(SilentMount.prototype, 'requireFolder').mockReturnValueOnce(new Promise(() => {}));
     const acts = [
       () => driver.mount('used', 'c1'),
@@ -234,7 +250,7 @@ describe('calls of the engine', () => {
 
   it('name the host that has taken a volume over, though a mount of before is still counted', async () => {
     backend.trouble = 'outage';
-    mounts.add('v', 'old');
+    await running('v', 'old');
     vi.spyOn(SilentMount.prototype, 'requireFolder').mockRejectedValueOnce(
       new HoldfastError('EBUSY'),
     );
@@ -330,7 +346,7 @@ describe('calls of the engine', () => {
 
   it('start a further container while the list of volumes cannot be asked', async () => {
     backend.trouble = 'outage';
-    mounts.add('v', 'old');
+    await running('v', 'old');
     expect(await driver.mount('v', 'new')).toBe('/nowhere/v');
     expect(unsettled).toBe(1);
   });

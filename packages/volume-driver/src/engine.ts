@@ -1,6 +1,7 @@
 /** Asks the Docker Engine for its containers, and makes the driver known to it. */
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { EngineView } from '@holdfast/attachment';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
@@ -32,14 +33,6 @@ const containerSchema = z.object({
 });
 const eventSchema = z.object({ Actor: z.object({ ID: z.string() }) });
 const infoSchema = z.object({ LiveRestoreEnabled: z.boolean().optional() });
-
-/** What the reconciliation wants to know from the engine. */
-export interface EngineView {
-  /** True: containers outlive their engine. Never together with Swarm. */
-  readonly hasLiveRestore: boolean;
-  /** Volumes of this driver in containers that run or are paused. */
-  readonly volumesInUse: ReadonlySet<string>;
-}
 
 /** Whether the engine means the driver of this name: it calls a managed plugin `holdfast:latest`. */
 export function isDriver(name: string, said: string | undefined): boolean {

@@ -16,7 +16,7 @@ it('starts a container again that has ended only after its kill was given up', a
   } as unknown as EngineClient;
   const containers = new FencedContainers({
     engine,
-    mounts: { count: () => 1, volumes: ['data'] },
+    mounts: { count: () => 1 },
     log: { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} },
   });
   await expect(containers.end('data')).rejects.toMatchObject({ code: 'DEADLINE' });

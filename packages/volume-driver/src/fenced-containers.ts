@@ -1,14 +1,14 @@
 /** Ends the containers of volumes that this host has lost, when the watch of its attachments says so. */
 import type { OwnContainers } from '@holdfast/attachment';
+import type { MountCountsView } from '@holdfast/attachment/mount-counts';
 import { HoldfastError } from '@holdfast/protocol';
 import type { EngineClient } from './engine.ts';
 import type { DriverLog } from './log.ts';
-import type { Mounts } from './mounts.ts';
 
 /** What {@link FencedContainers} works with. */
 export interface FencedContainersParts {
   readonly engine: EngineClient | undefined;
-  readonly mounts: Pick<Mounts, 'count' | 'volumes'>;
+  readonly mounts: Pick<MountCountsView, 'count'>;
   readonly log: DriverLog;
 }
 
@@ -20,10 +20,6 @@ export class FencedContainers implements OwnContainers {
 
   constructor(parts: FencedContainersParts) {
     this.#parts = parts;
-  }
-
-  volumes(): readonly string[] {
-    return this.#parts.mounts.volumes;
   }
 
   cleared(volumes: readonly string[]): void {

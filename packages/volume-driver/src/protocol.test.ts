@@ -1,7 +1,7 @@
 import { type Dirent, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { MountCounts } from '@holdfast/attachment/mount-counts';
 import { MountRoot } from '@holdfast/attachment/mount-root';
 import { mutants, withChanges } from '@holdfast/wire/testing/mutations';
 import type { FastifyInstance } from 'fastify';
@@ -9,7 +9,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Catalogue } from './catalogue.ts';
 import { VolumeDriver } from './driver.ts';
 import { DriverMetrics } from './metrics.ts';
-import { Mounts } from './mounts.ts';
 import { Populating } from './populating.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
@@ -59,20 +58,22 @@ describe('the plugin protocol', () => {
     const backend = new MemoryBackend();
     const quorum = new QuorumWatch(backend);
     const mountRoot = new OpenMount('/nowhere');
+    const mounts = new MountCounts(join(folder, 'mounts.json'), 'boot', log);
     const driver = new VolumeDriver({
-      attachments: attachmentsIn(folder, backend),
+      attachments: attachmentsIn(folder, {
+        cluster: backend,
+        engine: { mounts, view: undefined },
+        log,
+      }),
       quorum,
       backend,
       catalogue: new Catalogue(backend, quorum, [join(folder, 'volumes.json')], log),
-      mounts: new Mounts(join(folder, 'mounts.json'), 'boot', log),
       mountRoot,
       populating: new Populating({ backend, mountRoot, engine: undefined, host: 'h1', log }),
       host: 'h1',
-      queue: new KeyedQueue(),
       log,
       patienceMs: 0,
       givenUp: undefined,
-      onUnsettled: () => {},
     });
     server = pluginServer({
       driver,

@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Attachments } from '@holdfast/attachment';
-import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
+import { DOCKER_USER, MountCounts } from '@holdfast/attachment/mount-counts';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
 import { Reporter, type ReportRoute } from '@holdfast/history/reports/reporter';
@@ -13,7 +13,8 @@ import { leaveAbsenceNote } from './absence-note.ts';
 import type { VolumeBackend } from './backend.ts';
 import { Catalogue } from './catalogue.ts';
 import { ContainerUses } from './container-uses.ts';
-import { PATIENCE_MS, VolumeDriver } from './driver.ts';
+import { VolumeDriver } from './driver.ts';
+import { PATIENCE_MS } from './driver-parts.ts';
 import { EngineClient, introduceToEngines } from './engine.ts';
 import { ENGINE_SOCKET, EngineApi } from './engine-api.ts';
 import { FencedContainers } from './fenced-containers.ts';
@@ -22,11 +23,9 @@ import { GivenUpContainers } from './given-up-containers.ts';
 import { LocalVolumes } from './local-volumes.ts';
 import type { DriverLog } from './log.ts';
 import { DriverMetrics } from './metrics.ts';
-import { DOCKER_USER, Mounts } from './mounts.ts';
 import { Populating } from './populating.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
-import { Reconciliation } from './reconcile.ts';
 import { StrandedContainers } from './stranded-containers.ts';
 import { VolumeNames } from './volume-names.ts';
 
@@ -79,12 +78,11 @@ export async function startVolumeDriver(
   await claimSocket(socketPath);
   const name = basename(socketPath, '.sock');
   const local = engineSocket === '' ? undefined : localEngine(engineSocket, name, options.log);
-  const { server, mounts, reconciliation, names, watches } = assemble(options, local);
+  const { server, attachments, names, watches } = assemble(options, local);
   await listen(server, socketPath);
   if (options.notesDirectory !== undefined)
     leaveAbsenceNote(options.notesDirectory, name, options.log);
   const stop = new AbortController();
-  reconciliation.request();
   for (const watch of watches) watch.start();
   const introduction =
     local === undefined
@@ -93,9 +91,9 @@ export async function startVolumeDriver(
           onIntroduced() {
             local.givenUp.request();
             names?.engineChanged();
-            reconciliation.request();
+            attachments.reconciliation.request();
           },
-          onGone: () => mounts.engineGone(),
+          onGone: () => attachments.engineGone(),
         });
   options.log.info({ event: 'driver.listening', socketPath, host: options.host });
   const { ino } = statSync(socketPath);
@@ -106,7 +104,6 @@ export async function startVolumeDriver(
     await withDeadline('calls under way', CLOSE_MS, async () => {
       await Promise.all([
         server.close(),
-        reconciliation.close(),
         local?.givenUp.close(),
         introduction,
         ...watches.map((watch) => watch.close()),
@@ -134,8 +131,7 @@ function localEngine(socketPath: string, driverName: string, log: DriverLog): Lo
 
 interface Assembly {
   readonly server: ReturnType<typeof pluginServer>;
-  readonly mounts: Mounts;
-  readonly reconciliation: Reconciliation;
+  readonly attachments: Attachments;
   readonly names: VolumeNames | undefined;
   readonly watches: readonly { start(): void; close(): Promise<void> }[];
 }
@@ -145,7 +141,6 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const outbox = new EventOutbox();
   const log = notingEvents(options.log, outbox, host);
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  const mounts = new Mounts(join(runtimeDirectory, 'mounts.json'), bootId, log);
   const quorum = new QuorumWatch(backend);
   const copies = [...new Set([runtimeDirectory, stateDirectory])].map((directory) =>
     join(directory, CATALOGUE_FILE),
@@ -157,36 +152,39 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     user: DOCKER_USER,
     mountRoot: options.mountRoot ?? '/mnt/cluster',
     directory: options.attachmentsDirectory ?? join(runtimeDirectory, 'attached'),
+    engine: {
+      mounts: new MountCounts(join(runtimeDirectory, 'mounts.json'), bootId, log),
+      view: local && (() => local.engine.view()),
+    },
     log,
   });
-  const { mountRoot } = attachments;
-  const queue = new KeyedQueue();
-  const shared = { backend, attachments, catalogue, quorum, mounts, mountRoot, host, queue, log };
-  const reconciliation = new Reconciliation({ ...shared, engine: local?.engine });
-  const onUnsettled = (): void => reconciliation.request();
+  const { mountRoot, mounts } = attachments;
   const { patienceMs = PATIENCE_MS } = options;
   const populating = new Populating({ backend, mountRoot, engine: local?.engine, host, log });
-  const parts = {
-    ...shared,
+  const driver = new VolumeDriver({
+    backend,
+    attachments,
+    catalogue,
+    quorum,
+    mountRoot,
+    host,
+    log,
     populating,
     patienceMs,
-    onUnsettled,
     givenUp: local?.givenUp,
     localVolumes: local?.localVolumes,
-  };
-  const driver = new VolumeDriver(parts);
+  });
   const total = (): number => {
     return mounts.volumes.reduce((sum, volume) => sum + mounts.count(volume), 0);
   };
   const onActivate = (): void => {
     log.info({ event: 'engine.activated' });
-    mounts.engineChanged();
-    reconciliation.request();
+    attachments.engineChanged();
   };
   const server = pluginServer({ driver, metrics: new DriverMetrics(total), log, onActivate });
   const containers = watchOf(
     attachments,
-    new FencedContainers({ ...shared, engine: local?.engine }),
+    new FencedContainers({ mounts, log, engine: local?.engine }),
   );
   const workers = new Workers(log);
   const stranded = local
@@ -195,7 +193,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   server.addHook('onClose', async () => populating.close());
   const names = local && new VolumeNames({ catalogue, localVolumes: local.localVolumes, workers });
   const reporters = options.reports
-    ? [reporterOf(options.reports, outbox, { local, mounts, names, workers })]
+    ? [reporterOf(options.reports, outbox, { local, attachments, names, workers })]
     : [];
   const watches = [
     quorum,
@@ -205,7 +203,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     ...(names ? [names] : []),
     ...reporters,
   ];
-  return { server, mounts, reconciliation, names, watches };
+  return { server, attachments, names, watches };
 }
 
 function watchOf(attachments: Attachments, containers: FencedContainers): Assembly['watches'][0] {
@@ -223,15 +221,15 @@ function reporterOf(
   outbox: EventOutbox,
   {
     local,
-    mounts,
+    attachments,
     names,
     workers,
-  }: Pick<Assembly, 'mounts' | 'names'> & {
+  }: Pick<Assembly, 'attachments' | 'names'> & {
     readonly local: LocalEngine | undefined;
     readonly workers: Workers;
   },
 ): Reporter {
-  const uses = local && new ContainerUses(local.engine, mounts);
+  const uses = local && new ContainerUses(local.engine, attachments.mounts);
   const measure = async () => ({
     ...(uses && { containers: await uses.list() }),
     ...(names && levelOf(route.map()) >= 3 && { hidden: names.hidden }),

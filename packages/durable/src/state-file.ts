@@ -9,9 +9,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { parseSealedJson, sealedJson } from '@holdfast/durable/sealed-json';
 import { HoldfastError } from '@holdfast/protocol';
-import type { DriverLog } from './log.ts';
+import { parseSealedJson, sealedJson } from './sealed-json.ts';
+
+/** Where a file that cannot be used is reported. */
+interface ErrorLog {
+  error(fields: { readonly event: string; readonly path: string; readonly reason?: string }): void;
+}
 
 /**
  * A small JSON document that survives crashes: after {@link StateFile.write} returns, either the new
@@ -32,7 +36,7 @@ export class StateFile {
    * The content; undefined when there is none yet. NEWER_FORMAT when a newer version wrote it; a
    * damaged file is set aside. That and a file that cannot be read are logged, and count as none.
    */
-  read(log: DriverLog): unknown {
+  read(log: ErrorLog): unknown {
     const document = this.#document(log);
     if (document === undefined) return undefined;
     if (document.version > this.#version) {
@@ -42,7 +46,7 @@ export class StateFile {
     return document.content;
   }
 
-  #document(log: DriverLog): ReturnType<typeof parse> {
+  #document(log: ErrorLog): ReturnType<typeof parse> {
     if (!existsSync(this.#path)) return undefined;
     try {
       const document = parse(readFileSync(this.#path, 'utf8'));

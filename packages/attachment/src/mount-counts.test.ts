@@ -3,17 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sealedJson } from '@holdfast/durable/sealed-json';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Mounts } from './mounts.ts';
-import { QuietLog } from './testing/quiet-log.ts';
+import { MountCounts } from './mount-counts.ts';
 
 describe('mount counts', () => {
   let folder: string;
-  let log: QuietLog;
-  const open = (bootId = 'boot-1'): Mounts => new Mounts(join(folder, 'mounts.json'), bootId, log);
+  let events: string[];
+  const note = ({ event }: { event: string }): void => void events.push(event);
+  const log = { debug: note, info: note, warn: note, error: note };
+  const open = (bootId = 'boot-1'): MountCounts =>
+    new MountCounts(join(folder, 'mounts.json'), bootId, log);
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'holdfast-mounts-'));
-    log = new QuietLog();
+    events = [];
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -77,7 +79,7 @@ describe('mount counts', () => {
     open().add('v', 'a');
     truncateSync(join(folder, 'mounts.json'), 20);
     expect(open().volumes).toEqual([]);
-    expect(log.events).toContain('state.damaged');
+    expect(events).toContain('state.damaged');
     expect(readdirSync(folder)).toContain('mounts.json.damaged');
   });
 

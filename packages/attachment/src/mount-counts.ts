@@ -1,7 +1,8 @@
-/** Counts which containers use which volume, and keeps the counts in a file. */
+/** Counts the Mount calls of a Docker Engine, and keeps the counts in a file. */
+
+import { StateFile } from '@holdfast/durable/state-file';
+import type { Log } from '@holdfast/runtime';
 import { z } from 'zod';
-import type { DriverLog } from './log.ts';
-import { StateFile } from './state-file.ts';
 
 /** For the attachments of the host, all containers of the engine that have a volume are one use, of this user and this id. */
 export const DOCKER_USER = 'docker';
@@ -27,16 +28,23 @@ const contentSchema = z.object({
 
 type Caller = z.infer<typeof callerSchema>;
 
+/** The counts, for those who do not own them. */
+export type MountCountsView = Pick<
+  MountCounts,
+  'count' | 'has' | 'volumes' | 'changes' | 'engineChanges'
+>;
+
 /**
  * Who on this host has which volume mounted: counted by volume and caller id, because the engine
  * mounts twice under one id (`docker cp` into a running container) and each Mount has an Unmount of
  * its own. Every change is in the file before it returns, so that a driver started again goes on counting.
+ * The file is not part of a volume's record, since a Mount must be counted while another call has the volume's lock.
  */
-export class Mounts {
+export class MountCounts {
   readonly #file: StateFile;
   readonly #bootId: string;
   readonly #volumes: Map<string, Caller[]>;
-  readonly #log: DriverLog;
+  readonly #log: Log;
   #engineChanges = 0;
   #changes = 0;
 
@@ -44,7 +52,7 @@ export class Mounts {
    * Reads the counts back; all of them become suspect, and those of an earlier boot are gone.
    * NEWER_FORMAT as {@link StateFile}.
    */
-  constructor(path: string, bootId: string, log: DriverLog) {
+  constructor(path: string, bootId: string, log: Log) {
     this.#file = new StateFile(path, 1);
     this.#bootId = bootId;
     this.#log = log;
@@ -149,6 +157,11 @@ export class Mounts {
     return new Set(
       callers.flatMap(({ suspicion }) => (suspicion === undefined ? [] : [suspicion])),
     );
+  }
+
+  /** Volumes with a count that is suspect. */
+  get suspects(): string[] {
+    return this.volumes.filter((volume) => this.suspicions(volume).size > 0);
   }
 
   /** Drops the volume's counts that are suspect for one of these reasons. */
