@@ -7,6 +7,7 @@ import { build, type Plugin } from 'rolldown';
 const PROGRAMS = {
   holdfast: 'packages/cli/src/main.ts',
   'mount-daemon': 'packages/fuse-mount/src/main.ts',
+  'keeper-helper': 'packages/fuse-mount/src/keeper/steps.main.ts',
   'intent-logs': 'packages/intent-log/src/thread.main.ts',
   notifier: 'packages/fuse-mount/src/device/notifier.main.ts',
   'plugin-socket': 'packages/install/src/container/plugin-socket.main.ts',

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { keeperCommand } from '@holdfast/fuse-mount/keeper';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { spareIdentityPath } from '../../packages/client/src/cluster/spare-identity.ts';
 import { syncFileSystem } from '../../packages/file-tree/src/system-calls.ts';
@@ -16,7 +17,6 @@ import { type LocalCluster, startLocalCluster, until } from '../demo/local-clust
 import { isLinuxFrom } from '../posix/support/linux-version.ts';
 import { hangUp, startWholeHost, type WholeHost } from './whole-host.ts';
 
-const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 const DAEMON = fileURLToPath(new URL('../../packages/fuse-mount/src/main.ts', import.meta.url));
 
 /** The mount of a host whose power can be cut. */
@@ -34,7 +34,7 @@ class SyncedMount {
     const { dataDirectory } = cluster.peer(0);
     const args = ['--mountpoint', this.path, '--state', this.#state, '--data', dataDirectory];
     const daemon = [process.execPath, DAEMON, ...args, ...options];
-    this.#keeper = spawn('sh', [KEEPER, this.path, this.#state, ...daemon], {
+    this.#keeper = spawn('sh', [...keeperCommand(this.path, this.#state), ...daemon], {
       stdio: 'ignore',
       detached: true,
     });

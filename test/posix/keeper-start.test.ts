@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { keeperCommand } from '@holdfast/fuse-mount/keeper';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { endKeeper, endOrphanedMount, startKeeper } from '../../packages/host/src/mounts/keeper.ts';
 import {
@@ -11,8 +11,6 @@ import {
   type MountPoint,
   volumesPath,
 } from '../../packages/host/src/mounts/mount-point.ts';
-
-const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 
 function place(): { root: string; mountpoint: string } {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-keeper-'));
@@ -32,7 +30,7 @@ function keep(daemon: string, tools: Readonly<Record<string, string>>) {
     const real = `real() { PATH=\${PATH#*:} ${name} "$@"; }`;
     writeFileSync(join(root, name), `#!/bin/sh\n${real}\n${script}\n`, { mode: 0o755 });
   }
-  const args = [KEEPER, mountpoint, join(root, 'state'), 'sh', '-c', daemon];
+  const args = [...keeperCommand(mountpoint, join(root, 'state')), 'sh', '-c', daemon];
   const env = { ...process.env, PATH: `${root}:${process.env['PATH']}` };
   const { status, stdout } = spawnSync('sh', args, { cwd: root, env, encoding: 'utf8' });
   return { status, stdout, isMounted: readFileSync('/proc/mounts', 'utf8').includes(root) };
@@ -41,8 +39,18 @@ function keep(daemon: string, tools: Readonly<Record<string, string>>) {
 it('ends at a SIGTERM that comes while it mounts again', () => {
   // Ctrl-C kills a daemon that is still loading.
   const daemon = 'echo started; mkdir once || exit 78; exit 130';
-  const umount = 'real "$@" || exit; case $2 in */mnt) kill $PPID ;; esac';
+  const umount = 'real "$@" || exit; case $2 in */mnt) kill $(cat state/keeper.pid) ;; esac';
   expect(keep(daemon, { umount })).toEqual({ status: 0, stdout: 'started\n', isMounted: false });
+});
+
+it('runs its helper again when that is killed', () => {
+  const mount = 'if mkdir once; then kill -KILL $PPID; else real "$@"; fi';
+  const daemon = 'grep -q " $PWD/mnt fuse" /proc/mounts && echo mounted; exit 78';
+  expect(keep(daemon, { mount, stat: 'echo tmpfs' })).toEqual({
+    status: 78,
+    stdout: 'mounted\n',
+    isMounted: false,
+  });
 });
 
 it('goes on with the disk when it cannot open its tmpfs', () => {
@@ -58,7 +66,7 @@ it('goes on with the disk when it cannot open its tmpfs', () => {
 it('is not taken to have mounted because a killed keeper left its mount', async () => {
   const { root, mountpoint } = place();
   const stateDirectory = join(root, 'state');
-  spawnSync('sh', [KEEPER, mountpoint, stateDirectory, 'sh', '-c', 'kill -KILL $PPID']);
+  spawnSync('sh', [...keeperCommand(mountpoint, stateDirectory), 'sh', '-c', 'kill -KILL $PPID']);
   const started = startKeeper({ path: mountpoint, stateDirectory }, ['-c', 'exit 78']);
   await expect(started).rejects.toThrow(/mounting at .* failed/);
 });
@@ -69,7 +77,7 @@ async function orphan() {
   const stateDirectory = join(root, 'state');
   const script = `trap 'echo >"$0/sent"; exit' USR2
     until [ -s "$0/daemon.pid" ]; do :; done; kill -KILL $PPID; cat <&7 3>&- & wait`;
-  const args = [KEEPER, mountpoint, stateDirectory, 'sh', '-c', script, stateDirectory];
+  const args = [...keeperCommand(mountpoint, stateDirectory), 'sh', '-c', script, stateDirectory];
   const keeper = spawn('sh', args, {
     stdio: [...Array<'ignore'>(7).fill('ignore'), 'pipe'],
   });
@@ -89,7 +97,7 @@ it('names the loss when the daemon of a killed keeper ends without having sent a
 it('leaves its state to the daemon of a killed keeper that is unmounted, and may still send', async () => {
   const { mount } = await orphan();
   spawnSync('umount', ['-c', '-l', mount.path]);
-  const args = [KEEPER, mount.path, mount.stateDirectory, 'true'];
+  const args = [...keeperCommand(mount.path, mount.stateDirectory), 'true'];
   expect(spawnSync('sh', args, { encoding: 'utf8' }).stderr).toMatch(/has not ended yet/);
 });
 
@@ -110,7 +118,13 @@ it('names no loss when all was sent, though the next keeper has cleared the stat
   const script = `while grep -qF " $1 " /proc/mounts; do :; done; kill -USR2 $0
     while [ -e /proc/$0/fd/3 ]; do :; done`;
   spawnSync('sh', ['-c', script, daemon, mount.path]);
-  const next = [KEEPER, mount.path, mount.stateDirectory, 'umount', '-c', '-l', mount.path];
+  const next = [
+    ...keeperCommand(mount.path, mount.stateDirectory),
+    'umount',
+    '-c',
+    '-l',
+    mount.path,
+  ];
   expect(spawnSync('sh', next).status).toBe(0);
   await expect(ended).resolves.toBeUndefined();
 });
@@ -131,7 +145,12 @@ it.each([
     vi.unstubAllEnvs();
     spawnSync('umount', ['-l', volumes]);
   });
-  spawnSync('sh', [KEEPER, mountpoint, mount.stateDirectory, 'sh', '-c', 'kill -KILL $PPID']);
+  spawnSync('sh', [
+    ...keeperCommand(mountpoint, mount.stateDirectory),
+    'sh',
+    '-c',
+    'kill -KILL $PPID',
+  ]);
   execFileSync('mount', ['-c', '--bind', mountpoint, volumes]);
   await expect(end(mount)).rejects.toThrow(/may not have got its last changes/);
   expect(readFileSync('/proc/mounts', 'utf8')).not.toContain(root);

@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { unmount } from '@holdfast/fuse-mount';
+import { keeperCommand } from '@holdfast/fuse-mount/keeper';
 import { vi } from 'vitest';
 import { serveFileSystem } from './file-system-socket.ts';
 import { MemoryFileSystem } from './memory-file-system.ts';
 
-const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 const DAEMON = fileURLToPath(new URL('../daemon/main.ts', import.meta.url));
 
 /** How a test wants its keeper. */
@@ -48,7 +48,7 @@ export class Kept {
     const { mountpoint, state } = this;
     const [shell = '/bin/sh', ...shellArgs] = options.shell ?? [];
     const daemon = [process.execPath, DAEMON, options.mode ?? 'plain', state, join(root, 'socket')];
-    this.keeper = spawn(shell, [...shellArgs, KEEPER, mountpoint, state, ...daemon], {
+    this.keeper = spawn(shell, [...shellArgs, ...keeperCommand(mountpoint, state), ...daemon], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, PATH: `${options.tools ?? ''}:${process.env['PATH']}` },
     });

@@ -15,6 +15,20 @@ export interface MountDescriptors {
   readonly memory: number | undefined;
 }
 
+/** The descriptor as which a keeper, its helper and its daemon have /dev/fuse. */
+export const KEPT_DEVICE = 3;
+
+/** Whether a process lives, and has /dev/fuse as this descriptor. */
+export function holdsDevice(pid: number | undefined, descriptor = KEPT_DEVICE): boolean {
+  if (pid === undefined) return false;
+  try {
+    // It is /fuse when the container that opened it is gone.
+    return /^(\/dev)?\/fuse$/.test(readlinkSync(`/proc/${pid}/fd/${descriptor}`));
+  } catch {
+    return false;
+  }
+}
+
 function noteIn(stateDirectory: string): string {
   return join(stateDirectory, 'holder');
 }
@@ -24,16 +38,14 @@ export function holderOf(stateDirectory: string): MountDescriptors | undefined {
   try {
     const line = readFileSync(noteIn(stateDirectory), 'utf8');
     const [, pid, device, memory] = /^1 (\d+) (\d+) (\d+|-)\n$/.exec(line) ?? [];
-    // It is /fuse when the container that opened it is gone.
-    if (pid === undefined || !/^(\/dev)?\/fuse$/.test(readlinkSync(`/proc/${pid}/fd/${device}`)))
-      return undefined;
+    if (pid === undefined || !holdsDevice(Number(pid), Number(device))) return undefined;
     return {
       pid: Number(pid),
       device: Number(device),
       memory: memory === '-' ? undefined : Number(memory),
     };
   } catch {
-    return undefined; // there is no note, or its process has ended
+    return undefined; // there is no note
   }
 }
 

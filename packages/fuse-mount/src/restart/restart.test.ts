@@ -60,7 +60,7 @@ describe('the state of a connection', () => {
   });
 
   it('is known to the keeper, who forgets it with the connection', () => {
-    const keeper = readFileSync(new URL('../device/keeper.sh', import.meta.url), 'utf8');
+    const keeper = readFileSync(new URL('../keeper/keeper.sh', import.meta.url), 'utf8');
     for (const name of Object.values(STATE_FILE)) expect(keeper).toContain(`"$state/${name}"`);
   });
 

@@ -19,7 +19,7 @@ import { isMounted } from './mount-target.ts';
 
 /** Milliseconds for a mount to appear. */
 const START_MS_MAX = 30_000;
-/** Milliseconds for it to go: more than keeper.sh gives open files (10 s) and then the daemon to send what is left (60 s). */
+/** Milliseconds for it to go: more than the keeper gives open files (10 s) and then the daemon to send what is left (60 s). */
 const END_MS_MAX = 80_000;
 const POLL_MS = 50;
 
@@ -157,8 +157,11 @@ async function endWithoutKeeper(mount: MountPoint): Promise<boolean> {
   // Opened before the daemon writes to it: once that is gone, the next keeper may remove the file at any moment.
   const sent = openSync(sentFile(mount), 'a');
   try {
-    spawn('/bin/sh', args, { detached: true, stdio: 'ignore' }).unref();
-    await untilUnmounted(mount, () => daemonPid(mount) !== daemon);
+    const helper = spawn(process.execPath, args, { detached: true, stdio: 'ignore' });
+    helper.unref();
+    // The helper too: the daemon may be cut off before the unmount, and a late one would hit the next mount.
+    const hasEnded = (): boolean => (helper.exitCode ?? helper.signalCode) !== null;
+    await untilUnmounted(mount, () => hasEnded() && daemonPid(mount) !== daemon);
     return fstatSync(sent).size > 0;
   } finally {
     closeSync(sent);

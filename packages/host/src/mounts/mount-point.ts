@@ -4,6 +4,7 @@ import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadIdentity } from '@holdfast/client/identity';
+import { keeperCommand, unmountCommand } from '@holdfast/fuse-mount/keeper';
 import { HoldfastError } from '@holdfast/protocol';
 import { requireMember } from '../data-directory.ts';
 import { LAUNCHER } from '../launcher.ts';
@@ -16,8 +17,6 @@ import {
   runtimeDirectory,
 } from './mount-target.ts';
 
-/** The keeper and the daemon that it keeps, of packages/fuse-mount. */
-const KEEPER = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/keeper'));
 const DAEMON = fileURLToPath(import.meta.resolve('@holdfast/fuse-mount/daemon'));
 
 /** One mount of the namespace on this host. */
@@ -85,10 +84,7 @@ export function keeperArguments(
   const { waitMs, metrics } = options;
   const volumes = options.volumes === undefined ? [] : ['--volumes', options.volumes];
   return [
-    KEEPER,
-    ...volumes,
-    mount.path,
-    mount.stateDirectory,
+    ...keeperCommand(mount.path, mount.stateDirectory, options.volumes),
     process.execPath,
     '--disable-sigusr1', // see bin/holdfast
     // V8 keeps as much old space free as it has young space, so with more it goes through the whole heap more often.
@@ -163,13 +159,11 @@ export function daemonPid(mount: Pick<MountPoint, 'stateDirectory'>): number | u
   return processIn(mount, 'daemon.pid')?.pid;
 }
 
-/** The command line of a keeper that only unmounts what the daemon serves; undefined when no daemon lives. */
+/** The arguments of Node.js to unmount what the daemon serves; undefined when no daemon lives. */
 export function unmountArguments(mount: MountPoint): string[] | undefined {
-  const words = processIn(mount, 'daemon.pid')?.words;
-  if (words === undefined) return undefined;
-  const at = words.indexOf('--volumes');
-  const volumes = at < 0 ? [] : words.slice(at, at + 2);
-  return [KEEPER, ...volumes, mount.path, mount.stateDirectory, '--unmount'];
+  const pid = daemonPid(mount);
+  if (pid === undefined) return undefined;
+  return unmountCommand(mount.path, mount.stateDirectory, { pid, volumes: volumesPathOf(mount) });
 }
 
 /** The process whose number is in a file of the mount's state, with its command line, if it lives. */

@@ -1,13 +1,12 @@
 #!/bin/sh
 # Keeps a mount alive: owns the descriptor of /dev/fuse, so that the mount daemon may die or be
-# replaced without any process losing its open files. POSIX sh; runs with dash, bash and busybox,
-# with the mount of util-linux or of busybox.
+# replaced without any process losing its open files. POSIX sh; runs with dash, bash and busybox.
+# Mounting and unmounting are left to a helper (steps.main.ts), which NODE runs.
 #
-#   keeper.sh [--adopt] [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]
-#   keeper.sh [--volumes PATH] MOUNTPOINT STATE_DIRECTORY --unmount
+#   keeper.sh [--adopt] [--volumes PATH] NODE HELPER MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]
 #   keeper.sh --watch DAEMON_PID
 #
-# The second form only unmounts, as at TERM, for a daemon whose keeper was killed. The keeper itself runs the third.
+# The keeper itself runs the second form.
 # PATH is where the daemon shows the same file system to containers (see volumes-mount.ts).
 # COMMAND is the mount daemon; it finds /dev/fuse as descriptor 3. Its exit status means:
 #   0   the file system was unmounted: the keeper ends too
@@ -26,7 +25,7 @@
 set -u
 
 # Sets $parent and $flags of a process, see proc_pid_stat(5); fails when it is gone.
-look_at() {
+read_stat() {
   read -r fields 2>/dev/null <"/proc/$1/stat" || return 1
   # shellcheck disable=SC2086 # The fields are to be split.
   set -- ${fields##*) }
@@ -36,7 +35,7 @@ look_at() {
 
 # Whether a signal has ended the main thread of a process (PF_SIGNALED), and the process is still there.
 is_killed() {
-  look_at "$1" && [ $((flags & 1024)) -ne 0 ]
+  read_stat "$1" && [ $((flags & 1024)) -ne 0 ]
 }
 
 # A thread that has the kernel drop pages or names may be waiting for a request, and no signal ends that wait. So a killed
@@ -44,7 +43,7 @@ is_killed() {
 if [ "${1-}" = --watch ]; then
   trap 'kill "${!-}"; wait; exit 0' TERM
   trap '' HUP USR2
-  while look_at "$2" && [ "$parent" = "$PPID" ]; do
+  while read_stat "$2" && [ "$parent" = "$PPID" ]; do
     if is_killed "$2"; then kill -URG "$PPID"; fi
     sleep 1 &
     wait
@@ -62,20 +61,14 @@ if [ "${1-}" = --volumes ]; then
   volumes=${2-}
   shift 2
 fi
-if [ $# -lt 3 ]; then
-  echo "usage: keeper.sh [--adopt] [--volumes PATH] MOUNTPOINT STATE_DIRECTORY COMMAND [ARGUMENT ...]" >&2
-  exit 2
-fi
-mountpoint=$1
-state=$2
-shift 2
+node=$1
+helper_script=$2
+mountpoint=$3
+state=$4
+shift 4
 
 # Seconds that a daemon must have run for its death to count as the first in a row.
 healthy_seconds=10
-# Seconds that files still open at the end may keep the mount, out of sight, before it is cut off.
-linger_seconds=10
-# Seconds that the daemon then has to send what is left: more than it waits for a quorum by default.
-sending_seconds=60
 
 daemon=
 stopping=
@@ -88,7 +81,7 @@ failures=0
 restarts=0
 export HOLDFAST_BACKOFF_SECONDS=0
 
-# say LEVEL EVENT MESSAGE: one line in the format of all parts (waiting/src/log-format.ts).
+# say LEVEL EVENT MESSAGE: one line in the format of all parts (runtime/src/log-format.ts). MESSAGE must need no escapes in JSON.
 # That takes processes. While none can be started, the message is written as it is.
 say() {
   command eval '(log_line "$@") >&2' || echo "keeper: $3" >&2
@@ -98,104 +91,33 @@ log_line() {
   now=$(date -u +%Y-%m-%dT%H:%M:%S.%3NZ) || return
   # The date of busybox may know no milliseconds.
   case $now in *.[0-9][0-9][0-9]Z) ;; *) now=${now%.*}.000Z ;; esac
-  # As a string of JSON: all lines joined, without control characters, and with \ and " escaped.
-  message=$(printf '%s\n' "$3" | sed -e :a -e '$!N' -e '$!ba' -e 's/[[:cntrl:]]/ /g; s/[\\"]/\\&/g')
-  [ -n "$message" ] &&
-    printf '{"level":"%s","time":"%s","part":"keeper","event":"%s","message":"%s"}\n' "$1" "$now" "$2" "$message"
+  printf '{"level":"%s","time":"%s","part":"keeper","event":"%s","message":"%s"}\n' "$1" "$now" "$2" "$3"
 }
 
-# Whether the mountpoint, or another path, has a mount of ours.
+# helper STEP [PID ...]. One that was killed, or could not start, is run again.
+helper() {
+  for _ in 1 2 3 4 5; do
+    "$node" --disable-sigusr1 --disable-warning=ExperimentalWarning "$helper_script" "$mountpoint" "$state" "$volumes" "$@" </dev/null
+    case $? in 0) return 0 ;; 78) return 1 ;; *) sleep 1 ;; esac
+  done
+  say error mount.failed "the step '$1' keeps failing: see whether memory is short, or files of Holdfast are missing"
+  return 1
+}
+
 is_mounted() {
   # The kernel writes blanks in paths as \040 there.
-  escaped=$(printf '%s' "${1:-$mountpoint}" | sed 's/\\/\\134/g; s/ /\\040/g')
+  escaped=$(printf '%s' "$mountpoint" | sed 's/\\/\\134/g; s/ /\\040/g')
   while read -r _ where type _; do
     case $type in fuse.holdfast | fuseblk.holdfast) [ "$where" != "$escaped" ] || return 0 ;; esac
   done </proc/mounts
   return 1
 }
 
-# holds_device PID [DESCRIPTOR]: whether a process has the device. A keeper and a mount daemon have it as descriptor 3.
-holds_device() {
-  # It is /fuse when the container that opened it is gone.
-  case $(readlink "/proc/$1/fd/${2-3}" 2>/dev/null) in /dev/fuse | /fuse) ;; *) return 1 ;; esac
-}
-
 # Whether a holder keeps the connection alive. Sets $holder, and $held_memory to its descriptor of the tmpfs, or to '-'.
 is_held() {
-  read -r version holder held_device held_memory 2>/dev/null <"$state/holder" &&
-    [ "$version" = 1 ] && holds_device "$holder" "$held_device"
-}
-
-# A mount whose keeper and daemon are gone answers ENOTCONN for ever; nothing of it can be saved.
-replace_dead_mount() {
-  if is_held; then
-    say error mount.refused "process $holder holds $mountpoint for an upgrade: 'holdfast run' takes it over"
-    exit 78
-  fi
-  for file in "$state/keeper.pid" "$state/daemon.pid"; do
-    owner=$(cat "$file" 2>/dev/null)
-    if [ -n "$owner" ] && holds_device "$owner"; then
-      say error mount.refused "process $owner serves $mountpoint already: unmount it first"
-      exit 78
-    fi
-  done
-  say warn mount.replaced "unmounting what a killed keeper left at $mountpoint"
-  # A daemon that cannot end keeps the connection alive: -f ends both, also when the mount is busy and stays.
-  if [ -n "$owner" ] && is_killed "$owner"; then umount -f -c "$mountpoint" 2>/dev/null; fi
-  ! is_mounted || umount -l "$mountpoint" || exit 78
-}
-
-# A daemon outlives its mount while files are open or changes unsent. It needs its state until then.
-refuse_beside_daemon() {
-  owner=$(cat "$state/daemon.pid" 2>/dev/null)
-  # Another process may have that number by now.
-  if holds_device "$owner" && tr '\0' '\n' <"/proc/$owner/cmdline" | grep -qxF -- "$state"; then
-    say error mount.refused "process $owner of an earlier mount at $mountpoint has not ended yet: 'holdfast umount' waits for it"
-    exit 78
-  fi
-}
-
-# Containers that have a volume keep it: theirs is a mount of its own.
-hide_volumes() {
-  while [ -n "$volumes" ] && is_mounted "$volumes"; do
-    umount -l "$volumes" || break
-  done
-}
-
-# Prints the places at which a device is mounted, the latest first, as the kernel writes them.
-places_of() {
-  places=
-  while read -r source where _; do
-    if [ "$source" = "$1" ]; then places="$where $places"; fi
-  done </proc/mounts
-  printf '%s' "$places"
-}
-
-# A driver that has ended during a snapshot leaves its image frozen, and after the unmount nobody could thaw it.
-# This may wait for the cluster, so it goes on in the background, with a descriptor of the image's first mount.
-thaw_image() {
-  first=
-  for place in $(places_of "$1"); do first=$(printf '%b' "$place"); done
-  [ -d "$first" ] || return 0
-  { PATH="$PATH:/usr/sbin:/sbin" fsfreeze --unfreeze /proc/self/fd/6 >/dev/null 2>&1 & } 6<"$first"
-}
-
-# Unmounts the block volumes, whose files show below the mountpoint. Their images keep this file system until all is written.
-# Containers that have one keep it. The last unmount waits for the cluster, so only its beginning is waited for.
-unmount_images() {
-  escaped=$(printf '%s' "$mountpoint" | sed 's/\\/\\134/g; s/ /\\040/g')
-  devices=
-  while read -r source where type _; do
-    [ "$type" != fuseblk.holdfast ] || continue
-    case "$source $where" in "/dev/loop"*" $escaped/"*) devices="$devices $source" ;; esac
-  done </proc/mounts
-  for device in $devices; do
-    thaw_image "$device"
-    for place in $(places_of "$device"); do
-      umount -l "$(printf '%b' "$place")" 2>/dev/null &
-      while kill -0 $! 2>/dev/null && places_of "$device" | grep -qF -- "$place "; do sleep 0.05; done
-    done
-  done
+  read -r version holder held_device held_memory 2>/dev/null <"$state/holder" && [ "$version" = 1 ] || return 1
+  # It is /fuse when the container that opened it is gone.
+  case $(readlink "/proc/$holder/fd/$held_device" 2>/dev/null) in /dev/fuse | /fuse) ;; *) return 1 ;; esac
 }
 
 # Unsent changes that lie on a disk are written to it whenever anybody syncs there. So they get a tmpfs that is
@@ -212,59 +134,17 @@ provide_memory() {
   if rmdir "$state/memory" && [ "$failed" -eq 0 ]; then
     ln -s /proc/self/fd/4 "$state/memory"
   else
-    say warn tmpfs.failed "cannot mount a tmpfs: unsent changes are kept on the disk of $state, which is slower"
+    say warn tmpfs.failed "cannot mount a tmpfs: unsent changes are kept on the disk, which is slower"
   fi
-}
-
-# -i: no helper program; the kernel is told the descriptor itself.
-# max_read: the kernel counts requests in pages, and with those of 16 or 64 KiB would ask for more than the daemon answers.
-mount_as() {
-  mount -i -t "$1.holdfast" -o "${3-}nosuid,nodev,fd=3,rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other,max_read=1048576" \
-    "$2" "$mountpoint" 2>&1
-}
-
-# Whether this kernel passes sync(2) and syncfs(2) on to a mount on a block device, and to no other.
-syncs_only_block_devices() {
-  IFS=.-+ read -r major minor _ </proc/sys/kernel/osrelease || return 1
-  [ $((major * 1000 + minor)) -ge 6018 ] && [ $((major * 1000 + minor)) -lt 7004 ]
-}
-
-# A container's /dev has no loop devices. The first try to mount makes the kernel add a free one.
-make_loop_nodes() {
-  [ -e /dev/loop-control ] || mknod -m 600 /dev/loop-control c 10 237
-  for loop in /sys/block/loop*; do
-    [ ! -e "/dev/${loop##*/}" ] && IFS=: read -r major minor <"$loop/dev" &&
-      mknod -m 600 "/dev/${loop##*/}" b "$major" "$minor"
-  done
-}
-
-# Mounts on an empty loop device, which nobody reads and which goes with the mount. Sets $refusal.
-mount_on_loop() {
-  : >"$state/device"
-  for _ in 1 2 3; do
-    make_loop_nodes 2>/dev/null
-    refusal=$(mount_as fuseblk "$state/device" loop,) && break
-  done
-  rm -f "$state/device"
-  is_mounted && return
-  say warn sync.unheard "cannot mount on a loop device, so sync(2) and syncfs(2) will not wait for this mount: allow loop devices, or use 'sync $mountpoint' ($refusal)"
-  return 1
 }
 
 # Unmounts while no daemon runs. The kernel would wait for one to answer its last request, so the connection is ended first.
 unmount_unserved() {
   exec 3>&-
-  # A killed daemon may still have the device.
-  if [ -n "$lingering" ] && is_killed "$lingering"; then umount -f -c "$mountpoint" 2>/dev/null; fi
-  hide_volumes
-  ! is_mounted || umount -l "$mountpoint"
+  helper unmount-unserved "$lingering"
 }
 
 mount_device() {
-  if ! command -v mount >/dev/null; then
-    say error mount.failed "the program 'mount' is missing: install it (util-linux or busybox) on the host, or in the image"
-    exit 78
-  fi
   if ! (: <>/dev/fuse) 2>/dev/null; then
     say error mount.failed "cannot open /dev/fuse: load the fuse module, or give the container the device"
     exit 78
@@ -272,11 +152,7 @@ mount_device() {
   # First: who sees the mount expects keeper.pid a moment later.
   provide_memory
   exec 3<>/dev/fuse
-  if syncs_only_block_devices && mount_on_loop; then return; fi
-  if ! refusal=$(mount_as fuse holdfast); then
-    say error mount.failed "cannot mount at $mountpoint: a directory and the right to mount (root, CAP_SYS_ADMIN) are needed ($refusal)"
-    exit 78
-  fi
+  helper mount || exit 78
 }
 
 # Goes on with the connection and the state of the last keeper.
@@ -285,7 +161,7 @@ adopt_device() {
   [ "$held_memory" = - ] || exec 4<"/proc/$holder/fd/$held_memory"
   exec 3<&0 </dev/null
   rm -f "$state/restarts"
-  say info mount.adopted "taking over $mountpoint with its open files"
+  say info mount.adopted "taking over the mount with its open files"
 }
 
 # Another connection: whatever an earlier one left has no meaning.
@@ -321,7 +197,7 @@ start_daemon() {
 }
 
 end_watcher() {
-  if look_at "$watcher" && [ "$parent" = $$ ]; then kill "$watcher" 2>/dev/null; fi
+  if read_stat "$watcher" && [ "$parent" = $$ ]; then kill "$watcher" 2>/dev/null; fi
 }
 
 # Waits for the daemon to end; a trapped signal only interrupts the wait. The shell's own "Killed" is kept out of the log.
@@ -342,40 +218,6 @@ wait_daemon() {
   [ "$again" -eq 127 ] || status=$again
 }
 
-# Whether a daemon and this keeper are gone within so many seconds.
-ends_within() {
-  left=$2
-  while holds_device "$1" || holds_device $$; do
-    [ "$left" -gt 0 ] || return 1
-    sleep 1
-    left=$((left - 1))
-  done
-}
-
-# In the background, since only the daemon, which must go on meanwhile, can let an unmount finish.
-unmount() {
-  (
-    unmount_images
-    hide_volumes
-    # A daemon that is starting may show them again until the unmount: so they are hidden once more after it.
-    # -c: without a look at the file system first, which would wait for the cluster.
-    if umount -c "$mountpoint" 2>/dev/null; then
-      hide_volumes
-      exit 0
-    fi
-    is_mounted || exit 0
-    say warn mount.busy "files are open below $mountpoint: unmounting it from sight"
-    umount -l "$mountpoint"
-    hide_volumes
-    ends_within "$1" "$linger_seconds" && exit 0
-    # A daemon that ended just before the unmount has a successor.
-    if holds_device $$; then set -- "$(cat "$state/daemon.pid")"; fi
-    # Without the daemon and the keeper the connection ends, and with it the last open file.
-    kill -USR2 "$1"
-    ends_within "$1" "$sending_seconds" || kill -KILL "$1"
-  ) 3>&- &
-}
-
 # Between two daemons this is left until the next has started: that is the one which may have to be cut off.
 unmount_if_stopping() {
   [ -n "$stopping" ] && [ -n "$daemon" ] && [ -z "$unmounting" ] || return 0
@@ -383,7 +225,8 @@ unmount_if_stopping() {
     hand_over
   else
     unmounting=1
-    unmount "$daemon"
+    # In the background, since only the daemon, which must go on meanwhile, can let an unmount finish.
+    (exec 3>&- && helper unmount "$daemon" $$) &
   fi
 }
 
@@ -400,7 +243,7 @@ hand_over() {
 leave_if_stopping() {
   [ -n "$stopping" ] && [ -z "$unmounting" ] && is_held || return 0
   if [ -n "$lingering" ] && is_killed "$lingering"; then return; fi
-  say info mount.left "leaving $mountpoint with its open files to the next keeper"
+  say info mount.left "leaving the mount with its open files to the next keeper"
   rm -f "$state/daemon.pid" "$state/keeper.pid"
   exit 0
 }
@@ -430,22 +273,15 @@ clean_up() {
   rm -f "$state/daemon.pid" "$state/keeper.pid" "$state/session/identity.json"
 }
 
-if [ "$1" = --unmount ]; then
-  unmount "$(cat "$state/daemon.pid")"
-  exit 0
-fi
-
 # The last process of a mount namespace unmounts its images as it ends, which waits for this file system. If that is this one or a
 # daemon, the device must be closed first. With this descriptor, the kernel lets go of the namespace only after the files.
 command exec 5</proc/self/ns/mnt
 
 mkdir -p "$state" || exit 78
-if [ -z "$adopting" ] && is_mounted; then
-  replace_dead_mount
-fi
-refuse_beside_daemon
-if [ -z "$adopting" ]; then
-  hide_volumes
+if [ -n "$adopting" ]; then
+  helper prepare-adoption || exit 78
+else
+  helper prepare || exit 78
   forget_state
 fi
 trap on_term TERM INT
@@ -464,7 +300,7 @@ while :; do
   leave_if_stopping
   if [ -n "$stopping" ] && [ ! -e "$state/init.json" ]; then
     # The signal came while this was being mounted. Nobody was served.
-    unmount_unserved 2>/dev/null
+    unmount_unserved
     status=0
   else
     start_daemon "$@"
@@ -502,7 +338,7 @@ while :; do
   if [ ! -e "$state/init.json" ]; then
     # The kernel introduces itself only once; nobody can have used this connection yet.
     say warn mount.repeated "the mount daemon ended with status $status before it was ready: mounting again"
-    unmount_unserved
+    unmount_unserved || exit 78
     forget_state
     mount_device
   fi

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { keeperCommand } from './command.ts';
 
 /** No time passes, and a file is open for ever. */
 const TOOLS = {
@@ -11,6 +12,9 @@ const TOOLS = {
   umount: `case $1$2 in -c*) : >tried; exit 1 ;; -l*/mnt) echo $PPID >unmounter ;; esac
     PATH=\${PATH#*:} umount -c "$@"`,
 };
+
+/** Nor does any pass in the keeper's helper. */
+const WITHOUT_WAITING = '--import=data:text/javascript,setTimeout=setImmediate';
 
 /** Serves until whoever unmounts has ended, and says so unless it is cut off. */
 const LAST = `until [ "$(cat state/daemon.pid)" = $$ ]; do :; done
@@ -25,10 +29,10 @@ function runKeeper(tools: Record<string, string>, daemon: string) {
   for (const [name, script] of Object.entries(tools))
     writeFileSync(join(root, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const script = `: >state/init.json; echo >>starts; ${daemon}`;
-  const keeper = [join(import.meta.dirname, 'keeper.sh'), join(root, 'mnt'), join(root, 'state')];
+  const keeper = keeperCommand(join(root, 'mnt'), join(root, 'state'));
   const { status, stdout } = spawnSync('unshare', ['-m', 'sh', ...keeper, 'sh', '-c', script], {
     cwd: root,
-    env: { PATH: `${root}:${process.env['PATH']}` },
+    env: { PATH: `${root}:${process.env['PATH']}`, NODE_OPTIONS: WITHOUT_WAITING },
     encoding: 'utf8',
     timeout: 240_000,
     killSignal: 'SIGKILL',
