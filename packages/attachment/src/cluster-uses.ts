@@ -78,8 +78,8 @@ export class ClusterUses implements UsesInCluster {
 
   async detach(name: string, host: string, signal?: AbortSignal): Promise<void> {
     for (let isAttached = true; isAttached;) {
-      // Without a number, as after a restart, it is attached anew: that shuts out what is still on its way.
-      const use = this.#uses.get(name) ?? (await this.#useAnew(name, host, signal));
+      // Without a number, as after a restart, it is attached again: that shuts out what is still on its way.
+      const use = this.#uses.get(name) ?? (await this.#attachAgain(name, host, signal));
       if (use === undefined) return;
       isAttached = await this.#detach(name, { host, use }, signal);
     }
@@ -92,7 +92,7 @@ export class ClusterUses implements UsesInCluster {
     signal?: AbortSignal,
   ): Promise<boolean> {
     // The registry hears of it first. If the shard does not, it keeps the volume for this host, and no list shows that.
-    // The number is kept for the next try: attaching anew would keep other hosts out.
+    // The number is kept for the next try: attaching again would keep other hosts out.
     this.#doubted.add(name);
     this.#uses.set(name, use);
     const answered = (): void => {
@@ -111,7 +111,11 @@ export class ClusterUses implements UsesInCluster {
   }
 
   /** Undefined: another host has taken the volume over, which ended every use here. */
-  async #useAnew(name: string, host: string, signal?: AbortSignal): Promise<number | undefined> {
+  async #attachAgain(
+    name: string,
+    host: string,
+    signal?: AbortSignal,
+  ): Promise<number | undefined> {
     try {
       return await this.#attach(name, host, signal);
     } catch (error) {

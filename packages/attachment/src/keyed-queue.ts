@@ -2,7 +2,7 @@
 import { withDeadline } from '@holdfast/runtime';
 
 /** Milliseconds for which work waits for the work before it; the engine gives up after 60,000. */
-const TURN_MS = 30_000;
+const WAIT_MS = 30_000;
 
 /** Runs the work of one key in the order of its arrival; different keys do not wait for each other. */
 export class KeyedQueue {
@@ -14,8 +14,8 @@ export class KeyedQueue {
    */
   async run<T>(key: string, work: () => Promise<T>): Promise<T> {
     const before = this.#tails.get(key) ?? Promise.resolve();
-    const turn = withDeadline(`the calls before this one for '${key}'`, TURN_MS, () => before);
-    const own = turn.then(work);
+    const waited = withDeadline(`the calls before this one for '${key}'`, WAIT_MS, () => before);
+    const own = waited.then(work);
     // Also when this one gives up, those after it wait for all before it.
     const tail = Promise.allSettled([before, own]);
     this.#tails.set(key, tail);

@@ -27,7 +27,7 @@ import {
 
 /** Milliseconds between two looks at all processes of the host, and between two at those that are new. */
 const LOOK_MS = 2_000;
-const GLANCE_MS = 250;
+const POLL_MS = 250;
 /** The latter after a volume has got a further container, and for how long: replicas may then start on an empty volume. */
 const ALERT = { intervalMs: 50, lastsMs: 30_000 } as const;
 
@@ -141,7 +141,7 @@ export class ServerGuard {
     for (;;) {
       const isAllowed = this.#judge(open);
       if (isAllowed !== undefined || this.#closed.signal.aborted) return isAllowed === true;
-      await pause(GLANCE_MS, this.#closed.signal);
+      await pause(POLL_MS, this.#closed.signal);
     }
   }
 
@@ -192,7 +192,7 @@ export class ServerGuard {
     } catch (error) {
       this.#failed(error);
     }
-    return performance.now() < this.#alertUntilMs ? ALERT.intervalMs : GLANCE_MS;
+    return performance.now() < this.#alertUntilMs ? ALERT.intervalMs : POLL_MS;
   }
 
   /** The servers of initdb are too short-lived to be found for sure, so its directory is searched for in its volumes. */

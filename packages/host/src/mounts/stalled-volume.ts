@@ -1,4 +1,4 @@
-/** Keeps `holdfast volume attach` and `detach` from hanging with a stalled block volume, and is the way out of one. */
+/** Keeps `holdfast volume attach` and `detach` from hanging with a stalled block volume, and detaches one by force. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -33,7 +33,7 @@ export async function grantReserve(volume: VolumeHere): Promise<void> {
 }
 
 /**
- * Waits for work, and throws EBUSY with the way out as soon as the volume is stalled. With `force` it gives up the stalled I/O instead,
+ * Waits for work, and throws EBUSY with the remedy as soon as the volume is stalled. With `force` it gives up the stalled I/O instead,
  * and resolves to true.
  */
 export async function unlessStalled(
