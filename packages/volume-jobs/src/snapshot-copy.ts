@@ -33,6 +33,7 @@ import { openSnapshotFiles } from './block/snapshot-source.ts';
 import { type Destination, goesInto, isDirectoryFor } from './destination.ts';
 import { CLUSTER_ADDRESS, isHarmedByRemoving, locationOf } from './locations.ts';
 import { withSnapshot } from './snapshot-hold.ts';
+import { narrowedTo, storedNames } from './snapshot-paths.ts';
 import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
 
@@ -127,12 +128,16 @@ interface PlaceOptions {
   /** The destination is the path that it had in its volume. */
   readonly isOwnPlace: boolean;
   readonly overwrite: boolean;
+  /** The stored form of a name. */
+  readonly bytesOf: (name: string) => string;
   readonly onAttributeProblem: AttributeProblem;
   readonly signal: AbortSignal;
 }
 
 function noDirectory(shown: string): HoldfastError {
-  return new HoldfastError('NOT_FOUND', `there is no directory ${shown}`);
+  return new HoldfastError('NOT_FOUND', `there is no directory ${shown}`, {
+    detail: { noDirectory: true },
+  });
 }
 
 /** As {@link goesInto}. BAD_REQUEST where a whole directory would be replaced that may only be meant to take the copy. */
@@ -174,7 +179,7 @@ async function prepareOnHost(
       'CONFLICT',
       `--overwrite would remove files of Holdfast's data directory ${dataDirectory}; copy to another place`,
     );
-  const target = { name: nameBytes(called), overwrite, isDirectory };
+  const target = { name: options.bytesOf(called), overwrite, isDirectory };
   const place = await DirectoryCopyPlace.begin(directory, { target, onAttributeProblem });
   return { place, to };
 }
@@ -187,18 +192,18 @@ async function prepareInVolume(
   const { isDirectory, overwrite, onAttributeProblem, signal } = options;
   const fileSystem = client.fileSystem();
   const root = await rootOf(fileSystem, volume);
-  const last = await directoryAt(fileSystem, root, names.map(nameBytes));
+  const last = await directoryAt(fileSystem, root, names.map(options.bytesOf));
   const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
   if (last === undefined && mustBeDirectory) throw noDirectory(shown(names));
   const { into, called } = placeIn(names, options, {
     mustBeDirectory,
     isDirectory: last !== undefined,
   });
-  const directory = await directoryAt(fileSystem, root, into.map(nameBytes));
+  const directory = await directoryAt(fileSystem, root, into.map(options.bytesOf));
   if (directory === undefined) throw noDirectory(shown(into));
   const locked = client.untilSessionEnds(root.volume, signal);
   const place = await VolumeCopyPlace.begin(fileSystem, directory, {
-    target: { name: nameBytes(called), overwrite, isDirectory },
+    target: { name: options.bytesOf(called), overwrite, isDirectory },
     onAttributeProblem,
     sessions: client,
     signal: locked,
@@ -250,14 +255,15 @@ async function prepareInFolder(
 ): Promise<Prepared> {
   const { isDirectory, overwrite, onAttributeProblem } = options;
   const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
-  const isThere = (to: readonly string[]) => isDirectoryIn(folder, nameBytes(to.join('/')));
+  const isThere = (to: readonly string[]) =>
+    isDirectoryIn(folder, to.map(options.bytesOf).join('/'));
   const { into, called } = placeIn(names, options, {
     mustBeDirectory,
     isDirectory: await isThere(names),
   });
   if (!(await isThere(into))) throw noDirectory(shown(into));
-  const target = { name: nameBytes(called), overwrite, isDirectory };
-  const place = await withDirectory(folder, nameBytes(into.join('/')), (directory) =>
+  const target = { name: options.bytesOf(called), overwrite, isDirectory };
+  const place = await withDirectory(folder, into.map(options.bytesOf).join('/'), (directory) =>
     DirectoryCopyPlace.begin(directory, { target, onAttributeProblem }),
   );
   return { place, to: shown([...into, called]) };
@@ -287,13 +293,45 @@ async function withPlace<T>(
   );
 }
 
+/** For a copy back into its own directory: the same request for that directory. */
+function oneLevelUp(request: SnapshotCopyRequest): SnapshotCopyRequest | undefined {
+  const { from, to } = request;
+  const names = from.names.slice(0, -1);
+  if (to.where !== 'volume' || to.volume !== from.volume || names.length === 0) return undefined;
+  if (to.names.join('/') !== names.join('/') || !to.mustBeDirectory) return undefined;
+  const above = { ...to, names: names.slice(0, -1) };
+  return { ...request, from: { ...from, names }, to: above, overwrite: false };
+}
+
 /**
  * Copies out of a snapshot, all or nothing: the copy has its name when it is complete. Into a
- * directory that exists it goes under its own name, unless that is its former self. NOT_FOUND, EEXIST, EISDIR, ENOTDIR, CONFLICT.
+ * directory that exists it goes under its own name, unless that is its former self. If it goes back into its own directory
+ * and that is gone, the directory comes back too, with nothing else in it. NOT_FOUND, EEXIST, EISDIR, ENOTDIR, CONFLICT.
  */
 export async function copyFromSnapshot(
   client: ClusterClient,
   wanted: SnapshotCopyRequest,
+  report: WorkReport<CopyCounts>,
+): Promise<CopyResult> {
+  const { names } = wanted.from;
+  for (let request = wanted; ;) {
+    try {
+      const { to, counts } = await copyPath(client, request, names, report);
+      return { to: [to, ...names.slice(request.from.names.length)].join('/'), counts };
+    } catch (error) {
+      const isGone = error instanceof HoldfastError && error.detail['noDirectory'] === true;
+      const above = isGone ? oneLevelUp(request) : undefined;
+      if (above === undefined) throw error;
+      request = above;
+    }
+  }
+}
+
+/** Copies `wanted.from`, which is the path `only` or a directory above it, and of that nothing but the way to `only`. */
+async function copyPath(
+  client: ClusterClient,
+  wanted: SnapshotCopyRequest,
+  only: readonly string[],
   { onExpected, onProgress, onWarning, signal }: WorkReport<CopyCounts>,
 ): Promise<CopyResult> {
   const { from, overwrite } = wanted;
@@ -304,11 +342,13 @@ export async function copyFromSnapshot(
   try {
     return await withSnapshot(client, { volume, name: from.snapshot }, async (held) => {
       await using files = await openSnapshotFiles(client, { volume, root: held.root, signal });
-      const { source } = files;
-      const path = nameBytes(from.names.join('/'));
-      const entry = await source.find(path).catch((error: unknown) => {
+      const missing = (error: unknown): never => {
         throw missingIn(error, from);
-      });
+      };
+      const stored = await storedNames(files.source, only).catch(missing);
+      const source = narrowedTo(files.source, stored.join('/'));
+      const path = stored.slice(0, from.names.length).join('/');
+      const entry = await files.source.find(path).catch(missing);
       const { usedBytes: bytes, usedInodes } = held.snapshot;
       if (path === '') onExpected({ bytes, files: files.usedInodes ?? usedInodes });
       const options = {
@@ -318,6 +358,7 @@ export async function copyFromSnapshot(
         isOwnPlace: isOwnPlace(wanted),
         overwrite,
         signal,
+        bytesOf: (name: string) => stored[only.lastIndexOf(name)] ?? nameBytes(name),
         onAttributeProblem: attributeWarning(onWarning),
       };
       return await withPlace(client, wanted, options, async (prepared) => {
