@@ -7,6 +7,7 @@ import type { Browser, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { newPage, seriousFindings, startChromium, visit } from '../dashboard/browser.ts';
 import { reportContainers } from '../dashboard/containers.ts';
+import { type DialogFields, openDialog, submitDialog } from '../dashboard/dialogs.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { spawnWholeHost } from './whole-host.ts';
 
@@ -72,19 +73,12 @@ const button = (name: string | RegExp) => page.getByRole('button', { name, exact
 /** Opens a dialog, fills it, checks the command that it shows, and does it. */
 async function act(
   opener: string | RegExp,
-  fields: Record<string, string | true>,
+  fields: DialogFields,
   command: string | RegExp,
 ): Promise<void> {
-  await button(opener).click();
-  const dialog = page.getByRole('dialog');
-  for (const [label, value] of Object.entries(fields)) {
-    const field = dialog.getByLabel(label);
-    await (value === true ? field.check() : field.fill(value));
-  }
+  const dialog = await openDialog(page, opener, fields);
   expect(await dialog.locator('code').textContent()).toMatch(command);
-  await dialog.locator('[type=submit]').click();
-  await dialog.getByRole('alert').or(page.locator('body:not(:has([role=dialog]))')).waitFor();
-  expect(await dialog.getByRole('alert').allTextContents()).toEqual([]);
+  await submitDialog(page);
 }
 
 describe('the dashboard', () => {
@@ -118,7 +112,7 @@ describe('the dashboard', () => {
     await page.getByText('limit 2 GiB').waitFor();
     await mkdir(join(volume, 'inbox'));
     await writeFile(join(volume, 'inbox', HOSTILE), CONTENT);
-    await symlink('/etc/passwd', join(volume, 'inbox', 'way-out'));
+    await symlink('/etc/passwd', join(volume, 'inbox', 'link-outside'));
     await act('Snapshot notes', { Name: 'monday' }, 'holdfast snapshot create notes@monday');
   });
 
@@ -154,7 +148,8 @@ describe('the dashboard', () => {
     await cluster.peer(0).holdfast('backup', 'create', 'notes@monday', '-r', 'offsite');
     await visit(page, '/backups');
     await act(/^Restore backup/, {}, /volume create notes-restored --from-backup=offsite:notes@/);
-    await until('the restore', async () => (await cluster.peer(0).status()).restores.length === 0);
+    await visit(page, '/volumes/notes-restored');
+    await page.getByText("finished filling volume 'notes-restored'").waitFor();
     expect((await readFile(join(`${volume}-restored`, 'inbox', HOSTILE))).equals(CONTENT)).toBe(
       true,
     );
@@ -165,12 +160,12 @@ describe('the dashboard', () => {
     const task = { volume: 'notes', name: 'editor.1', service: 'editor' };
     onTestFinished(await reportContainers(cluster.peer(1), [task]));
     let isLooking = true;
-    let turns = 0;
+    let writes = 0;
     const writing = until('the end of the visit', async () => {
-      await writeFile(join(volume, 'diary'), String(turns++));
+      await writeFile(join(volume, 'diary'), String(writes++));
       return !isLooking;
     });
-    await until('a writer that has settled', () => turns > 20);
+    await until('a writer that has settled', () => writes > 20);
     const before = await recalls();
     const pages: Record<string, () => Promise<unknown>> = {
       '/': () => page.getByRole('img', { name: 'Latency over time' }).locator('canvas').waitFor(),
@@ -186,6 +181,7 @@ describe('the dashboard', () => {
         await page.getByLabel('h3').check();
         await page.getByText('Every volume keeps working').waitFor();
         await page.getByLabel('h2').check();
+        await page.reload();
         await page.getByRole('row', { name: /^notes stands still editor/ }).waitFor();
       },
       '/volumes/notes/snapshots/monday': async () => {
@@ -214,7 +210,7 @@ describe('the dashboard', () => {
       ]);
       expect((await readFile(await download.path())).equals(CONTENT)).toBe(true);
       expect((await page.request.get(download.url())).status()).toBe(401);
-      expect(await button('Download way-out').count()).toBe(0);
+      expect(await button('Download link-outside').count()).toBe(0);
       expect.soft(await recalls()).toBe(before);
       // The writer did have a delegation: a look at the present takes it away.
       await cluster.peer(1).holdfast('snapshot', 'diff', 'notes@monday');
@@ -275,13 +271,17 @@ describe('the dashboard', () => {
     expect(await cluster.peer(0).holdfast('volume', 'ls')).toContain('notes-clone');
   });
 
-  it('turns grey when its host is killed', async () => {
+  it('turns grey when its host is killed, and still knows the others after a reload', async () => {
     await visit(page, '/');
     await heading('Healthy').waitFor();
-    await Promise.all([cluster.peer(2).killNode(), cluster.peer(2).killDashboard()]);
+    await cluster.peer(2).killNode();
     await page.getByText(/^This page is \d+ s old/).waitFor();
     await heading('Unknown').waitFor();
     expect.soft(await seriousFindings(page)).toEqual([]);
+    await page.reload();
+    await page.getByText('No connection').waitFor();
+    await page.getByRole('link', { name: 'Open on h1' }).waitFor();
+    await cluster.peer(2).killDashboard();
   });
 
   it("keeps its key from a program on another host's port, even one that passes on a peer's proof", async () => {
@@ -311,16 +311,22 @@ describe('the dashboard', () => {
 
   it('leads to another host, which tells what happened', async () => {
     const stale = page;
+    await page.getByRole('link', { name: 'Volumes' }).click();
     page = watched(await openOn('h1'));
     await page.getByRole('button', { name: 'Sign out' }).waitFor();
     // Closing it would close its browser, and the new tab too.
     await stale.goto('about:blank');
+    await heading('Volumes').waitFor();
+    await visit(page, '/');
     await heading('Warning').waitFor();
+    await page.getByText('for all copies, without h3 (no answer)').waitFor();
     await page
       .getByRole('region', { name: 'Health' })
       .getByText(/'h3' is down/)
       .waitFor();
     expect.soft(await seriousFindings(page)).toEqual([]);
+    await page.getByRole('link', { name: 'Show h3' }).first().click();
+    await page.getByRole('heading', { name: 'History of h3' }).waitFor();
   });
 
   it("is started by 'holdfast run' without a quorum, where a viewer can only look", {

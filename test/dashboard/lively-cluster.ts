@@ -100,9 +100,9 @@ async function makePast(cluster: LocalCluster): Promise<void> {
 /** Writes and reads in waves, like a small service. */
 async function keepBusy(volume: string, index: number, signal: AbortSignal): Promise<void> {
   const bytes = randomBytes(2 ** 17);
-  for (let turn = 0; !signal.aborted; turn++) {
-    await writeFile(join(volume, `cache-${turn % 8}`), bytes, { flush: true });
-    if (turn % 4 === 0) await readFile(join(volume, 'data', `${turn % 3}.bin`));
+  for (let round = 0; !signal.aborted; round++) {
+    await writeFile(join(volume, `cache-${round % 8}`), bytes, { flush: true });
+    if (round % 4 === 0) await readFile(join(volume, 'data', `${round % 3}.bin`));
     await sleep(260 + 200 * Math.sin(performance.now() / 7_000 + index / 2));
   }
 }

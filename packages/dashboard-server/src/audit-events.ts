@@ -5,7 +5,7 @@ import { historyPeers } from '@holdfast/history/reports/history-peers';
 import { REPORT_MS_MAX, routeOfClient } from '@holdfast/history/reports/reporter';
 
 /** What somebody did with a volume. */
-export interface UserDeed {
+export interface AuditedAction {
   readonly user: string;
   readonly kind: string;
   /** The rest of a sentence that begins with the user. Viewers read it, so it names no file. */
@@ -16,7 +16,7 @@ export interface UserDeed {
 /** Sends the event once to each peer that keeps the history. It never rejects: the action is done either way. */
 export async function reportAction(
   client: ClusterClient,
-  { user, did, ...about }: UserDeed,
+  { user, did, ...about }: AuditedAction,
 ): Promise<void> {
   const by = `${user} (dashboard)`;
   const outbox = new EventOutbox();

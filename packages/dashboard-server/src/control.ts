@@ -5,7 +5,7 @@ import { callJson } from '@holdfast/api/http-transport';
 import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { HoldfastError } from '@holdfast/protocol';
 import type { HttpCall } from '@holdfast/runtime/http';
-import type { DashboardSession } from './access/sessions.ts';
+import type { DashboardSession, DashboardSignIn } from './access/sessions.ts';
 
 /** A link that signs in once. */
 export interface DashboardLink {
@@ -36,7 +36,7 @@ export async function requestLink(
   return (await callControl(dataDirectory, call)) as DashboardLink;
 }
 
-/** The valid sessions that began on this host, oldest first. Throws UNREACHABLE. */
-export async function requestSessions(dataDirectory: string): Promise<readonly DashboardSession[]> {
-  return (await callControl(dataDirectory, { path: '/sessions' })) as DashboardSession[];
+/** The valid sessions that began on this host, oldest first, and then its unused links. Throws UNREACHABLE. */
+export async function requestSessions(dataDirectory: string): Promise<readonly DashboardSignIn[]> {
+  return (await callControl(dataDirectory, { path: '/sessions' })) as DashboardSignIn[];
 }

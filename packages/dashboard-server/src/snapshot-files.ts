@@ -59,6 +59,22 @@ export async function listDirectory(
   return { entries, isComplete: true };
 }
 
+async function regularFile({ source }: SnapshotFiles, path: string) {
+  const entry = await source.find(path);
+  if (entry.kind === 'file') return entry;
+  throw new HoldfastError('BAD_REQUEST', 'only a regular file can be downloaded');
+}
+
+/** Throws what {@link readSnapshotFile} would throw before its first byte. */
+export async function checkSnapshotFile(
+  client: ClusterClient,
+  place: SnapshotPlace,
+  signal: AbortSignal,
+): Promise<void> {
+  await using files = await filesOf(client, place, signal);
+  await regularFile(files, place.path);
+}
+
 /** Hands the bytes of a regular file to `send`, and closes it afterwards. Throws NOT_FOUND, BAD_REQUEST. */
 export async function readSnapshotFile(
   client: ClusterClient,
@@ -67,11 +83,7 @@ export async function readSnapshotFile(
   send: (size: number, bytes: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
   await using files = await filesOf(client, place, signal);
-  const { source } = files;
-  const entry = await source.find(place.path);
-  if (entry.kind !== 'file')
-    throw new HoldfastError('BAD_REQUEST', 'only a regular file can be downloaded');
-  const file = await source.open(place.path, entry);
+  const file = await files.source.open(place.path, await regularFile(files, place.path));
   async function* bytes(): AsyncIterable<Uint8Array> {
     for (let offset = 0; offset < file.size; offset += READ_BYTES) {
       const piece = new Uint8Array(Math.min(READ_BYTES, file.size - offset));

@@ -5,7 +5,7 @@ import { MantineProvider } from '@mantine/core';
 import { QueryClientProvider } from '@tanstack/react-query';
 import { createRoot } from 'react-dom/client';
 import { Router } from 'wouter';
-import { useHashLocation } from 'wouter/use-hash-location';
+import { useAddress } from './api/address.ts';
 import { queries } from './api/client.ts';
 import { signInFromLink } from './api/sign-in.ts';
 import { App } from './shell/app.tsx';
@@ -27,7 +27,7 @@ createRoot(document.getElementById('root') as HTMLElement).render(
     getStyleNonce={() => nonce}
   >
     <QueryClientProvider client={queries}>
-      <Router hook={useHashLocation}>
+      <Router hook={useAddress}>
         <App />
       </Router>
     </QueryClientProvider>

@@ -13,6 +13,7 @@ const TRASHED = z
     removedAt: z.string().describe('ISO 8601'),
     until: z.string().describe('when it is deleted for good; earlier when space is short'),
     snapshots: COUNT.describe('that it has'),
+    cloneOf: VOLUME_NUMBER.optional().describe('the volume that it was cloned from'),
     bytes: COUNT.optional().describe(
       'that deleting it gives back, once for all copies; absent until it is measured',
     ),

@@ -1,4 +1,4 @@
-import { initRepository, listLocks, listSnapshots, type Repository } from '@holdfast/backup';
+import { listLocks, listSnapshots } from '@holdfast/backup';
 import { loadIdentity } from '@holdfast/client';
 import {
   bytesText,
@@ -7,6 +7,7 @@ import {
   type JobRuns,
   type RepositoryRecord,
 } from '@holdfast/protocol';
+import { initAt, openOrInit } from '@holdfast/volume-jobs/backup/new-repository';
 import { newPassword, passwordsOf } from '@holdfast/volume-jobs/backup/password';
 import {
   checkLasting,
@@ -16,15 +17,13 @@ import {
   type PlaceOptions,
   placeOf,
   type RepositoryPlace,
-  storeOf,
   storeOptionsOf,
-  unlockAt,
 } from '@holdfast/volume-jobs/backup/repository-place';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { credentialsIn } from '../credentials-file.ts';
-import { type Output, table } from '../output.ts';
+import { table } from '../output.ts';
 import { withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
 import { suggestIfTaken } from '../taken-name.ts';
@@ -52,14 +51,6 @@ async function givenPlace(options: PlaceOptions): Promise<RepositoryPlace> {
   const place = placeOf(options.repo);
   await checkLasting(place);
   return { place, ...(await passwordsOf(options)), ...(await storeOptionsOf(options)) };
-}
-
-async function initAt(at: RepositoryPlace): Promise<Repository> {
-  try {
-    return await initRepository({ store: storeOf(at), password: newPassword(at) });
-  } catch (error) {
-    throw explained(error, { repo: at.place });
-  }
 }
 
 function addInit(repository: Command): void {
@@ -140,7 +131,7 @@ function addAdd(repository: Command): void {
       const { admin, dataDirectory, output } = contextOf(command);
       const credentials = await credentialsIn(options.credentialsFile);
       const at = { ...(await givenPlace(options)), credentials };
-      const { repository: opened, password } = await openOrInit(at, options.init === true, output);
+      const { id, password } = await openOrInit(at, options.init === true, warningTo(output));
       const { ca, flaw: _flaw, earlier: _earlier, ...rest } = at;
       // The authorities that this host trusts by its environment are its own matter.
       const isNamed = ['s3Ca', 'azureCa'].some(
@@ -150,28 +141,13 @@ function addAdd(repository: Command): void {
         ...rest,
         ...(isNamed && ca !== undefined && { ca }),
         name,
-        id: opened.config.id,
+        id,
         hosts: await hostsOf(options, dataDirectory),
         password,
         replace: options.replace === true,
       }).catch(suggestIfTaken('--replace'));
       output.result(known, () => [`repository '${name}' is known: ${known.place}`]);
     });
-}
-
-/** Opened before it is known: a wrong password would come to light at night. */
-async function openOrInit(
-  at: RepositoryPlace,
-  mayMake: boolean,
-  output: Output,
-): ReturnType<typeof unlockAt> {
-  try {
-    return await unlockAt(at, warningTo(output));
-  } catch (error) {
-    const isAbsent = error instanceof HoldfastError && error.code === 'NOT_FOUND';
-    if (isAbsent && mayMake) return { repository: await initAt(at), password: at.password };
-    throw error;
-  }
 }
 
 /** A directory is taken for this host's alone; what has an address, for everyone's. */

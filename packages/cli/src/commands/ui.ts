@@ -48,19 +48,26 @@ export function addUi(program: Command): void {
     )
     .action((options: LinkOptions, command: Command) => printLink(localContext(command), options));
   ui.command('ls')
-    .description('list the sessions that began on this host')
+    .description('list the sessions that began on this host, and its unused links')
     .action(async (_options: unknown, command: Command) => {
       const { dataDirectory, output } = localContext(command);
       const sessions = await requestSessions(dataDirectory);
       output.result(sessions, () =>
         table(
-          ['SERIAL', 'NAME', 'ROLE', 'CREATED', 'EXPIRES'],
-          sessions.map((one) => [one.serial, one.name, one.role, one.createdAt, one.expiresAt]),
+          ['SERIAL', 'NAME', 'ROLE', 'CREATED', 'EXPIRES', 'STATE'],
+          sessions.map((one) => [
+            one.serial,
+            one.name,
+            one.role,
+            one.createdAt,
+            one.expiresAt,
+            one.isUnused ? 'unused link' : 'signed in',
+          ]),
         ),
       );
     });
   ui.command('revoke <serial>')
-    .description('end a session on all hosts')
+    .description('end a session on all hosts, or make an unused link worthless')
     .action(async (serial: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
       await admin('DELETE /v1/certificates/{serial}', { serial });
@@ -121,18 +128,23 @@ async function serve({ dataDirectory }: CommandContext, options: UiOptions): Pro
     import('@holdfast/dashboard-server/start'),
     import('@holdfast/runtime/create-log'),
   ]);
-  const fills = new FillProcesses(dataDirectory, '');
+  // One for each restore that is asked for: a shared one would pass over a retry within seconds of the failure.
+  const fills: FillProcesses[] = [];
   const dashboard = await startDashboard({
     dataDirectory,
     bind: options.uiBind || undefined,
     http: options.uiHttp,
     cert: options.uiCert || undefined,
     key: options.uiKey || undefined,
-    fill: (volume) => fills.start(volume),
+    fill: (volume) => {
+      const processes = new FillProcesses(dataDirectory, '');
+      fills.push(processes);
+      processes.start(volume);
+    },
     mounts: hostMounts(dataDirectory),
     log: createLog('info', 'dashboard'),
   });
   await stopped;
-  await Promise.all([dashboard.close(), fills.close()]);
+  await Promise.all([dashboard.close(), ...fills.map((processes) => processes.close())]);
   endSoon();
 }

@@ -31,8 +31,8 @@ export function trashHandlers({ registry, volumes }: TrashCallParts): HandlersOf
   };
 }
 
-function shown({ number, name, createdAt, trash }: VolumeRecord) {
+function shown({ number, name, createdAt, trash, from }: VolumeRecord) {
   if (trash === undefined) throw new HoldfastError('INTERNAL', 'a volume that was never removed');
   const { revision: _, ...times } = trash;
-  return { number, name, createdAt, ...times };
+  return { number, name, createdAt, ...times, ...(from && { cloneOf: from.volume }) };
 }

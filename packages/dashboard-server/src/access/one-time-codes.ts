@@ -25,6 +25,13 @@ export class OneTimeCodes<T> {
     return code;
   }
 
+  /** The values of the codes that still work, oldest first. */
+  waiting(nowMs: number): T[] {
+    return [...this.#waiting.values()]
+      .filter(({ untilMs }) => nowMs < untilMs)
+      .map(({ value }) => value);
+  }
+
   /** Uses a code up. Undefined when it is unknown, used or too old. */
   redeem(code: string, nowMs: number): T | undefined {
     const found = this.#waiting.get(code);

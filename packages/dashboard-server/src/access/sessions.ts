@@ -17,6 +17,14 @@ export const SESSION = z
 /** See {@link SESSION}. */
 export type DashboardSession = z.infer<typeof SESSION>;
 
+/** A session, or a link that nobody has used yet. Then the times are those of the link, and the serial is that of its future session. */
+export const SIGN_IN = SESSION.extend({ isUnused: z.literal(true).exactOptional() }).meta({
+  id: 'SignIn',
+});
+
+/** See {@link SIGN_IN}. */
+export type DashboardSignIn = z.infer<typeof SIGN_IN>;
+
 /** The key that a browser sends: the session as JSON, a dot, and its HMAC-SHA-256 (RFC 2104), both in base64url. */
 export function signSession(secret: Buffer, session: DashboardSession): string {
   const content = Buffer.from(JSON.stringify(session)).toString('base64url');

@@ -10,6 +10,7 @@ import { z } from 'zod';
 import { OneTimeCodes } from './one-time-codes.ts';
 import {
   type DashboardSession,
+  type DashboardSignIn,
   proveKey,
   SESSION,
   signSession,
@@ -32,11 +33,19 @@ export const LINK_REQUEST = z.strictObject({
 
 type LinkRequest = z.output<typeof LINK_REQUEST>;
 
+function lasting(lifeMs: number): Pick<DashboardSession, 'createdAt' | 'expiresAt'> {
+  const nowMs = Date.now();
+  return {
+    createdAt: new Date(nowMs).toISOString(),
+    expiresAt: new Date(nowMs + lifeMs).toISOString(),
+  };
+}
+
 /** The links that wait, and the sessions that came of them. */
 export class SignIns {
   readonly #secret: Buffer;
   readonly #log: Log;
-  readonly #links = new OneTimeCodes<LinkRequest>(LINK_MS);
+  readonly #links = new OneTimeCodes<LinkRequest & DashboardSession>(LINK_MS);
   readonly #save: () => Promise<void>;
   #sessions: readonly DashboardSession[];
 
@@ -66,7 +75,10 @@ export class SignIns {
         'BAD_REQUEST',
         "a session lasts at most 12h, or 30d with '--role viewer'",
       );
-    return this.#links.issue(request, performance.now());
+    return this.#links.issue(
+      { ...request, serial: newSerial(), ...lasting(LINK_MS) },
+      performance.now(),
+    );
   }
 
   /** Uses a link up, and answers the key of its session. Throws BAD_TOKEN. */
@@ -77,16 +89,10 @@ export class SignIns {
         'BAD_TOKEN',
         "this link was used already, or is older than five minutes; 'holdfast ui' prints a new one",
       );
-    const nowMs = Date.now();
-    const session = {
-      name: link.name,
-      role: link.role,
-      serial: newSerial(),
-      createdAt: new Date(nowMs).toISOString(),
-      expiresAt: new Date(nowMs + link.lifeMs).toISOString(),
-    };
+    const { name, role, serial, lifeMs } = link;
+    const session = { name, role, serial, ...lasting(lifeMs) };
     this.#log.info({ event: 'session.began', session });
-    this.#sessions = [...this.list(), session];
+    this.#sessions = [...this.#unexpired(), session];
     // People need the dashboard most when the disk is full or hangs, so signing in does not wait for it.
     this.#save().catch((error: unknown) => this.#log.warn({ event: 'sessions.unwritten', error }));
     return signSession(this.#secret, session);
@@ -103,8 +109,16 @@ export class SignIns {
     return proveKey(this.#secret, challenge);
   }
 
-  /** The sessions that began here and have not expired, oldest first. Revoked ones are among them. */
-  list(): readonly DashboardSession[] {
+  /** The sessions that began here and have not expired, oldest first, and then the links that wait. Revoked ones are among them. */
+  list(): readonly DashboardSignIn[] {
+    const links = this.#links.waiting(performance.now());
+    return [
+      ...this.#unexpired(),
+      ...links.map(({ lifeMs: _, ...link }) => ({ ...link, isUnused: true as const })),
+    ];
+  }
+
+  #unexpired(): readonly DashboardSession[] {
     return this.#sessions.filter(({ expiresAt }) => Date.parse(expiresAt) > Date.now());
   }
 }

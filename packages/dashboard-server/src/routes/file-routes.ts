@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { OneTimeCodes } from '../access/one-time-codes.ts';
 import { reportAction } from '../audit-events.ts';
 import type { SnapshotPlace } from '../snapshot-files.ts';
-import { type DashboardParts, untilClosed } from './parts.ts';
+import { type DashboardParts, loggedWork, untilClosed } from './parts.ts';
 
 /** Milliseconds in which a download has to begin. */
 const TICKET_MS = 60_000;
@@ -63,8 +63,11 @@ function addDownloads(
     body: z.strictObject({ path: PATH }),
     response: answers(ticket),
   };
-  api.post(`${SNAPSHOT}/downloads`, { schema: ask }, ({ params, body, session }) => {
+  api.post(`${SNAPSHOT}/downloads`, { schema: ask }, async ({ params, body, session }, reply) => {
     const place = { ...params, ...body };
+    // The page does not learn why a download fails, so what can be known is said now.
+    const { checkSnapshotFile } = await snapshotFiles();
+    await work.run((client) => checkSnapshotFile(client, place, untilClosed(reply)));
     log.info({ event: 'file.downloaded', by: session.name, file: place });
     return { ticket: tickets.issue(place, performance.now()) };
   });
@@ -114,14 +117,7 @@ function addRestore(api: Api, { work, mounts, log }: DashboardParts): void {
     const from = parseCopySource(`${params.name}@${params.snapshot}/${nameText(body.path)}`);
     const to = parseCopyDestination(`${from.volume}:/${body.to}/`);
     if (to.where !== 'volume') throw new HoldfastError('BAD_REQUEST', 'this is no volume');
-    const ignore = (): void => {};
-    const report = {
-      signal: untilClosed(reply),
-      onExpected: ignore,
-      onProgress: ignore,
-      onWarning: (path: string, message: string) =>
-        log.warn({ event: 'file.warning', path, message }),
-    };
+    const report = loggedWork(log, untilClosed(reply));
     const request = { from, to, overwrite: body.overwrite, mounts };
     const copied = await work.run(async (client) => {
       const copy = await copyFromSnapshot(client, request, report);

@@ -36,6 +36,14 @@ export interface DashboardParts {
   readonly log: Log;
 }
 
+/** The report of a copy or a backup that a request waits for. Only its warnings are kept, in the log. */
+export function loggedWork(log: Log, signal: AbortSignal) {
+  const ignore = (): void => {};
+  const onWarning = (path: string, message: string): void =>
+    log.warn({ event: 'file.warning', path, message });
+  return { signal, onExpected: ignore, onProgress: ignore, onWarning };
+}
+
 /** Aborts when the browser has gone, or the answer is sent. */
 export function untilClosed(reply: FastifyReply): AbortSignal {
   const closed = new AbortController();

@@ -3,7 +3,8 @@ import { NOTHING } from '@holdfast/api/shapes/fields';
 import { type Api, answers } from '@holdfast/node/http/api';
 import { codeOf } from '@holdfast/protocol';
 import { z } from 'zod';
-import { type DashboardSession, SESSION } from '../access/sessions.ts';
+import { type DashboardSignIn, SIGN_IN } from '../access/sessions.ts';
+import { LINK_REQUEST } from '../access/sign-ins.ts';
 import type { DashboardParts } from './parts.ts';
 
 /** Adds them. */
@@ -36,19 +37,27 @@ export function addSessions(api: Api, parts: DashboardParts): void {
   api.post('/ui/proofs', { schema: prove, config: { access: 'public' } }, ({ body }) => ({
     proof: parts.signIns.prove({ ...body, origin: parts.origin }),
   }));
+  const invite = {
+    summary: "The code of a link for a viewer, like 'holdfast ui --role viewer'",
+    // An admin who could make admins' links would stay signed in after being revoked.
+    body: LINK_REQUEST.omit({ role: true }),
+    response: answers(z.object({ code: z.string() })),
+  };
+  api.post('/ui/links', { schema: invite }, ({ body, session }) => {
+    const code = parts.signIns.makeLink({ ...body, role: 'viewer' });
+    parts.log.info({ event: 'viewer.invited', by: session.name, viewer: body.name });
+    return { code };
+  });
   const list = {
-    summary: 'The valid sessions that began on this host',
+    summary: 'The valid sessions that began on this host, and its unused links',
     querystring: z.strictObject({}),
-    response: answers(z.object({ sessions: z.array(SESSION) })),
+    response: answers(z.object({ sessions: z.array(SIGN_IN) })),
   };
   api.get('/ui/sessions', { schema: list }, async () => ({ sessions: await validSessions(parts) }));
 }
 
-/** Those that began on this host, and are neither expired nor revoked. Throws UNREACHABLE. */
-export async function validSessions({
-  signIns,
-  peer,
-}: DashboardParts): Promise<DashboardSession[]> {
+/** The sessions and unused links of this host that are neither expired nor revoked. Throws UNREACHABLE. */
+export async function validSessions({ signIns, peer }: DashboardParts): Promise<DashboardSignIn[]> {
   const valid = [];
   for (const session of signIns.list()) {
     try {

@@ -1,8 +1,16 @@
 /** Every change goes through one dialog, which first shows its effect and the command that does the same. */
-import { Button, Checkbox, Group, Modal, Stack, Text, TextInput } from '@mantine/core';
-import { useMutation } from '@tanstack/react-query';
+import {
+  Button,
+  Checkbox,
+  Group,
+  Modal,
+  NativeSelect,
+  Stack,
+  Text,
+  TextInput,
+} from '@mantine/core';
 import type { LucideIcon } from 'lucide-react';
-import { createContext, type ReactNode, use, useState } from 'react';
+import { createContext, type ReactNode, use, useEffect, useRef, useState } from 'react';
 import { queries } from '../api/client.ts';
 import { useIsStale } from '../api/live.ts';
 import { useIsAdmin } from '../api/session.ts';
@@ -10,10 +18,13 @@ import { Watched } from '../api/watched.ts';
 import { Problem } from '../parts/layout.tsx';
 import { CommandLine } from '../parts/marks.tsx';
 
-/** What the last action has done. The shell shows it for a while. */
-export const notice = new Watched<{ readonly text: string } | undefined>(undefined);
+/** What the last action has done, or why it has failed after its dialog had gone. The shell shows it. */
+export const notice = new Watched<
+  { readonly text: string; readonly isFailure?: boolean } | undefined
+>(undefined);
 
-const CloseDialog = createContext(() => {});
+/** `lock` keeps the dialog open, since closing it would look as if it stopped the action. */
+const Dialog = createContext({ title: '', close: () => {}, lock: (_isLocked: boolean) => {} });
 
 interface ActionProps {
   label: string;
@@ -28,6 +39,7 @@ interface ActionProps {
 /** A button that opens a dialog. Viewers do not see it. */
 export function Action({ label, title, icon: Icon, look = 'plain', children }: ActionProps) {
   const [isOpen, setOpen] = useState(false);
+  const [isLocked, lock] = useState(false);
   const isStale = useIsStale();
   if (!useIsAdmin()) return null;
   const close = (): void => setOpen(false);
@@ -44,8 +56,14 @@ export function Action({ label, title, icon: Icon, look = 'plain', children }: A
       >
         {label}
       </Button>
-      <Modal opened={isOpen} onClose={close} size="lg" title={<b className="file-name">{title}</b>}>
-        <CloseDialog value={close}>{children}</CloseDialog>
+      <Modal
+        opened={isOpen}
+        onClose={() => isLocked || close()}
+        closeButtonProps={{ disabled: isLocked, 'aria-label': 'Close' }}
+        size="lg"
+        title={<b className="file-name">{title}</b>}
+      >
+        <Dialog value={{ title, close, lock }}>{children}</Dialog>
       </Modal>
     </>
   );
@@ -54,12 +72,19 @@ export function Action({ label, title, icon: Icon, look = 'plain', children }: A
 interface ActionFormProps {
   /** What will happen, in whole sentences. */
   effect: ReactNode;
+  /** Shown once the form is ready, so it needs no placeholders. */
   command: string;
+  /** What to know when running the command. */
+  commandNote?: string;
   /** The text of the button that does it. */
   verb: string;
   /** Does it. A text is announced when the dialog closes, and anything else is shown in the dialog. */
-  run: () => Promise<ReactNode>;
+  run: (signal: AbortSignal) => Promise<ReactNode>;
+  /** The signal stops the work, so the user is offered that. */
+  canStop?: boolean;
   isReady?: boolean;
+  /** Why it cannot be done now, and what to do first. */
+  obstacle?: string | false | undefined;
   isHarmful?: boolean;
   /** What the user has to type first, when it cannot be undone. */
   confirmWith?: string;
@@ -67,62 +92,109 @@ interface ActionFormProps {
   children?: ReactNode;
 }
 
-/** The content of an {@link Action}'s dialog. */
-export function ActionForm(props: ActionFormProps) {
-  const { effect, command, verb, run, isReady = true, isHarmful, confirmWith, children } = props;
-  const close = use(CloseDialog);
-  const [typed, setTyped] = useState('');
-  const { mutate, isPending, error, data } = useMutation({
-    mutationFn: run,
-    onSuccess: (result) => {
-      void queries.invalidateQueries(); // Each query shows its own error.
-      if (typeof result !== 'string') return;
+/** Runs an action once at a time. A failure is never lost: without the dialog, it becomes a notice. */
+function useRun(run: ActionFormProps['run']) {
+  const { title, close, lock } = use(Dialog);
+  const [state, setState] = useState<{ isRunning?: boolean; failure?: string; shown?: ReactNode }>(
+    {},
+  );
+  // Not in the state, since the second click of a double click can come before that has changed.
+  const running = useRef<AbortController>(undefined);
+  const isShown = useRef(true);
+  useEffect(() => {
+    isShown.current = true;
+    return () => {
+      isShown.current = false;
+    };
+  }, []);
+  const start = async (): Promise<void> => {
+    if (running.current !== undefined) return;
+    running.current = new AbortController();
+    const { signal } = running.current;
+    setState({ isRunning: true });
+    lock(true);
+    try {
+      const result = await run(signal);
+      if (typeof result !== 'string') return setState({ shown: result });
       notice.set({ text: result });
       close();
-    },
-  });
-  if (data !== undefined && typeof data !== 'string') return <Stack>{data}</Stack>;
+    } catch (error) {
+      const failure = signal.aborted
+        ? 'Stopped. Nothing has changed, unless it was just ending.'
+        : (error as Error).message;
+      running.current = undefined;
+      setState({ failure });
+      if (!isShown.current) notice.set({ text: `${title}: ${failure}`, isFailure: true });
+    } finally {
+      lock(false);
+      void queries.invalidateQueries(); // Each query shows its own error.
+    }
+  };
+  return { ...state, start, stop: () => running.current?.abort(), close };
+}
+
+function Caption({ children }: { children: string }) {
+  return (
+    <Text size="xs" c="dimmed" fw={550} mb={4}>
+      {children}
+    </Text>
+  );
+}
+
+/** The content of an {@link Action}'s dialog. */
+export function ActionForm(props: ActionFormProps) {
+  const { effect, command, commandNote, verb, canStop, obstacle, isHarmful, confirmWith } = props;
+  const [typed, setTyped] = useState('');
+  const { isRunning = false, failure, shown, start, stop, close } = useRun(props.run);
+  if (shown !== undefined) return <Stack>{shown}</Stack>;
+  const isReady = (props.isReady ?? true) && !obstacle;
   const mayRun = isReady && (confirmWith === undefined || typed === confirmWith);
+  const problem = failure ?? obstacle;
   return (
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        if (mayRun && !isPending) mutate();
+        if (mayRun) void start(); // It never rejects.
       }}
     >
       <Stack>
-        {children}
+        {props.children}
         <div>
-          <Text size="xs" c="dimmed" fw={550} mb={4}>
-            What will happen
-          </Text>
+          <Caption>What will happen</Caption>
           <Text size="sm" className="text">
             {effect}
           </Text>
         </div>
-        <div>
-          <Text size="xs" c="dimmed" fw={550} mb={4}>
-            The same as a command
-          </Text>
-          <CommandLine>{command}</CommandLine>
-        </div>
-        {confirmWith !== undefined && (
+        {isReady && (
+          <div>
+            <Caption>The same as a command</Caption>
+            <CommandLine>{command}</CommandLine>
+            <Text size="xs" c="dimmed" mt={4}>
+              {commandNote}
+            </Text>
+          </div>
+        )}
+        {isReady && confirmWith !== undefined && (
           <Field
             label={`This cannot be undone. Type ${confirmWith} to confirm`}
             value={typed}
             set={setTyped}
           />
         )}
-        {error && <Problem>{error.message}</Problem>}
+        {problem && <Problem>{problem}</Problem>}
         <Group justify="flex-end" gap="xs">
-          <Button variant="default" onClick={close}>
-            Cancel
+          <Button
+            variant="default"
+            disabled={isRunning && !canStop}
+            onClick={isRunning ? stop : close}
+          >
+            {isRunning && canStop ? 'Stop' : 'Cancel'}
           </Button>
           <Button
             type="submit"
             color={isHarmful ? 'red' : undefined}
             disabled={!mayRun}
-            loading={isPending}
+            loading={isRunning}
           >
             {verb}
           </Button>
@@ -137,6 +209,8 @@ interface FieldProps {
   value: string;
   set: (value: string) => void;
   placeholder?: string;
+  description?: string;
+  type?: 'password';
   error?: string | false;
 }
 
@@ -150,6 +224,24 @@ export function Field({ set, ...rest }: FieldProps) {
       autoCapitalize="none"
       spellCheck={false}
       onChange={(event) => set(event.currentTarget.value)}
+    />
+  );
+}
+
+interface ChoiceProps<Value> {
+  label: string;
+  data: readonly (Value | { value: Value; label: string })[];
+  value: Value;
+  set: (value: Value) => void;
+}
+
+/** One of several values in a form. */
+export function Choice<Value extends string>({ set, data, ...rest }: ChoiceProps<Value>) {
+  return (
+    <NativeSelect
+      {...rest}
+      data={[...data]}
+      onChange={(event) => set(event.currentTarget.value as Value)}
     />
   );
 }

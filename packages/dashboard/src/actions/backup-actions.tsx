@@ -1,61 +1,137 @@
-/** Backing up at once, and making a volume from a backup. */
-import { api, ask, type Shapes } from '../api/client.ts';
-import { holdfast, momentText } from '../parts/texts.ts';
-import { Action, ActionForm, Field } from './action.tsx';
-import { useNewName } from './new-name.ts';
+/** Backing a volume up, at once or by schedule. */
+import { useState } from 'react';
+import { useRepositories } from '../api/backups.ts';
+import { api, ask, type Shapes, sinceRevisionOf } from '../api/client.ts';
+import { holdfast } from '../parts/texts.ts';
+import { Action, ActionForm, Choice, Field } from './action.tsx';
+import { CRON_HINT } from './repository-actions.tsx';
 
-/** `holdfast backup schedule run` */
-export function BackUpNow({ name, repository }: { name: string; repository: string }) {
+interface OfVolume {
+  volume: Shapes['Volume'];
+}
+
+/** What can be done about the backups of a volume. */
+export function BackupActions({ volume }: OfVolume) {
+  const { name, policy, restore } = volume;
+  if (restore !== undefined && restore.state !== 'done') return null;
   return (
-    <Action label="Back up now" title={`Back up now: ${name}`} look="row">
-      <ActionForm
-        verb="Back up"
-        effect={`A host takes a snapshot of ${name}, and sends what has changed to the repository ${repository}. Containers keep running.`}
-        command={holdfast('backup', 'schedule', 'run', name)}
-        run={async () => {
-          await ask(api.POST('/v1/volumes/{name}/backup', { params: { path: { name } } }));
-          return `The backup of ${name} begins.`;
-        }}
-      />
-    </Action>
+    <>
+      <Action label="Schedule" title={`Schedule backups of ${name}`} look="row">
+        <ScheduleForm volume={volume} />
+      </Action>
+      <Action label="Back up now" title={`Back up now: ${name}`} look="row">
+        {policy.backupSchedule ? (
+          <RunScheduleForm volume={volume} />
+        ) : (
+          <BackUpForm volume={volume} />
+        )}
+      </Action>
+    </>
   );
 }
 
-interface OfBackup {
-  repository: string;
-  backup: Shapes['Backup'];
+/** The choice of a repository, and what stands in the way if there is none. */
+function useRepositoryChoice({ policy }: Shapes['Volume']) {
+  const { data, error } = useRepositories();
+  const names = data?.repositories.map(({ name }) => name) ?? [];
+  const [chosen, set] = useState(policy.backupRepository);
+  const repository = chosen ?? names[0] ?? '';
+  const isNone = data !== undefined && names.length === 0;
+  return {
+    repository,
+    obstacle:
+      error?.message ?? (isNone && 'there is no repository yet; add one on the page Backups'),
+    field: names.length > 0 && (
+      <Choice label="Repository" data={names} value={repository} set={set} />
+    ),
+  };
 }
 
-/** `holdfast volume create --from-backup` */
-export function RestoreBackup(props: OfBackup) {
-  return (
-    <Action label="Restore" title={`Restore backup ${props.backup.id.slice(0, 8)}`} look="row">
-      <RestoreForm {...props} />
-    </Action>
-  );
-}
-
-function RestoreForm({ repository, backup: { id, volume, at } }: OfBackup) {
-  const { name, isFree, field } = useNewName(`${volume}-restored`);
+/** `holdfast volume set NAME backup-schedule=…` */
+function ScheduleForm({ volume }: OfVolume) {
+  const { name, policy } = volume;
+  const { repository, obstacle, field } = useRepositoryChoice(volume);
+  const [when, setWhen] = useState(policy.backupSchedule ?? '@daily');
+  const [keep, setKeep] = useState(policy.backupKeep ?? '');
+  const [backupSchedule, backupKeep] = [when.trim(), keep.replaceAll(' ', '')];
+  const isOff = backupSchedule === '';
+  const settings = isOff
+    ? ['backup-schedule=none']
+    : [
+        `backup-repository=${repository}`,
+        `backup-schedule=${backupSchedule}`,
+        `backup-keep=${backupKeep || 'all'}`,
+      ];
+  const kept =
+    backupKeep === ''
+      ? 'All backups are kept.'
+      : 'After each, the backups that the rule does not keep are forgotten.';
   return (
     <ActionForm
-      verb="Restore"
-      isReady={isFree}
-      effect={`A new volume with the default options gets the files that ${volume} had on ${momentText(at)}. No other volume changes. The overview shows how far it is, and containers can use it when it is done.`}
-      command={holdfast(
-        'volume',
-        'create',
-        name || 'NAME',
-        `--from-backup=${repository}:${volume}@${id.slice(0, 8)}`,
-        '--without-policy',
-      )}
+      verb={isOff ? 'End the schedule' : 'Schedule'}
+      isReady={repository !== ''}
+      obstacle={obstacle}
+      effect={
+        isOff
+          ? `${name} is no longer backed up. Its backups stay.`
+          : `At these times a host backs up ${name}, and containers keep running. ${kept}`
+      }
+      command={holdfast('volume', 'set', name, ...settings)}
       run={async () => {
-        const request = { params: { path: { name: repository, id } }, body: { volume, name } };
-        await ask(api.POST('/ui/repositories/{name}/backups/{id}/restores', request));
-        return `Volume ${name} is being restored.`;
+        const params = { path: { name }, query: await sinceRevisionOf(volume) };
+        const body = {
+          policy: { backupSchedule, ...(!isOff && { backupRepository: repository, backupKeep }) },
+        };
+        await ask(api.PATCH('/v1/volumes/{name}', { params, body }));
+        return isOff ? `${name} has no backup schedule.` : `The backups of ${name} are scheduled.`;
       }}
     >
-      <Field label="Name of the new volume" {...field} />
+      {field}
+      <Field label="When" description={CRON_HINT} value={when} set={setWhen} />
+      <Field
+        label="Keep"
+        placeholder="all, or a rule such as daily=7,weekly=5"
+        value={keep}
+        set={setKeep}
+      />
+    </ActionForm>
+  );
+}
+
+/** `holdfast backup schedule run` */
+function RunScheduleForm({ volume: { name, policy } }: OfVolume) {
+  return (
+    <ActionForm
+      verb="Back up"
+      effect={`A host takes a snapshot of ${name}, and sends what has changed to the repository ${policy.backupRepository}. Containers keep running.`}
+      command={holdfast('backup', 'schedule', 'run', name)}
+      run={async () => {
+        await ask(api.POST('/v1/volumes/{name}/backup', { params: { path: { name } } }));
+        return `The backup of ${name} begins.`;
+      }}
+    />
+  );
+}
+
+/** `holdfast backup create` */
+function BackUpForm({ volume }: OfVolume) {
+  const { name } = volume;
+  const { repository, obstacle, field } = useRepositoryChoice(volume);
+  return (
+    <ActionForm
+      verb="Back up"
+      canStop
+      isReady={repository !== ''}
+      obstacle={obstacle}
+      effect={`This host takes a snapshot of ${name}, and sends what has changed. Containers keep running. Keep this page open until it is done.`}
+      command={holdfast('backup', 'create', name, `--repo=${repository}`)}
+      run={async (signal) => {
+        const request = { params: { path: { name: repository } }, body: { volume: name }, signal };
+        const { id } = await ask(api.POST('/ui/repositories/{name}/backups', request));
+        return `Backup ${id.slice(0, 8)} of ${name} is complete.`;
+      }}
+    >
+      {field}
     </ActionForm>
   );
 }

@@ -52,7 +52,7 @@ export function HostActions({ host }: { host: Shapes['NodeStatus'] }) {
             command={holdfast('node', 'replace', name)}
             run={async () => {
               const made = await ask(api.POST('/v1/nodes/{number}/replace', { params, body: {} }));
-              return <JoinCommand token={made.token} />;
+              return <JoinCommand token={made.token} role={made.role} />;
             }}
           />
         </Action>

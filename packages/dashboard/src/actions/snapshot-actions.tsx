@@ -1,4 +1,6 @@
 /** Taking, cloning, rolling back to and removing snapshots, and copying files out of them. */
+import { bytesText } from '@holdfast/protocol/texts';
+import { useQuery } from '@tanstack/react-query';
 import { Camera } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
@@ -56,19 +58,37 @@ export function SnapshotActions(props: OfSnapshot) {
         <RollBackForm {...props} />
       </Action>
       <Action label="Remove" title={`Remove ${path.name}`} look="row">
-        <ActionForm
-          verb="Remove"
-          isHarmful
-          effect={`The state of ${momentText(props.snapshot.createdAt)} is gone for good. The volume, its other snapshots and its clones stay as they are.`}
-          command={holdfast('snapshot', 'rm', `${path.volume}@${path.name}`)}
-          run={async () => {
-            const params = { path, query: await sinceGeneration(props.volume) };
-            await ask(api.DELETE('/v1/volumes/{volume}/snapshots/{name}', { params }));
-            return `Snapshot ${path.name} is removed.`;
-          }}
-        />
+        <RemoveForm {...props} />
       </Action>
     </>
+  );
+}
+
+function RemoveForm({ volume, snapshot }: OfSnapshot) {
+  const path = { volume: volume.name, name: snapshot.name };
+  const { data, error } = useQuery({
+    queryKey: ['snapshot', volume.number, snapshot.generation],
+    queryFn: () => ask(api.GET('/v1/volumes/{volume}/snapshots/{name}', { params: { path } })),
+    staleTime: 'static',
+    gcTime: 0,
+  });
+  const size = data?.snapshot;
+  const freed =
+    size === undefined
+      ? `What that frees ${error ? `is not known: ${error.message}` : 'is being measured'}.`
+      : `That frees ${size.isSettled ? '' : 'at least '}${bytesText(size.chunkBytes + size.inlineBytes)} for each copy.`;
+  return (
+    <ActionForm
+      verb="Remove"
+      isHarmful
+      effect={`The state of ${momentText(snapshot.createdAt)} is gone for good. ${freed} The volume, its other snapshots and its clones stay as they are.`}
+      command={holdfast('snapshot', 'rm', `${path.volume}@${path.name}`)}
+      run={async () => {
+        const params = { path, query: await sinceGeneration(volume) };
+        await ask(api.DELETE('/v1/volumes/{volume}/snapshots/{name}', { params }));
+        return `Snapshot ${path.name} is removed.`;
+      }}
+    />
   );
 }
 
@@ -81,7 +101,7 @@ function CloneForm({ volume, snapshot }: OfSnapshot) {
       verb="Clone"
       isReady={isFree}
       effect={`A new volume begins at once with the files that ${volume.name} had on ${momentText(snapshot.createdAt)}. The two share their data until one of them changes.`}
-      command={holdfast('volume', 'create', name || 'NAME', `--from=${from}`)}
+      command={holdfast('volume', 'create', name, `--from=${from}`)}
       run={async () => {
         const params = { query: await sinceRevisionOf(volume) };
         await ask(api.POST('/v1/volumes', { params, body: { name, from } }));
@@ -154,6 +174,7 @@ function RestoreFileForm({ place, above, entry }: OfFile) {
   return (
     <ActionForm
       verb="Restore"
+      canStop
       isHarmful={overwrite}
       isReady={to.startsWith('/')}
       effect={`The ${isDirectory ? 'directory' : 'file'} is copied into the volume with its owner and times, completely or not at all. ${overwrite ? replaced : 'If its name is taken, nothing changes.'} Keep this page open until it is done.`}
@@ -164,8 +185,12 @@ function RestoreFileForm({ place, above, entry }: OfFile) {
         `${place.name}:${to.replace(/\/*$/, '/')}`,
         overwrite && '--overwrite',
       )}
-      run={async () => {
-        const request = { params: { path: place }, body: { path: entry.path, to, overwrite } };
+      run={async (signal) => {
+        const request = {
+          params: { path: place },
+          body: { path: entry.path, to, overwrite },
+          signal,
+        };
         const copy = await ask(
           api.POST('/ui/volumes/{name}/snapshots/{snapshot}/restores', request),
         );

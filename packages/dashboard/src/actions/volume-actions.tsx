@@ -1,31 +1,22 @@
 /** Making, changing, removing and bringing back volumes. */
-import { parseSize } from '@holdfast/protocol/quantities';
 import { bytesText, countText, durationText } from '@holdfast/protocol/texts';
 import { DEFAULT_POLICY, POLICY_FIELDS } from '@holdfast/protocol/volume-policy';
-import { NativeSelect, SimpleGrid } from '@mantine/core';
+import { SimpleGrid } from '@mantine/core';
 import { Plus, Scaling, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { api, ask, type Shapes, sinceRevision, sinceRevisionOf } from '../api/client.ts';
+import { useLive } from '../api/live.ts';
+import { useTrash } from '../api/trash.ts';
 import { volumePage } from '../parts/marks.tsx';
 import { holdfast } from '../parts/texts.ts';
-import { Action, ActionForm, Field, Tick } from './action.tsx';
+import { Action, ActionForm, Choice, Field, Tick } from './action.tsx';
 import { useNewName } from './new-name.ts';
+import { bytesOf, policyFlags, SIZE_HINT, sizeText, useShape } from './volume-shape.tsx';
 
 type Volume = Shapes['Volume'];
 
-const SIZE_HINT = 'Write a size with its unit, such as 500M or 10G.';
 const SINGLE_LABEL = 'Only one host may use it at a time, as databases need';
-const TYPES = [
-  { value: 'file', label: 'File: all hosts share it' },
-  { value: 'block', label: 'Block: one host at a time, faster with small files' },
-];
-
-/** Bytes of a size, 0 for an empty text. Undefined when it has no unit, or is no size. */
-function quotaOf(text: string): number | undefined {
-  if (text === '') return 0;
-  return (/[a-z]/i.test(text) && parseSize(text)) || undefined;
-}
 
 /** `holdfast volume create` */
 export function CreateVolume() {
@@ -39,62 +30,36 @@ export function CreateVolume() {
 function CreateForm() {
   const [, navigate] = useLocation();
   const { name, isFree, field } = useNewName('');
-  const [isBlock, setBlock] = useState(false);
-  const [size, setSize] = useState('');
-  const [replicas, setReplicas] = useState(DEFAULT_POLICY.replicas);
+  const { isBlock, ...shape } = useShape(undefined);
+  const [copies, setCopies] = useState(String(DEFAULT_POLICY.replicas));
   const [isTicked, setSingle] = useState(false);
   const isSingle = isTicked && !isBlock;
-  const quotaBytes = quotaOf(size);
-  const isUsual = replicas === DEFAULT_POLICY.replicas;
-  const run = async () => {
-    const policy = {
-      ...(isBlock ? { type: 'block' as const } : {}),
-      ...(quotaBytes ? { quotaBytes } : {}),
-      ...(isUsual ? {} : { replicas }),
-      ...(isSingle ? { access: 'single' as const } : {}),
-    };
-    const params = { query: await sinceRevision() };
-    await ask(api.POST('/v1/volumes', { params, body: { name, policy } }));
-    navigate(volumePage(name));
-    return `Volume ${name} is ready.`;
+  const replicas = Number(copies);
+  const policy = {
+    ...shape.policy,
+    ...(replicas !== DEFAULT_POLICY.replicas && { replicas }),
+    ...(isSingle && { access: 'single' as const }),
   };
   return (
     <ActionForm
       verb="Create"
-      isReady={isFree && quotaBytes !== undefined && (!isBlock || quotaBytes > 0)}
-      effect={creationEffect(isBlock, quotaBytes, replicas)}
-      command={holdfast(
-        'volume',
-        'create',
-        name || 'NAME',
-        isBlock && '--type=block',
-        (size !== '' || isBlock) && `--size=${size || 'SIZE'}`,
-        !isUsual && `--replicas=${replicas}`,
-        isSingle && '--access=single',
-      )}
-      run={run}
+      isReady={isFree && shape.policy !== undefined}
+      effect={creationEffect(isBlock, policy.quotaBytes, replicas)}
+      command={holdfast('volume', 'create', name, ...policyFlags(policy))}
+      run={async () => {
+        const params = { query: await sinceRevision() };
+        await ask(api.POST('/v1/volumes', { params, body: { name, policy } }));
+        navigate(volumePage(name));
+        return `Volume ${name} is ready.`;
+      }}
     >
       <Field label="Name" {...field} />
-      <SimpleGrid cols={2}>
-        <Field
-          label={isBlock ? 'Size' : 'Size limit'}
-          placeholder={isBlock ? 'such as 20G' : 'none'}
-          value={size}
-          set={setSize}
-          error={quotaBytes === undefined && SIZE_HINT}
-        />
-        <NativeSelect
-          label="Copies"
-          data={['1', '2', '3', '4', '5', '6', '7']}
-          value={replicas}
-          onChange={(event) => setReplicas(Number(event.currentTarget.value))}
-        />
-      </SimpleGrid>
-      <NativeSelect
-        label="Type"
-        data={TYPES}
-        value={isBlock ? 'block' : 'file'}
-        onChange={(event) => setBlock(event.currentTarget.value === 'block')}
+      {shape.fields}
+      <Choice
+        label="Copies"
+        data={['1', '2', '3', '4', '5', '6', '7']}
+        value={copies}
+        set={setCopies}
       />
       {!isBlock && <Tick label={SINGLE_LABEL} value={isSingle} set={setSingle} />}
     </ActionForm>
@@ -124,7 +89,7 @@ export function ResizeVolume(props: { volume: Volume; usedBytes: number | undefi
 function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0]) {
   const { name, policy } = volume;
   const [size, setSize] = useState('');
-  const quotaBytes = size === 'none' ? 0 : quotaOf(size);
+  const quotaBytes = size === 'none' ? 0 : bytesOf(size);
   const isBlock = policy.type === 'block';
   const isShrinking = isBlock && size !== '' && (quotaBytes ?? 0) < policy.quotaBytes;
   const isReady = size !== '' && quotaBytes !== undefined && !isShrinking;
@@ -144,7 +109,7 @@ function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0
           ? `The size limit changes from ${before} to ${after}. ${result}`
           : `The size limit is ${before} now, and the volume holds ${bytesText(usedBytes)}.`
       }
-      command={holdfast('volume', 'set', name, `size=${size || 'SIZE'}`)}
+      command={holdfast('volume', 'set', name, `size=${size}`)}
       run={async () => {
         const params = { path: { name }, query: await sinceRevisionOf(volume) };
         await ask(api.PATCH('/v1/volumes/{name}', { params, body: { policy: { quotaBytes } } }));
@@ -164,6 +129,76 @@ function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0
   );
 }
 
+/** `holdfast volume set NAME iops=… bandwidth=…` */
+export function LimitVolume({ volume }: { volume: Volume }) {
+  return (
+    <Action label="Limit load" title={`Limit load of ${volume.name}`} look="row">
+      <LimitForm volume={volume} />
+    </Action>
+  );
+}
+
+function LimitForm({ volume }: { volume: Volume }) {
+  const { name, policy } = volume;
+  const [count, setCount] = useState(String(policy.iops ?? ''));
+  const [size, setSize] = useState(sizeText(policy.bytesPerSecond ?? 0));
+  const isCount = /^\d*$/.test(count);
+  const [iops, bytesPerSecond] = [Number(count), bytesOf(size)];
+  return (
+    <ActionForm
+      verb="Set the limits"
+      isReady={isCount && bytesPerSecond !== undefined}
+      effect={`On each host, reads and writes of ${name} wait when they go beyond a limit. Containers keep running.`}
+      command={holdfast(
+        'volume',
+        'set',
+        name,
+        `iops=${iops || 'none'}`,
+        `bandwidth=${size || 'none'}`,
+      )}
+      run={async () => {
+        const params = { path: { name }, query: await sinceRevisionOf(volume) };
+        await ask(
+          api.PATCH('/v1/volumes/{name}', { params, body: { policy: { iops, bytesPerSecond } } }),
+        );
+        return `The limits of ${name} are set.`;
+      }}
+    >
+      <SimpleGrid cols={{ base: 1, xs: 2 }}>
+        <Field
+          label="Reads and writes a second"
+          placeholder="no limit"
+          value={count}
+          set={setCount}
+          error={!isCount && 'Write a whole number.'}
+        />
+        <Field
+          label="Bytes a second"
+          placeholder="no limit, or such as 50M"
+          value={size}
+          set={setSize}
+          error={bytesPerSecond === undefined && SIZE_HINT}
+        />
+      </SimpleGrid>
+    </ActionForm>
+  );
+}
+
+/** Why a volume cannot be deleted for good, if it has clones. Those in the trash count too. */
+function useCloneObstacle(number: number): string | false {
+  const live =
+    useLive('/v1/volumes').data?.volumes.filter(({ from }) => from?.volume === number) ?? [];
+  const removed = useTrash().data?.volumes.filter(({ cloneOf }) => cloneOf === number) ?? [];
+  const names = [
+    ...live.map(({ name }) => name),
+    ...removed.map(({ name }) => `${name} (in the trash)`),
+  ];
+  return (
+    names.length > 0 &&
+    `its clones still show its data; delete them for good first: ${names.join(', ')}`
+  );
+}
+
 /** `holdfast volume rm` */
 export function RemoveVolume({ volume }: { volume: Volume }) {
   const { name, policy, attachedTo } = volume;
@@ -174,15 +209,18 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
     trashMs === 0
       ? 'The volume has no trash, so its files and snapshots are deleted for good.'
       : `The volume disappears from every host, with its files and snapshots. You can bring it back from the trash for ${durationText(trashMs)}.`;
-  const inUse = `Containers on ${attachedTo.join(', ')} use it. Stop them first.`;
+  const clones = useCloneObstacle(volume.number);
+  const inUse =
+    attachedTo.length > 0 &&
+    `it is attached to ${attachedTo.join(', ')}; stop the containers that use it, or if it was attached by hand, run '${holdfast('volume', 'detach', name)}' there`;
   return (
     <Action label={label} title={`${label} ${name}`} icon={Trash2}>
       <ActionForm
         verb={trashMs === 0 ? 'Delete for good' : 'Move to trash'}
         isHarmful
-        isReady={attachedTo.length === 0}
+        obstacle={inUse || (trashMs === 0 && clones)}
         confirmWith={trashMs === 0 ? name : undefined}
-        effect={attachedTo.length === 0 ? fate : `${fate} ${inUse}`}
+        effect={fate}
         command={holdfast('volume', 'rm', name, '--force')}
         run={async () => {
           const params = {
@@ -201,6 +239,7 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
 /** `holdfast trash restore` and `holdfast trash empty` */
 export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) {
   const { name, number, bytes, snapshots } = removed;
+  const clones = useCloneObstacle(number);
   return (
     <>
       <Action label="Bring back" title={`Bring back ${name}`} look="row">
@@ -210,6 +249,7 @@ export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) 
         <ActionForm
           verb="Delete for good"
           isHarmful
+          obstacle={clones}
           confirmWith={name}
           effect={`Its files and ${countText(snapshots, 'snapshot')} are deleted${bytes === undefined ? '' : `, which gives back ${bytesText(bytes)} for each copy`}. Its backups stay.`}
           command={holdfast('trash', 'empty', name, `--number=${number}`)}
@@ -225,12 +265,12 @@ export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) 
 }
 
 function BringBackForm({ removed }: { removed: Shapes['TrashedVolume'] }) {
-  const [name, setName] = useState(removed.name);
+  const { name, isFree, field } = useNewName(removed.name);
   const { number } = removed;
   return (
     <ActionForm
       verb="Bring back"
-      isReady={name !== ''}
+      isReady={isFree}
       effect={`The volume appears on every host again, with its files, its options and ${countText(removed.snapshots, 'snapshot')}.`}
       command={holdfast(
         'trash',
@@ -245,7 +285,7 @@ function BringBackForm({ removed }: { removed: Shapes['TrashedVolume'] }) {
         return `Volume ${name} is back.`;
       }}
     >
-      <Field label="Name" value={name} set={setName} />
+      <Field label="Name" {...field} />
     </ActionForm>
   );
 }

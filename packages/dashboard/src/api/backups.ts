@@ -1,5 +1,14 @@
-import { queryOptions } from '@tanstack/react-query';
+import { queryOptions, useQuery } from '@tanstack/react-query';
 import { api, ask, queries } from './client.ts';
+
+/** The repositories that the cluster knows by name. */
+export function useRepositories() {
+  return useQuery({
+    queryKey: ['repositories'],
+    queryFn: () => ask(api.GET('/v1/repositories')),
+    refetchInterval: 30_000,
+  });
+}
 
 /** The backups in a repository. A listing reads from the store, so it is made again only when `newest` is another. */
 export function backupsIn(name: string, newest: string | undefined) {

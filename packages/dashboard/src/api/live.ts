@@ -32,6 +32,12 @@ export function useLive<Path extends LivePath>(path: Path): LiveAnswer<AnswerOf<
   return useWatched(answers, (all) => all[path] ?? NOTHING_YET) as LiveAnswer<AnswerOf<Path>>;
 }
 
+/** The host that serves this page. */
+export function useThisHost() {
+  const status = useLive('/v1/status').data;
+  return status?.nodes.find(({ number }) => number === status.answeredBy);
+}
+
 /** Whether what the page shows may be out of date. */
 export function useIsStale(): boolean {
   return useWatched(contact, ({ trouble }) => trouble !== undefined);

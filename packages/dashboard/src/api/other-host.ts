@@ -2,13 +2,14 @@
  * Takes a session along to another host's page, which has its own storage in the browser. Any program may listen on that
  * host's port, and the browser cannot tell by the certificate. So the key goes only to a page that proves to come from a peer.
  */
+import { presentPath } from './address.ts';
 import { api, ask } from './client.ts';
 import { session } from './session.ts';
 
 /** Milliseconds for which the new page waits for the key. */
 const KEY_WAIT_MS = 10_000;
 
-/** Opens the dashboard at an origin in a new tab, and gives it the key once it has answered a challenge. */
+/** Opens the present page at an origin in a new tab, and gives it the key once it has answered a challenge. */
 export function openOnHost(origin: string): void {
   const key = session.value.signedIn?.key;
   // Browsers offer no cryptography to a page that came by plain HTTP from another machine. Its user signs in anew.
@@ -17,7 +18,7 @@ export function openOnHost(origin: string): void {
     return;
   }
   const nonce = crypto.randomUUID();
-  const tab = open(`${origin}/#challenge=${key.split('.')[0]}.${nonce}`);
+  const tab = open(`${origin}/#challenge=${key.split('.')[0]}.${nonce}.${presentPath()}`);
   const expected = hmac(key, `${nonce} ${origin}`);
   const check = async ({ source, data }: MessageEvent<unknown>): Promise<void> => {
     if (source !== tab) return;

@@ -5,7 +5,7 @@ import { useWatched, Watched } from './watched.ts';
 const STORED = 'holdfast-session';
 
 interface SignInState {
-  readonly signedIn?: components['schemas']['Session'] & { readonly key: string };
+  readonly signedIn?: components['schemas']['SignIn'] & { readonly key: string };
   /** Why nobody is signed in, if something went wrong. */
   readonly problem?: string;
 }

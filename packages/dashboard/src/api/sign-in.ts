@@ -1,13 +1,14 @@
+import { navigate } from './address.ts';
 import { api, ask } from './client.ts';
 import { receiveKey } from './other-host.ts';
 import { dropKey, keepKey, session } from './session.ts';
 
-/** Signs in with what the address has behind '#': the code of `holdfast ui`, or the challenge of another host's page. */
+/** Signs in with what the address has behind '#': the code of `holdfast ui`, or the challenge of another host's page with its path. */
 export async function signInFromLink(): Promise<void> {
-  const [, kind, value = ''] = /^#(code|challenge)=(.*)$/.exec(location.hash) ?? [];
+  const [, kind, value = '', path = '/'] =
+    /^#(code|challenge)=(.*?)(?:\.(\/.*))?$/.exec(location.hash) ?? [];
   if (kind === undefined) return;
-  history.replaceState(null, '', '#/');
-  dispatchEvent(new HashChangeEvent('hashchange'));
+  navigate(path, { replace: true });
   try {
     keepKey(await (kind === 'code' ? redeem(value) : receiveKey(value)));
   } catch (error) {

@@ -21,6 +21,8 @@ interface ChartKind {
 
 const SECONDS: ChartUnit = { text: (seconds) => latencyText(1_000 * seconds), least: 0.001 };
 
+const RATE: ChartUnit = { text: (count) => `${numberText(count)}/s`, least: 4 };
+
 const CHARTS = {
   throughput: {
     title: 'Throughput',
@@ -33,10 +35,12 @@ const CHARTS = {
     lines: { Median: 'latencyP50Seconds', '99 %': 'latencyP99Seconds' },
   },
   meanLatency: { title: 'Latency', unit: SECONDS, lines: { Mean: 'latencyMeanSeconds' } },
-  operations: {
+  operations: { title: 'Operations', unit: RATE, lines: { All: 'operationsPerSecond' } },
+  // The history counts no failures for a single volume.
+  outcomes: {
     title: 'Operations',
-    unit: { text: (count) => `${numberText(count)}/s`, least: 4 },
-    lines: { All: 'operationsPerSecond' },
+    unit: RATE,
+    lines: { All: 'operationsPerSecond', Failed: 'failuresPerSecond' },
   },
   flushes: {
     title: 'Disk flushes',
@@ -61,13 +65,23 @@ interface LoadChartsProps {
   charts: readonly (keyof typeof CHARTS)[];
 }
 
+const ALL_SPANS = Object.keys(SPANS) as readonly SpanName[];
+
 /** Chooses a span of time. */
-export function SpanChoice({ span, set }: { span: SpanName; set: (span: SpanName) => void }) {
+export function SpanChoice({
+  spans,
+  span,
+  set,
+}: {
+  spans: readonly SpanName[];
+  span: SpanName;
+  set: (span: SpanName) => void;
+}) {
   return (
     <SegmentedControl
       size="xs"
       aria-label="Span of time"
-      data={Object.keys(SPANS) as SpanName[]}
+      data={[...spans]}
       value={span}
       onChange={set}
     />
@@ -75,37 +89,44 @@ export function SpanChoice({ span, set }: { span: SpanName; set: (span: SpanName
 }
 
 /** A panel of charts that share one span of time. */
-export function LoadCharts({ title, scope, charts }: LoadChartsProps) {
+export function LoadCharts({ title, ...shown }: LoadChartsProps) {
   const [span, setSpan] = useState<SpanName>('1 h');
+  return (
+    <Panel title={title} aside={<SpanChoice spans={ALL_SPANS} span={span} set={setSpan} />}>
+      <Charts {...shown} span={span} />
+    </Panel>
+  );
+}
+
+/** The history of a young cluster fills no two points of a long span, so a shorter span stands in. */
+function Charts({ scope, charts, span }: Omit<LoadChartsProps, 'title'> & { span: SpanName }) {
   const history = useHistory(scope, span);
   const events = useEvents(scope, span, 200).data?.events ?? [];
+  const shorter = ALL_SPANS[ALL_SPANS.indexOf(span) - 1];
+  const cols = {
+    base: 1,
+    md: charts.length === 3 ? 1 : Math.min(2, charts.length),
+    lg: charts.length === 4 ? 2 : charts.length,
+  };
   return (
-    <Panel title={title} aside={<SpanChoice span={span} set={setSpan} />}>
-      <Loaded of={history}>
-        {(answer) =>
-          answer.times.length - firstKnown(answer) < 2 ? (
-            <Empty icon={ChartSpline} title="No history yet">
-              Hosts report their load every five seconds. Longer spans fill minute by minute, and
-              hour by hour.
-            </Empty>
-          ) : (
-            <SimpleGrid
-              cols={{
-                base: 1,
-                md: charts.length === 3 ? 1 : Math.min(2, charts.length),
-                lg: charts.length === 4 ? 2 : charts.length,
-              }}
-              spacing="xl"
-              verticalSpacing="md"
-            >
+    <Loaded of={history}>
+      {(answer) => {
+        if (answer.times.length - firstKnown(answer) >= 2)
+          return (
+            <SimpleGrid cols={cols} spacing="xl" verticalSpacing="md">
               {charts.map((name) => (
                 <OneChart key={name} kind={CHARTS[name]} history={answer} events={events} />
               ))}
             </SimpleGrid>
-          )
-        }
-      </Loaded>
-    </Panel>
+          );
+        if (shorter !== undefined) return <Charts {...{ scope, charts }} span={shorter} />;
+        return (
+          <Empty icon={ChartSpline} title="No history yet">
+            Hosts report their load every five seconds.
+          </Empty>
+        );
+      }}
+    </Loaded>
   );
 }
 

@@ -4243,7 +4243,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** The valid sessions that began on this host */
+        /** The valid sessions that began on this host, and its unused links */
         get: {
             parameters: {
                 query?: never;
@@ -4260,7 +4260,7 @@ export interface paths {
                     };
                     content: {
                         "application/json": {
-                            sessions: components["schemas"]["Session"][];
+                            sessions: components["schemas"]["SignIn"][];
                         };
                     };
                 };
@@ -4428,6 +4428,70 @@ export interface paths {
                     content: {
                         "application/json": {
                             proof: string;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/ui/links": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** The code of a link for a viewer, like 'holdfast ui --role viewer' */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        name: string;
+                        /** @default 43200000 */
+                        lifeMs?: number;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            code: string;
                         };
                     };
                 };
@@ -4727,6 +4791,79 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/ui/repositories": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Open or make a repository, and have the cluster know it, like 'holdfast backup repo add' */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        name: string;
+                        /** @description an absolute directory, or s3:https://HOST/BUCKET/PREFIX, or azure:CONTAINER:/PREFIX */
+                        place: string;
+                        password: string;
+                        credentials: {
+                            [key: string]: string;
+                        };
+                        /** @description peers that may work with it; empty: all */
+                        readonly hosts: string[];
+                        region?: string;
+                        /** @description of the blobs of an account of Azure */
+                        endpoint?: string;
+                        /** @description make the repository if there is none */
+                        init: boolean;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Nothing"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/ui/repositories/{name}/backups": {
         parameters: {
             query?: never;
@@ -4779,6 +4916,118 @@ export interface paths {
             };
         };
         put?: never;
+        /** Back a volume up, like 'holdfast backup create'; it stops if the request is given up */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        volume: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            id: string;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/ui/repositories/{name}/backups/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The type and the size limit that the volume of a backup had */
+        get: {
+            parameters: {
+                query: {
+                    /** @description that the backup is of */
+                    volume: string;
+                };
+                header?: never;
+                path: {
+                    name: string;
+                    id: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            /** @enum {string} */
+                            type: "file" | "block";
+                            quotaBytes: number;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
         post?: never;
         delete?: never;
         options?: never;
@@ -4795,7 +5044,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Begin to make a volume from a backup; the status tells how far it is */
+        /** Begin to make a volume from a backup, or go on with one that has failed; the status tells how far it is */
         post: {
             parameters: {
                 query?: never;
@@ -4813,6 +5062,64 @@ export interface paths {
                         volume: string;
                         /** @description of the new volume */
                         name: string;
+                        policy: {
+                            /**
+                             * @description file can be shared by hosts; block is for one host at a time, is faster with many small files, and needs a size
+                             * @enum {string}
+                             */
+                            type?: "file" | "block";
+                            /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                            quotaBytes?: number;
+                            /** @description how many files and directories fit in; 0: no limit */
+                            quotaInodes?: number;
+                            /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
+                            replicas?: number;
+                            /** @description copies that are on disk when an fsync returns */
+                            minReplicas?: number;
+                            /**
+                             * @description how many hosts may use it at the same time: single is right for databases
+                             * @enum {string}
+                             */
+                            access?: "single" | "many";
+                            /**
+                             * @description when a read sees another host's write: at once (strict), or after the next open (close-to-open), which lets the kernel cache files
+                             * @enum {string}
+                             */
+                            consistency?: "strict" | "close-to-open";
+                            /**
+                             * @description which disks have its data: ssd, hdd, or auto, which keeps new and busy data on SSDs
+                             * @enum {string}
+                             */
+                            class?: "auto" | "ssd" | "hdd";
+                            /** @description the most reads and writes a second on each host, 10 or more; other operations are not counted; 0: none */
+                            iops?: number;
+                            /** @description bytes: the most bytes read and written in a second on each host, 1M or more; 0: none */
+                            bytesPerSecond?: number;
+                            /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
+                            trashMs?: number;
+                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            archiveAfterMs?: number;
+                            /** @description owner of the volume's root */
+                            uid?: number;
+                            /** @description group of the volume's root */
+                            gid?: number;
+                            /** @description mode of the volume's root */
+                            mode?: number;
+                            /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
+                            snapshotSchedule?: string;
+                            /** @description which of those snapshots to keep, such as hourly=24,daily=7 */
+                            snapshotKeep?: string;
+                            /** @description milliseconds: how old the last good backup may be before 'holdfast status' warns, such as 24h or 7d; 0: none */
+                            backupPeriodMs?: number;
+                            /** @description where it is backed up by schedule: a repository that the cluster knows, see 'backup repo add' */
+                            backupRepository?: string;
+                            /** @description when backups are made, written as a snapshot-schedule; '': none */
+                            backupSchedule?: string;
+                            /** @description which of those backups to keep, such as daily=7,weekly=5,within=1m; '': all */
+                            backupKeep?: string;
+                        };
+                        /** @description take the other options from the backup */
+                        withPolicy: boolean;
                     };
                 };
             };
@@ -4867,6 +5174,92 @@ export interface components {
                 [key: string]: unknown;
             };
         };
+        JobRunsInput: {
+            /** @description when the schedule was set */
+            since: string;
+            /** @description the newest time that was due and is done */
+            due?: string;
+            doneAt?: string;
+            /** @description runs that were done */
+            done: number;
+            /** @description when someone last asked for a run at once */
+            askedAt?: string;
+            /** @description who runs it now */
+            claim?: {
+                due: string;
+                worker: string;
+                host: string;
+                since: string;
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+        };
+        /** @description how far its schedule is */
+        JobInput: {
+            /** @description five fields of cron in UTC */
+            schedule: string;
+            /** @description past while it waits for a worker */
+            nextAt?: string;
+            doneAt?: string;
+            running?: {
+                host: string;
+                since: string;
+                progress?: {
+                    files: number;
+                    bytes: number;
+                    bytesExpected?: number;
+                };
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+            retryAt?: string;
+            /** @description why it waits: the volume is incomplete */
+            waits?: string;
+        };
+        RepositoryInput: {
+            name: string;
+            /** @description an absolute directory, or s3:https://HOST/BUCKET/PREFIX, or azure:CONTAINER:/PREFIX */
+            place: string;
+            /** @description of the repository itself, 64 hexadecimal digits */
+            id: string;
+            /** @description peers that may work with it; empty: all */
+            readonly hosts: string[];
+            region?: string;
+            /** @description PEM of the authority of the store's certificate */
+            ca?: string;
+            /** @description the bucket stands in the path, not the host name */
+            pathStyle?: boolean;
+            /** @description of the blobs of an account of Azure */
+            endpoint?: string;
+            /** @description bytes per second of one host */
+            sendBytesPerSecond?: number;
+            /** @description bytes per second of one host */
+            fetchBytesPerSecond?: number;
+            /** @description five fields of cron in UTC */
+            pruneSchedule?: string;
+            verifySchedule?: string;
+            /** @description each verification reads one of so many parts; 0: no data */
+            verifyParts: number;
+            pruneRuns?: components["schemas"]["JobRunsInput"];
+            verifyRuns?: components["schemas"]["JobRunsInput"];
+            /** @description of the repository that has the last backup */
+            lastVerification?: {
+                at: string;
+                /** @description share of the data that was read and checked, 0 to 1 */
+                readShare: number;
+                problems: number;
+            };
+            /** @description which credentials are kept with it; none: each host has its own */
+            readonly credentialNames: string[];
+            /** @description ISO 8601 */
+            createdAt: string;
+        };
         BackupInput: {
             id: string;
             /** @description the moment whose content it has, ISO 8601 */
@@ -4898,6 +5291,19 @@ export interface components {
             createdAt: string;
             /** Format: date-time */
             expiresAt: string;
+        };
+        SignInInput: {
+            name: string;
+            /** @enum {string} */
+            role: "admin" | "viewer";
+            /** @description revokes it like a certificate: DELETE /v1/certificates/{serial} */
+            serial: string;
+            /** Format: date-time */
+            createdAt: string;
+            /** Format: date-time */
+            expiresAt: string;
+            /** @constant */
+            isUnused?: true;
         };
         NodeInput: {
             number: number;
@@ -5032,54 +5438,6 @@ export interface components {
              * @enum {string}
              */
             encryption?: "fscrypt" | "luks";
-        };
-        JobRunsInput: {
-            /** @description when the schedule was set */
-            since: string;
-            /** @description the newest time that was due and is done */
-            due?: string;
-            doneAt?: string;
-            /** @description runs that were done */
-            done: number;
-            /** @description when someone last asked for a run at once */
-            askedAt?: string;
-            /** @description who runs it now */
-            claim?: {
-                due: string;
-                worker: string;
-                host: string;
-                since: string;
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
-        };
-        /** @description how far its schedule is */
-        JobInput: {
-            /** @description five fields of cron in UTC */
-            schedule: string;
-            /** @description past while it waits for a worker */
-            nextAt?: string;
-            doneAt?: string;
-            running?: {
-                host: string;
-                since: string;
-                progress?: {
-                    files: number;
-                    bytes: number;
-                    bytesExpected?: number;
-                };
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
-            retryAt?: string;
-            /** @description why it waits: the volume is incomplete */
-            waits?: string;
         };
         /** @description what it is about */
         SubjectInput: {
@@ -5826,44 +6184,6 @@ export interface components {
                 withoutCopy: number;
             };
         };
-        RepositoryInput: {
-            name: string;
-            /** @description an absolute directory, or s3:https://HOST/BUCKET/PREFIX, or azure:CONTAINER:/PREFIX */
-            place: string;
-            /** @description of the repository itself, 64 hexadecimal digits */
-            id: string;
-            /** @description peers that may work with it; empty: all */
-            readonly hosts: string[];
-            region?: string;
-            /** @description PEM of the authority of the store's certificate */
-            ca?: string;
-            /** @description the bucket stands in the path, not the host name */
-            pathStyle?: boolean;
-            /** @description of the blobs of an account of Azure */
-            endpoint?: string;
-            /** @description bytes per second of one host */
-            sendBytesPerSecond?: number;
-            /** @description bytes per second of one host */
-            fetchBytesPerSecond?: number;
-            /** @description five fields of cron in UTC */
-            pruneSchedule?: string;
-            verifySchedule?: string;
-            /** @description each verification reads one of so many parts; 0: no data */
-            verifyParts: number;
-            pruneRuns?: components["schemas"]["JobRunsInput"];
-            verifyRuns?: components["schemas"]["JobRunsInput"];
-            /** @description of the repository that has the last backup */
-            lastVerification?: {
-                at: string;
-                /** @description share of the data that was read and checked, 0 to 1 */
-                readShare: number;
-                problems: number;
-            };
-            /** @description which credentials are kept with it; none: each host has its own */
-            readonly credentialNames: string[];
-            /** @description ISO 8601 */
-            createdAt: string;
-        };
         DefaultScheduleInput: {
             /** @enum {string} */
             kind: "backup" | "snapshot";
@@ -5932,6 +6252,8 @@ export interface components {
             until: string;
             /** @description that it has */
             snapshots: number;
+            /** @description the volume that it was cloned from */
+            cloneOf?: number;
             /** @description that deleting it gives back, once for all copies; absent until it is measured */
             bytes?: number;
         };
@@ -5945,6 +6267,92 @@ export interface components {
             detail: {
                 [key: string]: unknown;
             };
+        };
+        JobRuns: {
+            /** @description when the schedule was set */
+            since: string;
+            /** @description the newest time that was due and is done */
+            due?: string;
+            doneAt?: string;
+            /** @description runs that were done */
+            done: number;
+            /** @description when someone last asked for a run at once */
+            askedAt?: string;
+            /** @description who runs it now */
+            claim?: {
+                due: string;
+                worker: string;
+                host: string;
+                since: string;
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+        };
+        /** @description how far its schedule is */
+        Job: {
+            /** @description five fields of cron in UTC */
+            schedule: string;
+            /** @description past while it waits for a worker */
+            nextAt?: string;
+            doneAt?: string;
+            running?: {
+                host: string;
+                since: string;
+                progress?: {
+                    files: number;
+                    bytes: number;
+                    bytesExpected?: number;
+                };
+            };
+            /** @description tries that failed since the last run that was done */
+            failures: number;
+            failedAt?: string;
+            /** @description why the last one did */
+            failure?: string;
+            retryAt?: string;
+            /** @description why it waits: the volume is incomplete */
+            waits?: string;
+        };
+        Repository: {
+            name: string;
+            /** @description an absolute directory, or s3:https://HOST/BUCKET/PREFIX, or azure:CONTAINER:/PREFIX */
+            place: string;
+            /** @description of the repository itself, 64 hexadecimal digits */
+            id: string;
+            /** @description peers that may work with it; empty: all */
+            readonly hosts: string[];
+            region?: string;
+            /** @description PEM of the authority of the store's certificate */
+            ca?: string;
+            /** @description the bucket stands in the path, not the host name */
+            pathStyle?: boolean;
+            /** @description of the blobs of an account of Azure */
+            endpoint?: string;
+            /** @description bytes per second of one host */
+            sendBytesPerSecond?: number;
+            /** @description bytes per second of one host */
+            fetchBytesPerSecond?: number;
+            /** @description five fields of cron in UTC */
+            pruneSchedule?: string;
+            verifySchedule?: string;
+            /** @description each verification reads one of so many parts; 0: no data */
+            verifyParts: number;
+            pruneRuns?: components["schemas"]["JobRuns"];
+            verifyRuns?: components["schemas"]["JobRuns"];
+            /** @description of the repository that has the last backup */
+            lastVerification?: {
+                at: string;
+                /** @description share of the data that was read and checked, 0 to 1 */
+                readShare: number;
+                problems: number;
+            };
+            /** @description which credentials are kept with it; none: each host has its own */
+            readonly credentialNames: string[];
+            /** @description ISO 8601 */
+            createdAt: string;
         };
         Backup: {
             id: string;
@@ -5977,6 +6385,19 @@ export interface components {
             createdAt: string;
             /** Format: date-time */
             expiresAt: string;
+        };
+        SignIn: {
+            name: string;
+            /** @enum {string} */
+            role: "admin" | "viewer";
+            /** @description revokes it like a certificate: DELETE /v1/certificates/{serial} */
+            serial: string;
+            /** Format: date-time */
+            createdAt: string;
+            /** Format: date-time */
+            expiresAt: string;
+            /** @constant */
+            isUnused?: true;
         };
         Node: {
             number: number;
@@ -6111,54 +6532,6 @@ export interface components {
              * @enum {string}
              */
             encryption?: "fscrypt" | "luks";
-        };
-        JobRuns: {
-            /** @description when the schedule was set */
-            since: string;
-            /** @description the newest time that was due and is done */
-            due?: string;
-            doneAt?: string;
-            /** @description runs that were done */
-            done: number;
-            /** @description when someone last asked for a run at once */
-            askedAt?: string;
-            /** @description who runs it now */
-            claim?: {
-                due: string;
-                worker: string;
-                host: string;
-                since: string;
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
-        };
-        /** @description how far its schedule is */
-        Job: {
-            /** @description five fields of cron in UTC */
-            schedule: string;
-            /** @description past while it waits for a worker */
-            nextAt?: string;
-            doneAt?: string;
-            running?: {
-                host: string;
-                since: string;
-                progress?: {
-                    files: number;
-                    bytes: number;
-                    bytesExpected?: number;
-                };
-            };
-            /** @description tries that failed since the last run that was done */
-            failures: number;
-            failedAt?: string;
-            /** @description why the last one did */
-            failure?: string;
-            retryAt?: string;
-            /** @description why it waits: the volume is incomplete */
-            waits?: string;
         };
         /** @description what it is about */
         Subject: {
@@ -6905,44 +7278,6 @@ export interface components {
                 withoutCopy: number;
             };
         };
-        Repository: {
-            name: string;
-            /** @description an absolute directory, or s3:https://HOST/BUCKET/PREFIX, or azure:CONTAINER:/PREFIX */
-            place: string;
-            /** @description of the repository itself, 64 hexadecimal digits */
-            id: string;
-            /** @description peers that may work with it; empty: all */
-            readonly hosts: string[];
-            region?: string;
-            /** @description PEM of the authority of the store's certificate */
-            ca?: string;
-            /** @description the bucket stands in the path, not the host name */
-            pathStyle?: boolean;
-            /** @description of the blobs of an account of Azure */
-            endpoint?: string;
-            /** @description bytes per second of one host */
-            sendBytesPerSecond?: number;
-            /** @description bytes per second of one host */
-            fetchBytesPerSecond?: number;
-            /** @description five fields of cron in UTC */
-            pruneSchedule?: string;
-            verifySchedule?: string;
-            /** @description each verification reads one of so many parts; 0: no data */
-            verifyParts: number;
-            pruneRuns?: components["schemas"]["JobRuns"];
-            verifyRuns?: components["schemas"]["JobRuns"];
-            /** @description of the repository that has the last backup */
-            lastVerification?: {
-                at: string;
-                /** @description share of the data that was read and checked, 0 to 1 */
-                readShare: number;
-                problems: number;
-            };
-            /** @description which credentials are kept with it; none: each host has its own */
-            readonly credentialNames: string[];
-            /** @description ISO 8601 */
-            createdAt: string;
-        };
         DefaultSchedule: {
             /** @enum {string} */
             kind: "backup" | "snapshot";
@@ -7011,6 +7346,8 @@ export interface components {
             until: string;
             /** @description that it has */
             snapshots: number;
+            /** @description the volume that it was cloned from */
+            cloneOf?: number;
             /** @description that deleting it gives back, once for all copies; absent until it is measured */
             bytes?: number;
         };

@@ -1,9 +1,10 @@
 /** Who may join the cluster, and who is signed in. */
-import { Box } from '@mantine/core';
+import { Box, Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { KeyRound, Laptop, Lock, UserRound } from 'lucide-react';
 import {
   CreateToken,
+  InviteViewer,
   RemoveClient,
   RevokeSession,
   RevokeToken,
@@ -13,6 +14,7 @@ import { session, useIsAdmin } from '../api/session.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
 import { Ago, Muted, Pill, Sentence } from '../parts/marks.tsx';
+import { OtherHosts } from '../parts/other-hosts.tsx';
 
 /** People keep this page open while a host joins, or a colleague signs in. */
 const REFRESH_MS = 5_000;
@@ -27,9 +29,16 @@ function Rights({ volumes }: { volumes: readonly string[] | undefined }) {
 }
 
 const TOKENS: TableColumn<Shapes['Token']>[] = [
-  { title: 'Token', cell: ({ id }) => <code>{id}</code> },
+  {
+    title: 'Token',
+    cell: ({ id, label }) => (
+      <>
+        <code>{id}</code> <span className="text">{label}</span>
+      </>
+    ),
+  },
   { title: 'Role', cell: ({ role }) => role },
-  { title: 'Volumes', from: 'sm', cell: ({ volumes }) => <Rights volumes={volumes} /> },
+  { title: 'Volumes', isWide: true, cell: ({ volumes }) => <Rights volumes={volumes} /> },
   {
     title: 'State',
     from: 'sm',
@@ -94,18 +103,19 @@ function Clients() {
   );
 }
 
-const SESSIONS: TableColumn<Shapes['Session']>[] = [
+const SESSIONS: TableColumn<Shapes['SignIn']>[] = [
   {
     title: 'Name',
-    cell: ({ name, serial }) => (
+    cell: ({ name, serial, isUnused }) => (
       <>
         {name} {serial === session.value.signedIn?.serial && <Muted>(you)</Muted>}
+        {isUnused && <Muted>(unused link)</Muted>}
       </>
     ),
   },
   { title: 'Role', cell: ({ role }) => role },
   {
-    title: 'Signed in',
+    title: 'Since',
     from: 'sm',
     sortBy: ({ createdAt }) => Date.parse(createdAt),
     cell: ({ createdAt }) => <Ago at={createdAt} />,
@@ -113,6 +123,38 @@ const SESSIONS: TableColumn<Shapes['Session']>[] = [
   { title: 'Expires', from: 'sm', cell: ({ expiresAt }) => <Ago at={expiresAt} /> },
   { title: '', cell: (one) => <RevokeSession session={one} /> },
 ];
+
+function Sessions() {
+  const sessions = useQuery({
+    queryKey: ['sessions'],
+    queryFn: () => ask(api.GET('/ui/sessions')),
+    refetchInterval: REFRESH_MS,
+  });
+  return (
+    <Panel
+      title="Sessions that began on this host"
+      isFlush
+      aside={
+        <Group gap="xs">
+          <OtherHosts />
+        </Group>
+      }
+    >
+      <Loaded of={sessions} isFlush>
+        {(answer) => (
+          <DataTable
+            label="Sessions"
+            rows={answer.sessions}
+            keyOf={({ serial }) => serial}
+            columns={SESSIONS}
+            sortedBy="Since"
+            empty={<Empty icon={UserRound} title="Nobody has signed in here" />}
+          />
+        )}
+      </Loaded>
+    </Panel>
+  );
+}
 
 /** The page of tokens and sessions. A viewer sees neither. */
 export function AccessPage() {
@@ -123,17 +165,16 @@ export function AccessPage() {
     refetchInterval: REFRESH_MS,
     enabled,
   });
-  const sessions = useQuery({
-    queryKey: ['sessions'],
-    queryFn: () => ask(api.GET('/ui/sessions')),
-    refetchInterval: REFRESH_MS,
-    enabled,
-  });
   return (
     <Page
       title="Access"
       lead="Hosts join with a token, and people sign in with a link."
-      actions={<CreateToken label="Create token" />}
+      actions={
+        <>
+          <InviteViewer />
+          <CreateToken label="Create token" />
+        </>
+      }
     >
       {enabled ? (
         <>
@@ -152,28 +193,7 @@ export function AccessPage() {
             </Loaded>
           </Panel>
           <Clients />
-          <Panel
-            title="Sessions that began on this host"
-            isFlush
-            aside={
-              <Muted>
-                <Sentence>{"'holdfast ui' prints a new link"}</Sentence>
-              </Muted>
-            }
-          >
-            <Loaded of={sessions} isFlush>
-              {(answer) => (
-                <DataTable
-                  label="Sessions"
-                  rows={answer.sessions}
-                  keyOf={({ serial }) => serial}
-                  columns={SESSIONS}
-                  sortedBy="Signed in"
-                  empty={<Empty icon={UserRound} title="Nobody has signed in here" />}
-                />
-              )}
-            </Loaded>
-          </Panel>
+          <Sessions />
         </>
       ) : (
         <div className="panel">

@@ -1,17 +1,20 @@
 /** Which volumes are backed up, and what is in each repository. */
 import { bytesText, countText } from '@holdfast/protocol/texts';
-import { Box, SimpleGrid, Stack, Text } from '@mantine/core';
+import { Box, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Archive } from 'lucide-react';
-import { BackUpNow, RestoreBackup } from '../actions/backup-actions.tsx';
-import { backupsIn } from '../api/backups.ts';
-import { api, ask, type Shapes } from '../api/client.ts';
+import { Archive, Database } from 'lucide-react';
+import { BackupActions } from '../actions/backup-actions.tsx';
+import { AddRepository, RepositoryActions } from '../actions/repository-actions.tsx';
+import { RestoreBackup } from '../actions/restore-actions.tsx';
+import { backupsIn, useRepositories } from '../api/backups.ts';
+import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, CommandLine, Muted, Pill, Sentence, VolumeLink } from '../parts/marks.tsx';
-import { commandLine, momentText } from '../parts/texts.ts';
+import { Restores } from '../parts/restores.tsx';
+import { commandLine, holdfast, momentText } from '../parts/texts.ts';
 
 type Volume = Shapes['Volume'];
 
@@ -31,16 +34,22 @@ function JobState({ job }: { job: Shapes['Job'] | undefined }) {
 /** The page of backups. */
 export function BackupsPage() {
   const volumes = useLive('/v1/volumes');
-  const repositories = useQuery({
-    queryKey: ['repositories'],
-    queryFn: () => ask(api.GET('/v1/repositories')),
-    refetchInterval: 30_000,
-  });
+  const repositories = useRepositories();
   return (
     <Page
       title="Backups"
       lead="Copies survive the loss of a host. Backups survive the loss of the cluster."
+      actions={<AddRepository />}
     >
+      {repositories.data?.repositories.length === 0 && (
+        <div className="panel">
+          <Empty icon={Archive} title="There is no repository yet">
+            Backups go into a repository: a bucket of S3 or Azure, or a directory. Add one, and then
+            give volumes a schedule.
+          </Empty>
+        </div>
+      )}
+      <Restores />
       <Loaded of={volumes}>{(answer) => <Jobs volumes={answer.volumes} />}</Loaded>
       <Loaded of={repositories}>
         {(answer) =>
@@ -61,7 +70,7 @@ function jobColumns(jobs: ReadonlyMap<string, Shapes['Job'] | undefined>): Table
     },
     {
       title: 'Next',
-      from: 'sm',
+      isWide: true,
       cell: ({ name, policy }) =>
         jobs.has(name) || !policy.backupSchedule ? (
           <JobState job={jobs.get(name)} />
@@ -86,29 +95,13 @@ function jobColumns(jobs: ReadonlyMap<string, Shapes['Job'] | undefined>): Table
       isNumber: true,
       cell: ({ lastBackup }) => lastBackup && bytesText(lastBackup.bytesSent),
     },
-    {
-      title: '',
-      cell: ({ name, policy }) =>
-        policy.backupRepository && <BackUpNow name={name} repository={policy.backupRepository} />,
-    },
+    { title: '', isWide: true, cell: (volume) => <BackupActions volume={volume} /> },
   ];
 }
 
 function Jobs({ volumes }: { volumes: readonly Volume[] }) {
   const jobs = new Map(useLive('/v1/status').data?.backups.map(({ volume, job }) => [volume, job]));
-  const rows = volumes.filter(
-    ({ policy, lastBackup }) => lastBackup || policy.backupRepository || policy.backupPeriodMs,
-  );
-  const others = volumes.length - rows.length;
-  const empty = (
-    <Empty icon={Archive} title="No volume is backed up">
-      <Sentence>
-        {
-          "name a repository with 'holdfast backup repo add', then give a volume a schedule with 'holdfast backup schedule set'"
-        }
-      </Sentence>
-    </Empty>
-  );
+  const others = volumes.filter(({ lastBackup }) => lastBackup === undefined).length;
   return (
     <Panel
       title="Volumes"
@@ -118,8 +111,9 @@ function Jobs({ volumes }: { volumes: readonly Volume[] }) {
       }
     >
       <DataTable
-        label="Volumes with backups"
-        {...{ rows, empty }}
+        label="Backups by volume"
+        rows={volumes}
+        empty={<Empty icon={Database} title="No volumes yet" />}
         columns={jobColumns(jobs)}
         keyOf={({ name }) => name}
         sortedBy="Volume"
@@ -145,6 +139,26 @@ function backupColumns(repository: string): TableColumn<Shapes['Backup']>[] {
   ];
 }
 
+function WithRestic({
+  place,
+  backup: { id, volume, at },
+}: {
+  place: string;
+  backup: Shapes['Backup'];
+}) {
+  return (
+    <Stack gap="xs">
+      <Text size="sm" c="dimmed" className="text">
+        Plain restic restores from here without Holdfast. This command gets the newest backup, which
+        is of {volume} on {momentText(at)}. It asks for the repository's password.
+      </Text>
+      <CommandLine>
+        {commandLine('restic', '-r', place, 'restore', id.slice(0, 8), '--target', 'restored')}
+      </CommandLine>
+    </Stack>
+  );
+}
+
 function Repository({ repository }: { repository: Shapes['Repository'] }) {
   const { name, place, hosts, lastVerification: verified } = repository;
   const status = useLive('/v1/status').data;
@@ -168,26 +182,27 @@ function Repository({ repository }: { repository: Shapes['Repository'] }) {
     'Next verification': <JobState job={jobs?.verify} />,
     'Next prune': <JobState job={jobs?.prune} />,
   };
-  const id = listing.data?.backups.at(-1)?.id.slice(0, 8) ?? 'ID';
+  const newest = listing.data?.backups.at(-1);
   return (
-    <Panel title={`Repository ${name}`} isFlush>
+    <Panel
+      title={`Repository ${name}`}
+      isFlush
+      aside={
+        <Group gap={6}>
+          <RepositoryActions repository={repository} />
+        </Group>
+      }
+    >
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="md" p="md">
         <Facts facts={facts} />
-        <Stack gap="xs">
-          <Text size="sm" c="dimmed">
-            Plain restic restores from here without Holdfast. It asks for the repository's password.
-          </Text>
-          <CommandLine>
-            {commandLine('restic', '-r', place, 'restore', id, '--target', 'restored')}
-          </CommandLine>
-        </Stack>
+        {newest && <WithRestic place={place} backup={newest} />}
       </SimpleGrid>
       <Loaded of={listing} isFlush>
         {({ backups, damaged }) => (
           <>
             {damaged > 0 && (
               <Box p="md">
-                <Problem>{`${countText(damaged, 'backup')} cannot be read; run 'holdfast backup verify'`}</Problem>
+                <Problem>{`${countText(damaged, 'backup')} cannot be read; run '${holdfast('backup', 'verify', `--repo=${name}`)}'`}</Problem>
               </Box>
             )}
             <DataTable

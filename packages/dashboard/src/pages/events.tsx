@@ -1,15 +1,17 @@
 /** What happened, day by day. */
 import { Group, SegmentedControl } from '@mantine/core';
 import { ScrollText } from 'lucide-react';
-import { useState } from 'react';
+import { useParameter } from '../api/address.ts';
 import { type SpanName, useEvents } from '../api/history.ts';
 import { SpanChoice } from '../charts/load-charts.tsx';
 import { EventList } from '../parts/event-list.tsx';
 import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
 import { Muted, Sentence } from '../parts/marks.tsx';
-import { isMatch, SearchBox } from '../parts/search-box.tsx';
+import { isMatch, SearchBox, useSearch } from '../parts/search-box.tsx';
 
 const EVENTS_MAX = 500;
+const SPANS: readonly SpanName[] = ['1 h', '24 h', '7 d', '30 d'];
+const KINDS = ['All', 'Problems', 'By people'];
 
 function dayOf({ at }: { at: string }): string {
   return new Date(at).toLocaleDateString('en-GB', { dateStyle: 'full' });
@@ -17,25 +19,27 @@ function dayOf({ at }: { at: string }): string {
 
 /** The page of events. */
 export function EventsPage() {
-  const [span, setSpan] = useState<SpanName>('24 h');
-  const [search, setSearch] = useState('');
-  const [kind, setKind] = useState('All');
+  const [wantedSpan, setSpan] = useParameter('span');
+  const [wantedKind, setKind] = useParameter('kind');
+  const span = SPANS.find((one) => one === wantedSpan) ?? '24 h';
+  const kind = KINDS.find((one) => one === wantedKind) ?? 'All';
+  const search = useSearch();
   return (
     <Page
       title="Events"
       lead="What happened in the cluster, and who did it. Events are kept for 30 days."
     >
       <Group gap="sm">
-        <SearchBox label="Search events" value={search} set={setSearch} />
+        <SearchBox label="Search events" />
         <SegmentedControl
           size="xs"
           aria-label="Kind"
-          data={['All', 'Problems', 'By people']}
+          data={KINDS}
           value={kind}
           onChange={setKind}
           mr="auto"
         />
-        <SpanChoice span={span} set={setSpan} />
+        <SpanChoice spans={SPANS} span={span} set={setSpan} />
       </Group>
       <Loaded of={useEvents({}, span, EVENTS_MAX)}>
         {({ events, hasMore }) => {

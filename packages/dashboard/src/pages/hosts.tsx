@@ -1,9 +1,9 @@
 /** The hosts with a peer: their disks, shards and load. */
 import { bytesText, countText } from '@holdfast/protocol/texts';
 import { Stack, Text, UnstyledButton } from '@mantine/core';
-import { useState } from 'react';
 import { HostActions } from '../actions/host-actions.tsx';
 import { CreateToken } from '../actions/token-actions.tsx';
+import { useParameter } from '../api/address.ts';
 import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
@@ -114,12 +114,12 @@ function columnsOf(
 export function HostsPage() {
   const { data } = useLive('/v1/status');
   const reports = useLive('/v1/load').data?.hosts;
-  const [picked, choose] = useState<string>();
+  const [picked, choose] = useParameter('host');
   const rows = (data?.nodes ?? []).map((host) => ({
     ...host,
     report: reports?.find(({ name }) => name === host.name),
   }));
-  const chosen = picked ?? rows.find(({ number }) => number === data?.answeredBy)?.name ?? '';
+  const chosen = picked || (rows.find(({ number }) => number === data?.answeredBy)?.name ?? '');
   const zones = new Set(rows.map(({ zone }) => zone)).size;
   const lead =
     data &&

@@ -32,7 +32,7 @@ export function OverviewPage() {
           <>
             <Figures status={status} />
             {status.work.length > 0 && <Work work={status.work} />}
-            <LoadCharts title="Load" scope={{}} charts={['throughput', 'latency']} />
+            <LoadCharts title="Load" scope={{}} charts={['throughput', 'outcomes', 'latency']} />
             <Hosts hosts={status.nodes} />
             <RecentEvents scope={{}} />
           </>
@@ -99,7 +99,7 @@ function summaryOf({ nodes, volumes, work }: Status, isOld: boolean): string {
 
 function pageOf({ kind, name = '' }: Shapes['Subject']): string | undefined {
   if (kind === 'volume') return volumePage(name);
-  if (kind === 'host') return '/hosts';
+  if (kind === 'host') return `/hosts?host=${encodeURIComponent(name)}`;
   return kind === 'repository' ? '/backups' : undefined;
 }
 
@@ -134,10 +134,20 @@ function Reason({
   );
 }
 
+function operationsText({
+  operationsPerSecond,
+  failuresPerSecond,
+}: NonNullable<Shapes['PresentLoad']['cluster']>): string {
+  const failed =
+    failuresPerSecond > 0 ? `, ${numberText(Math.max(0.1, failuresPerSecond))} fail` : '';
+  return `${numberText(operationsPerSecond)} operations a second${failed}`;
+}
+
 function Figures({ status: { nodes } }: { status: Status }) {
   const load = useLive('/v1/load').data?.cluster;
   const sum = (of: 'freeBytes' | 'totalBytes'): number =>
     nodes.reduce((bytes, { space, isWitness }) => bytes + (isWitness ? 0 : (space?.[of] ?? 0)), 0);
+  const silent = nodes.filter(({ space, isWitness }) => !isWitness && space === undefined);
   const none = <Muted>{load ? 'Idle' : 'Unknown'}</Muted>;
   return (
     <SimpleGrid cols={{ base: 2, md: 4 }}>
@@ -145,7 +155,7 @@ function Figures({ status: { nodes } }: { status: Status }) {
         label="Throughput"
         value={load ? rateText(load.readBytesPerSecond + load.writtenBytesPerSecond) : none}
       >
-        {load && `${numberText(load.operationsPerSecond)} operations a second`}
+        {load && operationsText(load)}
       </Figure>
       <Figure
         label="Latency"
@@ -157,6 +167,7 @@ function Figures({ status: { nodes } }: { status: Status }) {
       </Figure>
       <Figure label="Free space" value={bytesText(sum('freeBytes'))}>
         of {bytesText(sum('totalBytes'))}, for all copies
+        {silent.length > 0 && `, without ${silent.map(({ name }) => name).join(', ')} (no answer)`}
       </Figure>
       <UntilFull />
     </SimpleGrid>

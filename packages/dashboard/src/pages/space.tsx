@@ -3,12 +3,14 @@ import { bytesText } from '@holdfast/protocol/texts';
 import { Box, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Database } from 'lucide-react';
+import { Link } from 'wouter';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { TierFigures } from '../parts/disks.tsx';
 import { Empty, Figure, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
-import { Ago, Muted, VolumeLink } from '../parts/marks.tsx';
+import { Ago, Muted, VolumeLink, volumePage } from '../parts/marks.tsx';
+import { Trash } from '../parts/trash.tsx';
 import { UntilFull } from '../parts/until-full.tsx';
 
 type Space = Shapes['Space'];
@@ -26,7 +28,11 @@ const PARTS: Readonly<Record<Part, readonly [string, string, string]>> = {
   overwritten: ['Overwritten', 'Unused parts of chunks that are in use', 'var(--series-3)'],
   freed: ['Freed', 'Deleted chunks, kept for a day unless space is short', 'var(--series-7)'],
   metadata: ['Metadata', 'Logs, state, and small writes not packed yet', 'var(--series-5)'],
-  unexplained: ['Unexplained', 'Chunks of no known volume, such as the newest', 'var(--neutral)'],
+  unexplained: [
+    'Unexplained',
+    'Written or freed since the last count, or of no known volume',
+    'var(--neutral)',
+  ],
   reserve: [
     'Reserve',
     'Kept free, or beyond the capacity that was set',
@@ -71,6 +77,16 @@ function takenBytes({ totalBytes, parts }: Divided): number {
   return totalBytes - parts.free - parts.other - parts.reserve;
 }
 
+function Counted({ at }: { at: string | undefined }) {
+  return at === undefined ? (
+    'not counted yet'
+  ) : (
+    <>
+      counted <Ago at={at} />
+    </>
+  );
+}
+
 /** The page of space. */
 export function SpacePage() {
   const answer = useQuery({
@@ -79,19 +95,8 @@ export function SpacePage() {
     refetchInterval: 30_000,
   });
   const countedAt = answer.data?.countedAt;
-  const lead = (
-    <>
-      Every byte of the disks is in exactly one part.
-      {countedAt && (
-        <>
-          {' '}
-          Counted <Ago at={countedAt} />.
-        </>
-      )}
-    </>
-  );
   return (
-    <Page title="Space" lead={lead}>
+    <Page title="Space" lead="Every byte of the disks is in exactly one part.">
       <Loaded of={answer}>
         {(space) => (
           <>
@@ -105,7 +110,7 @@ export function SpacePage() {
               ))}
             <SimpleGrid cols={{ base: 2, md: 4 }}>
               <Figure label="Files" value={bytesText(space.parts.files)}>
-                one copy, as they are now
+                one copy, <Counted at={countedAt} />
               </Figure>
               <Figure label="Holdfast takes" value={bytesText(takenBytes(space))}>
                 with all copies and snapshots
@@ -117,7 +122,8 @@ export function SpacePage() {
             </SimpleGrid>
             <TierFigures tiers={space.tiers} />
             <AllDisks space={space} />
-            <Volumes volumes={space.volumes} />
+            <Trash />
+            <Volumes space={space} />
             <SimpleGrid cols={{ base: 1, md: 2 }}>
               <Hosts hosts={space.hosts} />
               <LoadCharts title="Growth" scope={{}} charts={['used']} />
@@ -136,7 +142,10 @@ function AllDisks({ space }: { space: Space }) {
       title="All disks"
       aside={
         <Text size="sm" fw={620}>
-          {bytesText(space.totalBytes)}
+          {bytesText(space.totalBytes)}{' '}
+          <Muted>
+            <Counted at={space.countedAt} />
+          </Muted>
         </Text>
       }
     >
@@ -197,7 +206,7 @@ function Hosts({ hosts }: Pick<Space, 'hosts'>) {
   );
 }
 
-function Volumes({ volumes }: Pick<Space, 'volumes'>) {
+function volumeColumns(volumes: Space['volumes']) {
   type Row = Space['volumes'][number];
   const largest = Math.max(1, ...volumes.map(({ space }) => space?.totalBytes ?? 0));
   const figure = (
@@ -211,6 +220,7 @@ function Volumes({ volumes }: Pick<Space, 'volumes'>) {
     sortBy: ({ space }) => (space ? of(space) : -1),
     cell: ({ space }) => (space ? bytesText(of(space)) : <Muted>not counted yet</Muted>),
   });
+  const snapshots = figure('Snapshots', ({ parts }) => parts.snapshots);
   const columns: TableColumn<Row>[] = [
     {
       title: 'Volume',
@@ -220,27 +230,56 @@ function Volumes({ volumes }: Pick<Space, 'volumes'>) {
           <VolumeLink name={name} />
         ) : (
           <>
-            {name} <Muted>{state}</Muted>
+            {name} <Muted>{state === 'trashed' ? 'in the trash' : state}</Muted>
           </>
         ),
     },
     {
       title: 'Parts',
+      from: 'sm',
       width: 380,
       cell: ({ space }) => space && <SpaceBar space={space} of={largest} height={10} />,
     },
     figure('Files', ({ parts }) => parts.files, 'md'),
-    figure('Snapshots', ({ parts }) => parts.snapshots, 'md'),
-    figure('All copies, uncompressed', ({ totalBytes }) => totalBytes),
+    {
+      ...snapshots,
+      cell: (row) =>
+        row.state === 'ready' && row.space?.parts.snapshots ? (
+          <Link
+            className="link"
+            data-tone="accent"
+            href={volumePage(row.name)}
+            title={`Show the snapshots of ${row.name}`}
+          >
+            {snapshots.cell(row)}
+          </Link>
+        ) : (
+          snapshots.cell(row)
+        ),
+    },
+    figure('Trash', ({ parts }) => parts.trash, 'md'),
+    figure('All copies', ({ totalBytes }) => totalBytes),
   ];
+  return columns;
+}
+
+function Volumes({ space: { volumes, countedAt } }: { space: Space }) {
   return (
-    <Panel title="By volume" isFlush>
+    <Panel
+      title="By volume"
+      isFlush
+      aside={
+        <Muted>
+          before compression, <Counted at={countedAt} />
+        </Muted>
+      }
+    >
       <DataTable
         label="Space by volume"
         rows={volumes}
-        columns={columns}
+        columns={volumeColumns(volumes)}
         keyOf={({ number }) => number}
-        sortedBy="All copies, uncompressed"
+        sortedBy="All copies"
         empty={<Empty icon={Database} title="No volumes yet" />}
       />
     </Panel>

@@ -5,9 +5,10 @@ import { useQueries, useQuery } from '@tanstack/react-query';
 import { Archive, Camera, History } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
-import { BackUpNow, RestoreBackup } from '../actions/backup-actions.tsx';
+import { BackupActions } from '../actions/backup-actions.tsx';
+import { RestoreBackup } from '../actions/restore-actions.tsx';
 import { SnapshotActions } from '../actions/snapshot-actions.tsx';
-import { backupsIn } from '../api/backups.ts';
+import { backupsIn, useRepositories } from '../api/backups.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { useIsAdmin } from '../api/session.ts';
 import { Empty, Loaded, Panel, Problem } from '../parts/layout.tsx';
@@ -27,10 +28,7 @@ const MAKERS = {
 };
 
 function useBackupRows({ name, policy, lastBackup }: Volume) {
-  const known = useQuery({
-    queryKey: ['repositories'],
-    queryFn: () => ask(api.GET('/v1/repositories')),
-  });
+  const known = useRepositories();
   // The last backup names its repository by name or by place.
   const wanted = [policy.backupRepository, lastBackup?.repository];
   const repositories = (known.data?.repositories ?? []).filter(
@@ -52,7 +50,7 @@ function useBackupRows({ name, policy, lastBackup }: Volume) {
 
 /** The panel with that list. */
 export function TimeLine({ volume }: { volume: Volume }) {
-  const { name, policy } = volume;
+  const { name } = volume;
   const [count, setCount] = useState(STEP);
   const snapshots = useQuery({
     queryKey: ['snapshots', volume.number],
@@ -65,7 +63,9 @@ export function TimeLine({ volume }: { volume: Volume }) {
     <Panel
       title="Snapshots and backups"
       aside={
-        policy.backupRepository && <BackUpNow name={name} repository={policy.backupRepository} />
+        <Group gap={6}>
+          <BackupActions volume={volume} />
+        </Group>
       }
     >
       {problem && (

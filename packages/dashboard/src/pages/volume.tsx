@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { SearchX } from 'lucide-react';
 import { Link } from 'wouter';
 import { TakeSnapshot } from '../actions/snapshot-actions.tsx';
-import { RemoveVolume, ResizeVolume } from '../actions/volume-actions.tsx';
+import { LimitVolume, RemoveVolume, ResizeVolume } from '../actions/volume-actions.tsx';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
@@ -15,6 +15,7 @@ import { RecentEvents } from '../parts/event-list.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Figure, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, Muted, Sentence } from '../parts/marks.tsx';
+import { Restores } from '../parts/restores.tsx';
 import { numberText, rateText } from '../parts/texts.ts';
 import {
   trafficOf,
@@ -88,12 +89,15 @@ function KnownVolume({ volume }: { volume: Volume }) {
   );
   return (
     <Page title={name} lead={lead} actions={actions}>
-      {reasons?.map(({ message, fix, severity }) => (
-        <Problem
-          key={message}
-          tone={severity === 'error' ? 'error' : 'warning'}
-        >{`${message}; ${fix}`}</Problem>
-      ))}
+      {reasons
+        ?.filter(({ code }) => code !== 'volume.restore-failed')
+        .map(({ message, fix, severity }) => (
+          <Problem
+            key={message}
+            tone={severity === 'error' ? 'error' : 'warning'}
+          >{`${message}; ${fix}`}</Problem>
+        ))}
+      <Restores of={name} />
       <Figures volume={volume} activity={activity} />
       <TierFigures tiers={tiers} />
       <LoadCharts
@@ -130,7 +134,7 @@ function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivit
       >
         {policy.type === 'block'
           ? `of a file system of ${bytesText(policy.quotaBytes)}`
-          : `${numberText(usedInodes)} files and directories, ${limit}`}
+          : `${countText(usedInodes, 'file or directory', 'files and directories')}, ${limit}`}
       </Figure>
       <Figure label="Throughput" value={rateText(trafficOf(activity))}>
         {numberText(activity?.load.operationsPerSecond ?? 0)} operations a second
@@ -168,7 +172,8 @@ function Containers({ containers }: Pick<VolumeActivity, 'containers'>) {
   );
 }
 
-function Options({ volume: { name, policy } }: { volume: Volume }) {
+function Options({ volume }: { volume: Volume }) {
+  const { policy } = volume;
   const shown = POLICY_KEYS.filter((key) => policyField(key).fixed === undefined).filter(
     (key) =>
       policy[key] !== undefined ||
@@ -181,11 +186,11 @@ function Options({ volume: { name, policy } }: { volume: Volume }) {
     ]),
   );
   return (
-    <Panel title="Options">
+    <Panel title="Options" aside={<LimitVolume volume={volume} />}>
       <Stack gap="sm">
         <Facts facts={facts} />
         <Muted>
-          <Sentence>{`'holdfast volume set ${name} OPTION=VALUE' changes one`}</Sentence>
+          <Sentence>{"'holdfast volume set --help' tells how to change the others"}</Sentence>
         </Muted>
       </Stack>
     </Panel>

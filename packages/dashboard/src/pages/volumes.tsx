@@ -1,18 +1,17 @@
 /** All volumes, and the trash. */
 import { bytesText, countText } from '@holdfast/protocol/texts';
 import { Box, Group, Text } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
 import { Database, SearchX } from 'lucide-react';
-import { useState } from 'react';
-import { CreateVolume, TrashActions } from '../actions/volume-actions.tsx';
-import { api, ask, type Shapes } from '../api/client.ts';
+import { CreateVolume } from '../actions/volume-actions.tsx';
+import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
-import { Empty, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
-import { Ago, Muted, Sentence, VolumeLink } from '../parts/marks.tsx';
-import { isMatch, SearchBox } from '../parts/search-box.tsx';
+import { Empty, Loaded, Page, Problem } from '../parts/layout.tsx';
+import { Muted, VolumeLink } from '../parts/marks.tsx';
+import { isMatch, SearchBox, useSearch } from '../parts/search-box.tsx';
 import { numberText, rateText } from '../parts/texts.ts';
+import { Trash } from '../parts/trash.tsx';
 import {
   trafficOf,
   useActivities,
@@ -101,7 +100,7 @@ function UsedBy({ activity, attachedTo }: Row) {
 export function VolumesPage() {
   const answer = useLive('/v1/volumes');
   const activities = useActivities();
-  const [search, setSearch] = useState('');
+  const search = useSearch();
   const all = answer.data?.volumes ?? [];
   const rows = all
     .map((volume) => ({ ...volume, activity: activities.get(volume.name) }))
@@ -114,9 +113,7 @@ export function VolumesPage() {
       <Empty icon={SearchX} title="No volume matches" />
     ) : (
       <Empty icon={Database} title="No volumes yet">
-        <Sentence>
-          {"create one here, or with 'docker volume create -d holdfast NAME' on any host"}
-        </Sentence>
+        Create one here, or in Docker with the volume driver holdfast.
       </Empty>
     );
   return (
@@ -132,7 +129,7 @@ export function VolumesPage() {
       )}
       <div className="panel">
         <Box display="flex" p="md" pb={4}>
-          <SearchBox label="Search volumes, services and hosts" value={search} set={setSearch} />
+          <SearchBox label="Search volumes, services and hosts" />
         </Box>
         <Loaded of={answer} isFlush>
           {() => (
@@ -148,55 +145,5 @@ export function VolumesPage() {
       </div>
       <Trash />
     </Page>
-  );
-}
-
-const TRASH: TableColumn<Shapes['TrashedVolume']>[] = [
-  {
-    title: 'Name',
-    sortBy: ({ name }) => name,
-    cell: ({ name }) => <span className="text">{name}</span>,
-  },
-  {
-    title: 'Size',
-    from: 'sm',
-    isNumber: true,
-    sortBy: ({ bytes = -1 }) => bytes,
-    cell: ({ bytes }) => (bytes === undefined ? <Muted>not measured yet</Muted> : bytesText(bytes)),
-  },
-  {
-    title: 'Removed',
-    from: 'md',
-    sortBy: ({ removedAt }) => Date.parse(removedAt),
-    cell: ({ removedAt }) => <Ago at={removedAt} />,
-  },
-  { title: 'Deleted for good', from: 'sm', cell: ({ until }) => <Ago at={until} /> },
-  { title: '', cell: (removed) => <TrashActions removed={removed} /> },
-];
-
-function Trash() {
-  const summary = useLive('/v1/status').data?.trash;
-  const trash = useQuery({
-    queryKey: ['trash', summary],
-    queryFn: () => ask(api.GET('/v1/trash')),
-    enabled: summary !== undefined,
-    placeholderData: (before) => before,
-  });
-  if (!summary?.volumes) return null;
-  return (
-    <Panel title="Trash" isFlush>
-      <Loaded of={trash} isFlush>
-        {({ volumes }) => (
-          <DataTable
-            label="Trash"
-            rows={volumes}
-            columns={TRASH}
-            keyOf={({ number }) => number}
-            sortedBy="Removed"
-            empty={null}
-          />
-        )}
-      </Loaded>
-    </Panel>
   );
 }

@@ -3,7 +3,7 @@ import { countText } from '@holdfast/protocol/texts';
 import { Box, Checkbox, Group, Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Database, FlaskConical } from 'lucide-react';
-import { useState } from 'react';
+import { useParameter } from '../api/address.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
@@ -36,8 +36,9 @@ const FATES: Readonly<Record<Fate['fate'], { label: string; tone: Tone }>> = {
 /** The page on which hosts are ticked. */
 export function WhatIfPage() {
   const status = useLive('/v1/status').data;
-  const [ticked, setTicked] = useState<readonly string[]>([]);
-  const without = ticked.toSorted().join();
+  const [without, setWithout] = useParameter('without');
+  const ticked = without === '' ? [] : without.split(',');
+  const setTicked = (names: readonly string[]): void => setWithout(names.toSorted().join());
   const forecast = useQuery({
     queryKey: ['what-if', without],
     queryFn: ({ signal }) =>
@@ -174,7 +175,7 @@ function Outcome({ forecast }: { forecast: Shapes['Forecast'] }) {
     { title: 'Used by', cell: users },
     {
       title: 'Why',
-      from: 'md',
+      isWide: true,
       cell: ({ why }) => (
         <Muted>
           <Sentence>{why}</Sentence>

@@ -1,7 +1,10 @@
 /** The one table of all pages: it sorts, and shows many rows page by page. */
 import { Group, Pagination, Table, Text, UnstyledButton, VisuallyHidden } from '@mantine/core';
+import { useMediaQuery } from '@mantine/hooks';
 import { ArrowDown, ArrowUp } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
+import { Muted } from './marks.tsx';
+import { useSearch } from './search-box.tsx';
 
 const PAGE_ROWS = 50;
 const NAMES = new Intl.Collator('en', { numeric: true });
@@ -14,6 +17,8 @@ export interface TableColumn<Row> {
   readonly sortBy?: (row: Row) => string | number;
   /** Narrower screens leave it out. */
   readonly from?: 'sm' | 'md' | 'lg';
+  /** On a narrow screen it gets a line of its own, below the others. */
+  readonly isWide?: boolean;
   readonly isNumber?: boolean;
   readonly width?: number;
 }
@@ -57,11 +62,17 @@ export function DataTable<Row>({
   empty,
 }: DataTableProps<Row>) {
   const [order, setOrder] = useState<Order>({ title: sortedBy, isReversed: false });
-  const [wanted, setPage] = useState(1);
+  const search = useSearch();
+  const [wanted, setWanted] = useState({ page: 1, search });
+  if (wanted.search !== search) setWanted({ page: 1, search });
+  const setPage = (page: number): void => setWanted({ page, search });
+  const isNarrow = useMediaQuery('(width < 62em)', false, { getInitialValueInEffect: false });
+  const below = columns.filter(({ isWide }) => isWide && isNarrow);
+  const beside = columns.filter((column) => !below.includes(column));
   const [first] = rows;
   if (first === undefined) return empty;
   const pages = Math.ceil(rows.length / PAGE_ROWS);
-  const page = Math.min(wanted, pages);
+  const page = Math.min(wanted.page, pages);
   const sortBy = columns.find(({ title }) => title === order.title)?.sortBy;
   const start = (page - 1) * PAGE_ROWS;
   const shown = sorted(rows, sortBy, order.isReversed).slice(start, start + PAGE_ROWS);
@@ -76,18 +87,14 @@ export function DataTable<Row>({
         <Table aria-label={label}>
           <Table.Thead>
             <Table.Tr>
-              {columns.map((column) => (
+              {beside.map((column) => (
                 <Heading key={column.title} {...{ column, order, sort }} sample={first} />
               ))}
             </Table.Tr>
           </Table.Thead>
           <Table.Tbody>
             {shown.map((row) => (
-              <Table.Tr key={keyOf(row)}>
-                {columns.map((column) => (
-                  <Cell key={column.title} {...{ column, row }} />
-                ))}
-              </Table.Tr>
+              <Lines key={keyOf(row)} {...{ beside, below, row }} />
             ))}
           </Table.Tbody>
         </Table>
@@ -105,6 +112,36 @@ export function DataTable<Row>({
             getControlProps={(control) => ({ 'aria-label': `${control} page` })}
           />
         </Group>
+      )}
+    </>
+  );
+}
+
+interface LinesProps<Row> {
+  beside: readonly TableColumn<Row>[];
+  below: readonly TableColumn<Row>[];
+  row: Row;
+}
+
+function Lines<Row>({ beside, below, row }: LinesProps<Row>) {
+  return (
+    <>
+      <Table.Tr style={below.length > 0 ? { borderBottom: 0 } : {}}>
+        {beside.map((column) => (
+          <Cell key={column.title} {...{ column, row }} />
+        ))}
+      </Table.Tr>
+      {below.length > 0 && (
+        <Table.Tr>
+          <Table.Td colSpan={beside.length} pt={0}>
+            {below.map(({ title, cell }) => (
+              <Group key={title} gap={6} mt={4} align="baseline" className="text">
+                {title !== '' && <Muted>{title}:</Muted>}
+                {cell(row)}
+              </Group>
+            ))}
+          </Table.Td>
+        </Table.Tr>
       )}
     </>
   );

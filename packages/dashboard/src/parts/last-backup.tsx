@@ -12,7 +12,7 @@ export function LastBackup({
     (one) => one.volume === name && one.isOverdue,
   );
   const last = lastBackup === undefined ? 'never' : <Ago at={lastBackup.at} />;
-  if (isOverdue) return <Pill tone="warning">overdue, {last}</Pill>;
-  if (backupRuns?.failures) return <Pill tone="warning">failing, {last}</Pill>;
+  if (isOverdue) return <Pill tone="warning">overdue, last success {last}</Pill>;
+  if (backupRuns?.failures) return <Pill tone="warning">failing, last success {last}</Pill>;
   return lastBackup === undefined ? <Muted>{last}</Muted> : last;
 }

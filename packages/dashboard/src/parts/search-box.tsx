@@ -1,16 +1,15 @@
 import { TextInput } from '@mantine/core';
 import { Search } from 'lucide-react';
+import { useParameter } from '../api/address.ts';
 
-/** A field that narrows a list down. */
-export function SearchBox({
-  label,
-  value,
-  set,
-}: {
-  label: string;
-  value: string;
-  set: (value: string) => void;
-}) {
+/** What the page is searched for. */
+export function useSearch(): string {
+  return useParameter('search')[0];
+}
+
+/** A field that narrows the lists of a page down. */
+export function SearchBox({ label }: { label: string }) {
+  const [value, set] = useParameter('search');
   return (
     <TextInput
       type="search"

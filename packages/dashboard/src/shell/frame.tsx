@@ -18,17 +18,18 @@ import { LogOut, Moon, Sun } from 'lucide-react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { notice } from '../actions/action.tsx';
-import { useIsStale, useLive } from '../api/live.ts';
+import { useIsStale, useLive, useThisHost } from '../api/live.ts';
 import { session } from '../api/session.ts';
 import { signOut } from '../api/sign-in.ts';
 import { useWatched } from '../api/watched.ts';
 import { useHealth } from '../parts/health.ts';
 import { Pill } from '../parts/marks.tsx';
+import { useOtherHosts } from '../parts/other-hosts.tsx';
 import logo from './logo.svg';
 import { SECTIONS } from './sections.ts';
 import { StaleBanner } from './stale-banner.tsx';
 
-/** Milliseconds for which a notice stays. */
+/** Milliseconds for which a notice of success stays. */
 const NOTICE_MS = 8_000;
 
 /** Turns the page in it grey while its state is out of date. */
@@ -37,6 +38,7 @@ export function Frame({ children }: { children: ReactNode }) {
   const [isMenuOpen, setMenuOpen] = useState(false);
   const isWide = useMediaQuery('(min-width: 48em)', true, { getInitialValueInEffect: false });
   const isStale = useIsStale();
+  useOtherHosts(); // They are noted while the peer still answers.
   const page = useRef<HTMLDivElement>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: each new page begins at its top
   useEffect(() => {
@@ -94,7 +96,7 @@ export function Frame({ children }: { children: ReactNode }) {
 
 function Header() {
   const status = useLive('/v1/status').data;
-  const host = status?.nodes.find(({ number }) => number === status.answeredBy);
+  const host = useThisHost();
   const { word, tone } = useHealth();
   const { setColorScheme } = useMantineColorScheme();
   const other = useComputedColorScheme() === 'dark' ? 'light' : 'dark';
@@ -146,7 +148,7 @@ function User() {
 function Notice() {
   const shown = useWatched(notice, (value) => value);
   useEffect(() => {
-    if (shown === undefined) return undefined;
+    if (shown === undefined || shown.isFailure) return undefined;
     const timer = setTimeout(() => notice.set(undefined), NOTICE_MS);
     return () => clearTimeout(timer);
   }, [shown]);
@@ -155,7 +157,7 @@ function Notice() {
     <Affix position={{ bottom: 16, right: 16 }} maw="min(28rem, 90vw)" withinPortal={false}>
       <Notification
         withBorder
-        color="green"
+        color={shown.isFailure ? 'red' : 'green'}
         onClose={() => notice.set(undefined)}
         closeButtonProps={{ 'aria-label': 'Dismiss' }}
       >
