@@ -70,7 +70,9 @@ describe('the history of a cluster', () => {
     expect(await set).toBe(
       `the webhook at http://127.0.0.1:${port} is set, and has taken a test message\n`,
     );
-    expect(messages[0]?.text).toContain('This is a test from h2.');
+    // A change of health may be told before it.
+    const tests = messages.filter(({ text }) => text.includes('This is a test from h2.'));
+    expect(tests).toHaveLength(1);
 
     const [load, history, events] = await Promise.all([
       third.holdfast('load'),
