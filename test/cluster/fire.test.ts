@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -15,6 +15,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'holdfast-fire-'));
 const password = join(scratch, 'password');
 writeFileSync(password, 'secret', { mode: 0o600 });
 const REPOSITORY = join(scratch, 'repository');
+const SECOND = join(scratch, 'second');
 const ADD_REPOSITORY = ['backup', 'repo', 'add', 'nightly', '--repo', REPOSITORY];
 
 const ROWS = 'with recursive n(i) as (values (1) union all select i + 1 from n limit 50000)';
@@ -80,11 +81,31 @@ test('one command backs up all volumes, present and future, but those that say n
     join(mount, 'later', 'shop.db'),
     `create table orders as ${ROWS} select i, randomblob(200) from n`,
   );
-  for (const name of ['later', 'fast']) await holdfast('backup', 'schedule', 'run', name);
-  await until('both runs to end', async () => {
-    const { backups } = await peer.status();
-    return backups.every(({ job }) => job?.doneAt !== undefined);
-  });
+  await holdfast(
+    'backup',
+    'repo',
+    'add',
+    'second',
+    '--repo',
+    SECOND,
+    '--password-file',
+    password,
+    '--init',
+  );
+  const runFirst = async (...names: string[]) => {
+    for (const name of names) await holdfast('backup', 'schedule', 'run', name);
+    await until('the runs to end', async () => {
+      const { backups } = await peer.status();
+      return backups.every(({ job }) => job?.doneAt !== undefined);
+    });
+  };
+  await runFirst('later', 'fast');
+  // Only the second repository gets settings with the next volume, and none know of the last.
+  await holdfast('backup', 'schedule', 'set', 'apart*', '@yearly', '--repo', 'second');
+  await holdfast('volume', 'create', 'apart', '--iops', '700');
+  await runFirst('apart');
+  await holdfast('volume', 'create', 'manual', '--type', 'block', '--size', '64M');
+  await holdfast('backup', 'create', 'manual', '--repo', 'nightly');
 });
 
 test("'latest' does not take the empty volume of a new cluster for the lost one", async () => {
@@ -119,6 +140,8 @@ test('one command brings the rest back, also when it is killed on the way', asyn
     /^db .* it is back$/m,
     /^cache .* NO BACKUP/m,
     /^later .* restore it$/m,
+    /^apart +file +second .* restore it$/m,
+    /^manual .* restore it$/m,
     /^fast +block .* another volume/m,
   ])
     expect(plan).toMatch(row);
@@ -129,9 +152,14 @@ test('one command brings the rest back, also when it is killed on the way', asyn
   first.kill('SIGKILL');
   await expect(holdfast(...restore, '--yes')).rejects.toThrow(/not everything is back.*'fast'/);
   await holdfast('volume', 'rm', '--force', 'fast');
-  expect(await holdfast(...restore, '--yes')).toContain(
-    'with 3 volumes restored; without a backup: cache',
+  renameSync(SECOND, `${SECOND}.moved`);
+  await holdfast('volume', 'rm', '--force', 'apart');
+  const fromSecond = restore.with(3, `${SECOND}.moved`);
+  expect(await holdfast(...fromSecond, '--yes')).toContain(
+    'with 5 volumes restored; without a backup: cache',
   );
+  expect(await holdfast(...restore)).toMatch(/^apart .* it is back$/m);
+  expect(await holdfast('--json', 'volume', 'inspect', 'manual')).toMatch(/"type": ?"block"/);
 
   expect(sqlite(join(mount, 'later', 'shop.db'), 'select count(*) from orders')).toBe('50000');
   expect(JSON.parse(await holdfast('--json', 'volume', 'inspect', 'fast'))).toMatchObject({

@@ -105,14 +105,15 @@ export function addScheduleCommands(schedule: Command, commands: ScheduleCommand
     .description(`${commands.remove}; a volume then follows no default, and a pattern is removed`)
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const line = `has no ${kind} schedule any more`;
       if (name.includes('*')) {
         await admin('DELETE /v1/default-schedules/{kind}/{pattern}', { kind, pattern: name });
-        output.result({ removed: name }, () => [`the pattern '${name}' ${line}`]);
+        output.result({ removed: name }, () => [
+          `the pattern '${name}' is removed; its volumes now have the times and the rule of the next pattern that fits, if any: see 'holdfast ${kind} schedule ls'`,
+        ]);
         return;
       }
       const volume = await changePolicy(admin, name, { [SCHEDULE_FIELDS[kind][0]]: '' });
-      output.result(shown(commands, volume), () => [`${name} ${line}`]);
+      output.result(shown(commands, volume), () => [`${name} has no ${kind} schedule any more`]);
     });
   schedule
     .command('reset <volume>')

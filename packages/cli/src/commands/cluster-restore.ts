@@ -124,7 +124,7 @@ function planLines(plan: RebuildPlan): string[] {
   const { clusterId, savedAt, repositories, defaultSchedules, bucket, webhook } = shownPlan(plan);
   const rows = plan.volumes.map((one) => [
     one.name,
-    one.policy.type ?? 'file',
+    one.isUnlisted ? 'as in its backup' : (one.policy.type ?? 'file'),
     one.backup === undefined ? '-' : `${one.backup.repository} ${one.backup.id.slice(0, ID_SHOWN)}`,
     one.backup === undefined ? '-' : timeText(one.backup.timeNs),
     stepText(one),

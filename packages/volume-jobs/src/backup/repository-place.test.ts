@@ -30,7 +30,8 @@ describe('the place of a repository', () => {
       explained(new HoldfastError(code, 'x', { detail }), { repo: '/r' });
     expect(said('NOT_FOUND')).toMatchObject({
       code: 'NOT_FOUND',
-      message: "there is no repository at /r; make one with 'holdfast backup repo init --repo /r'",
+      message:
+        "there is no repository at /r; check the address, or make one with 'holdfast backup repo init --repo /r'",
     });
     expect(said('NOT_FOUND', { reason: 'NoSuchBucket' })).toMatchObject({
       message: expect.stringContaining('no bucket'),

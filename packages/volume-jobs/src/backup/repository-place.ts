@@ -349,7 +349,7 @@ export function explained(
   if (code === 'NOT_FOUND') {
     const note = directoryOf(repo) === undefined ? '' : unseenNote();
     return said(
-      `there is no repository at ${repo}; make one with 'holdfast backup repo init --repo ${repo}'${note}`,
+      `there is no repository at ${repo}; check the address, or make one with 'holdfast backup repo init --repo ${repo}'${note}`,
     );
   }
   if (code === 'EACCES')

@@ -29,7 +29,7 @@ const BACKUPS = [
 
 function planOf(volume: Saved, present: Parameters<typeof planVolumes>[2] = []) {
   return planVolumes(
-    { clusterId: 'old', volumes: [volume] },
+    { clusterId: 'old', volumes: [volume], savedAt: '2027-01-01T00:00:00Z' },
     new Map([['r', BACKUPS]]),
     present,
   )[0];
@@ -63,6 +63,15 @@ describe('a volume of the lost cluster', () => {
     const begun = planOf(DB, restoredFrom('own-1', 'restoring'));
     expect(begun).toMatchObject({ step: 'restore', backup: { id: 'own-1' } });
     expect(planOf(DB, restoredFrom('own-1', 'done'))?.step).toBe('done');
+  });
+
+  it('comes back if it is younger than the settings, and then keeps the name of an earlier one', () => {
+    const lost = { clusterId: 'old', volumes: [DB], savedAt: '1970-01-01T00:00:00.000000004Z' };
+    const backups = new Map([['r', [...BACKUPS, backup('by-hand', 5, 'old', 3)]]]);
+    expect(planVolumes(lost, backups, [])).toMatchObject([
+      { name: 'db-2', step: 'restore', backup: { id: 'own-2' } },
+      { name: 'db', step: 'restore', backup: { id: 'by-hand' }, isUnlisted: true },
+    ]);
   });
 
   it('never replaces another volume of its name', () => {

@@ -11,7 +11,7 @@ import { readablePolicy } from '@holdfast/volume-options';
 import { backupHost, volumeNumberOf } from '../backup/lineage.ts';
 import type { SavedSettings } from './saved-settings.ts';
 
-type SavedVolume = SavedSettings['volumes'][number];
+type SavedVolume = SavedSettings['volumes'][number] & Pick<PlannedVolume, 'isUnlisted'>;
 type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs' | 'paths'>;
 
 /** A backup, and the name of the repository that has it. */
@@ -36,14 +36,19 @@ export interface PlannedVolume {
   /** To be asked for when it is made. */
   readonly policy: Partial<VolumePolicy>;
   readonly backup?: FoundBackup;
+  /** It is younger than the settings, so its options are those in its backup. */
+  readonly isUnlisted?: true;
 }
+
+/** What the plan needs of the settings. `savedAt`: ISO 8601. */
+type LostCluster = Pick<SavedSettings, 'clusterId' | 'volumes'> & { readonly savedAt: string };
 
 /**
  * @param backups Of each repository that could be opened, by its name.
  * @param present The volumes that the new cluster has.
  */
 export function planVolumes(
-  { clusterId, volumes }: Pick<SavedSettings, 'clusterId' | 'volumes'>,
+  lost: LostCluster,
   backups: ReadonlyMap<string, readonly Backup[]>,
   present: readonly Pick<VolumeRecord, 'name' | 'restore' | 'restoredBackup'>[],
 ): PlannedVolume[] {
@@ -52,20 +57,25 @@ export function planVolumes(
       some.map((one) => ({ ...one, repository, volume: basename(one.paths[0] ?? '') })),
     )
     .sort((one, other) => Number(one.timeNs - other.timeNs));
-  const ofCluster = all.filter(({ hostname }) => hostname === backupHost(clusterId));
+  const ofCluster = all.filter(({ hostname }) => hostname === backupHost(lost.clusterId));
   // By number, since a name may have been another volume's before, and a volume may have had another name.
   const newest = new Map(ofCluster.map((one) => [volumeNumberOf(one), one]));
   const byId = new Map<string | undefined, FoundBackup>(all.map((one) => [one.id, one]));
   const existing = new Map(present.map((volume) => [volume.name, volume]));
-  return volumes.map((volume) => {
-    const { name, number, continues } = volume;
+  return allVolumes(lost, newest).map((volume) => {
+    const { name, number, continues, isUnlisted } = volume;
     const there = existing.get(name);
     // What an earlier run has begun with goes on, even if the old cluster still makes backups.
     const begun = byId.get(there?.restoredBackup ?? there?.restore?.source.backup);
     const isOwn = begun !== undefined && (begun.id === continues || isOf(begun, ofCluster, number));
     const found = isOwn ? begun : (newest.get(number) ?? byId.get(continues));
     const policy = policyOf(volume, found !== undefined);
-    const planned = { name, policy, ...(found && { backup: found }) };
+    const planned = {
+      name,
+      policy,
+      ...(found && { backup: found }),
+      ...(isUnlisted && { isUnlisted }),
+    };
     if (isOwn)
       return {
         ...planned,
@@ -77,6 +87,26 @@ export function planVolumes(
     if (found === undefined) return { ...planned, step: there ? 'done' : 'create' };
     return { ...planned, step: there ? 'taken' : 'restore' };
   });
+}
+
+/**
+ * Only scheduled backups save the settings, so these lack a volume that was made and backed up by hand since. Of two volumes that had
+ * one name, the later keeps it, and the earlier gets its number appended.
+ */
+function allVolumes(
+  { volumes, savedAt }: LostCluster,
+  newest: ReadonlyMap<number | undefined, FoundBackup>,
+): SavedVolume[] {
+  const savedNs = Temporal.Instant.from(savedAt).epochNanoseconds;
+  const listed = new Set(volumes.map(({ number }) => number));
+  const all: SavedVolume[] = [...volumes];
+  for (const [number, { volume: name, timeNs }] of newest)
+    if (number !== undefined && !listed.has(number) && timeNs > savedNs)
+      all.push({ name, number, policy: {}, scheduleOrigins: {}, isUnlisted: true });
+  const lastOfName = new Map(all.map((one) => [one.name, one]));
+  return all.map((one) =>
+    lastOfName.get(one.name) === one ? one : { ...one, name: `${one.name}-${one.number}` },
+  );
 }
 
 function isOf({ id }: FoundBackup, backups: readonly Backup[], volume: number): boolean {

@@ -68,7 +68,9 @@ async function addRepositories(
     // The hosts that were named are gone. A directory is taken for this host's alone, as by 'backup repo add'.
     const isOwn = place.startsWith('/') && repository.hosts.length > 0;
     const hosts = isOwn ? [client.cluster.identity.name] : [];
-    if (there === undefined) await admin('POST /v1/repositories', { ...repository, hosts });
+    // An earlier run may have added it at a place from which it has moved.
+    if (there?.place !== place)
+      await admin('POST /v1/repositories', { ...repository, hosts, replace: there !== undefined });
     const upkeep = {
       ...(pruneSchedule && { pruneSchedule }),
       ...(verifySchedule && { verifySchedule, verifyParts }),
@@ -97,7 +99,7 @@ async function addDefaultSchedules(
 
 async function make(
   { volumes }: ClusterClient,
-  { name, policy, backup }: PlannedVolume,
+  { name, policy, backup, isUnlisted }: PlannedVolume,
   signal: AbortSignal,
 ): Promise<void> {
   if (backup === undefined) {
@@ -107,7 +109,8 @@ async function make(
   const source = { repository: backup.repository, volume: backup.volume, backup: backup.id };
   // Asking again restarts a restore that has failed. The options may have been changed since.
   const isNew = (await volumes.get(name, signal)) === undefined;
-  await volumes.createRestored(name, { source, withPolicy: false }, isNew ? policy : {}, signal);
+  const withPolicy = isUnlisted === true;
+  await volumes.createRestored(name, { source, withPolicy }, isNew ? policy : {}, signal);
 }
 
 /** Waits while another process fills the volume, as the volume driver does for a container that needs it. */

@@ -4,7 +4,13 @@
  */
 import type { Repository } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
-import { codeOf, HoldfastError, newerFormat, SCHEDULE_KINDS } from '@holdfast/protocol';
+import {
+  codeOf,
+  HoldfastError,
+  newerFormat,
+  type RepositoryAccess,
+  SCHEDULE_KINDS,
+} from '@holdfast/protocol';
 import { z } from 'zod';
 import { continuedBackup } from '../backup/lineage.ts';
 
@@ -92,8 +98,16 @@ async function presentSettings(client: ClusterClient, signal: AbortSignal): Prom
       ...one,
       continues: continuedBackup(one),
     })),
-    repositories: repositories.map(({ repository, secrets }) => ({ ...repository, ...secrets })),
+    repositories: repositories.map(savedRepository),
   });
+}
+
+/** A repository in the form of the settings. */
+export function savedRepository({
+  repository,
+  secrets,
+}: RepositoryAccess): SavedSettings['repositories'][number] {
+  return SETTINGS.shape.repositories.element.parse({ ...repository, ...secrets });
 }
 
 /** The newest settings of each cluster that backs up into a repository, oldest first. Throws NEWER_FORMAT, and the store's errors. */

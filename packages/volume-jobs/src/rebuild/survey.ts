@@ -4,7 +4,12 @@ import type { ClusterClient } from '@holdfast/client';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { openAt, type RepositoryPlace } from '../backup/repository-place.ts';
 import { type PlannedVolume, planVolumes } from './plan.ts';
-import { type DatedSettings, loadSettings, type SavedSettings } from './saved-settings.ts';
+import {
+  type DatedSettings,
+  loadSettings,
+  type SavedSettings,
+  savedRepository,
+} from './saved-settings.ts';
 
 /** The repository that an operator has named, as it is reached now. */
 export interface GivenRepository {
@@ -31,22 +36,41 @@ export async function surveyRebuild(
   const others = (await loadSettings(given.repository, warn)).filter(
     ({ settings }) => settings.clusterId !== client.cluster.map.clusterId,
   );
-  const { savedAt, settings: saved } = chosen(others, cluster);
-  const settings = { ...saved, repositories: saved.repositories.map((one) => asGiven(one, given)) };
-  await refuseOtherRepositories(client, settings);
+  // Each repository has the settings as they were at its own last backup, and newer ones may name further repositories.
+  for (let dated = chosen(others, cluster); ;) {
+    const { savedAt, settings: saved } = dated;
+    const settings = { ...saved, repositories: await asReachedNow(client, saved, given) };
+    const { backups, unreachable, allSettings } = await readRepositories(settings, given, warn);
+    const newer = allSettings.find(
+      (one) => one.settings.clusterId === saved.clusterId && one.savedAt > savedAt,
+    );
+    if (newer === undefined) {
+      const volumes = planVolumes({ ...settings, savedAt }, backups, await client.volumes.list());
+      return { savedAt, settings, volumes, unreachable };
+    }
+    dated = newer;
+  }
+}
+
+async function readRepositories(
+  { repositories }: SavedSettings,
+  given: GivenRepository,
+  warn: (text: string) => void,
+) {
   const backups = new Map<string, readonly BackupSnapshot[]>();
   const unreachable = new Map<string, string>();
-  for (const one of settings.repositories) {
+  const allSettings: DatedSettings[] = [];
+  for (const one of repositories) {
     try {
       const isGiven = one.id === given.repository.config.id;
       const repository = isGiven ? given.repository : await openAt(one, { warn });
+      if (!isGiven) allSettings.push(...(await loadSettings(repository, warn)));
       backups.set(one.name, await listSnapshots(repository, undefined, (_, text) => warn(text)));
     } catch (error) {
       unreachable.set(one.name, describeFailure(error));
     }
   }
-  const volumes = planVolumes(settings, backups, await client.volumes.list());
-  return { savedAt, settings, volumes, unreachable };
+  return { backups, unreachable, allSettings };
 }
 
 function chosen(all: readonly DatedSettings[], cluster: string): DatedSettings {
@@ -83,14 +107,28 @@ function asGiven(saved: SavedRepository, { repository, at }: GivenRepository): S
   };
 }
 
-async function refuseOtherRepositories(
+/** One that this cluster knows already is reached in this cluster's way, so that each that has moved needs naming only once. */
+async function asReachedNow(
   client: ClusterClient,
   { repositories }: SavedSettings,
-): Promise<void> {
-  for (const { name, id, place } of await client.repositories.list())
-    if (repositories.some((one) => one.name === name && one.id !== id))
+  given: GivenRepository,
+): Promise<SavedRepository[]> {
+  const reached = async (saved: SavedRepository): Promise<SavedRepository> => {
+    const known = await client.repositories.access(saved.name);
+    if (known === undefined) return asGiven(saved, given);
+    const { name, id, place } = known.repository;
+    if (id !== saved.id)
       throw new HoldfastError(
         'CONFLICT',
         `this cluster knows another repository as '${name}' (${place}); remove it with 'holdfast backup repo rm ${name}'`,
       );
+    const { pruneSchedule, verifySchedule, verifyParts } = saved;
+    const upkeep = {
+      verifyParts,
+      ...(pruneSchedule && { pruneSchedule }),
+      ...(verifySchedule && { verifySchedule }),
+    };
+    return asGiven({ ...savedRepository(known), ...upkeep }, given);
+  };
+  return Promise.all(repositories.map(reached));
 }
