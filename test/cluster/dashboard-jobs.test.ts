@@ -359,6 +359,24 @@ describe('the commands that the page prints run as printed', () => {
     await byCommand('Remove repository near');
   });
 
+  it('for default schedules, which the page sets and shows too', async () => {
+    const row = (name: string) => page.getByRole('row', { name: new RegExp(`^${name} `) }).first();
+    await holdfast('volume', 'create', 'shop_db');
+    await byButton('Add default schedule', { Volumes: 'shop_*', When: '' });
+    await row('shop_db').getByText('off (default of shop_*)').waitFor();
+    await byCommand('Change the default of shop_*', { When: '@monthly', Keep: 'last=2, yearly=1' });
+    expect(await holdfast('backup', 'schedule', 'show', 'shop_db')).toMatch(/last=2,yearly=1/);
+
+    await byButton('Schedule backups of shop_db', { When: '' });
+    await byCommand('Use the default for shop_db');
+    await page.reload();
+    await byButton('Change the default of shop_*', { Keep: '' });
+    expect(await holdfast('backup', 'schedule', 'show', 'shop_db')).toMatch(/keeps: +all/);
+    expect(await byCommand('Change the default of shop_*')).toContain('keeps all');
+    await byCommand('Remove the default of shop_*');
+    await row('shop_db').getByText('no schedule').waitFor();
+  });
+
   it('for a repository in S3, which the page then opens with the same keys', async () => {
     const keys = { accessKeyId: 'ana', secretAccessKey: 'secret' };
     const s3 = await startTestS3({ bucket: 'backups', ...keys });

@@ -1,10 +1,9 @@
 /** Backing a volume up, at once or by schedule. */
-import { useState } from 'react';
-import { useRepositories } from '../api/backups.ts';
+import { useDefaultSchedules } from '../api/backups.ts';
 import { api, ask, type Shapes, sinceRevisionOf } from '../api/client.ts';
 import { holdfast } from '../parts/texts.ts';
-import { Action, ActionForm, Choice, Field } from './action.tsx';
-import { CRON_HINT } from './repository-actions.tsx';
+import { Action, ActionForm } from './action.tsx';
+import { useRepositoryChoice, useScheduleFields } from './schedule-fields.tsx';
 
 interface OfVolume {
   volume: Shapes['Volume'];
@@ -12,10 +11,17 @@ interface OfVolume {
 
 /** What can be done about the backups of a volume. */
 export function BackupActions({ volume }: OfVolume) {
-  const { name, policy, restore } = volume;
+  const { name, policy, restore, scheduleOrigins } = volume;
+  const hasDefaults = Boolean(useDefaultSchedules().data?.length);
   if (restore !== undefined && restore.state !== 'done') return null;
+  const differs = policy.backupSchedule !== undefined || scheduleOrigins?.backup?.isOptedOut;
   return (
     <>
+      {hasDefaults && differs && scheduleOrigins?.backup?.pattern === undefined && (
+        <Action label="Use the default" title={`Use the default for ${name}`} look="row">
+          <ResetForm volume={volume} />
+        </Action>
+      )}
       <Action label="Schedule" title={`Schedule backups of ${name}`} look="row">
         <ScheduleForm volume={volume} />
       </Action>
@@ -30,71 +36,60 @@ export function BackupActions({ volume }: OfVolume) {
   );
 }
 
-/** The choice of a repository, and what stands in the way if there is none. */
-function useRepositoryChoice({ policy }: Shapes['Volume']) {
-  const { data, error } = useRepositories();
-  const names = data?.repositories.map(({ name }) => name) ?? [];
-  const [chosen, set] = useState(policy.backupRepository);
-  const repository = chosen ?? names[0] ?? '';
-  const isNone = data !== undefined && names.length === 0;
-  return {
-    repository,
-    obstacle:
-      error?.message ?? (isNone && 'there is no repository yet; add one on the page Backups'),
-    field: names.length > 0 && (
-      <Choice label="Repository" data={names} value={repository} set={set} />
-    ),
-  };
-}
-
 /** `holdfast volume set NAME backup-schedule=…` */
 function ScheduleForm({ volume }: OfVolume) {
-  const { name, policy } = volume;
-  const { repository, obstacle, field } = useRepositoryChoice(volume);
-  const [when, setWhen] = useState(policy.backupSchedule ?? '@daily');
-  const [keep, setKeep] = useState(policy.backupKeep ?? '');
-  const [backupSchedule, backupKeep] = [when.trim(), keep.replaceAll(' ', '')];
-  const isOff = backupSchedule === '';
+  const { name, policy, scheduleOrigins } = volume;
+  const { schedule, repository, keep, kept, obstacle, fields } = useScheduleFields({
+    schedule: policy.backupSchedule,
+    repository: policy.backupRepository,
+    keep: policy.backupKeep,
+  });
+  const isOff = schedule === '';
   const settings = isOff
     ? ['backup-schedule=none']
     : [
         `backup-repository=${repository}`,
-        `backup-schedule=${backupSchedule}`,
-        `backup-keep=${backupKeep || 'all'}`,
+        `backup-schedule=${schedule}`,
+        `backup-keep=${keep || 'all'}`,
       ];
-  const kept =
-    backupKeep === ''
-      ? 'All backups are kept.'
-      : 'After each, the backups that the rule does not keep are forgotten.';
+  const pattern = scheduleOrigins?.backup?.pattern;
+  const leaves = pattern === undefined ? '' : ` It stops following the default of ${pattern}.`;
+  const effect = isOff
+    ? `${name} is no longer backed up. Its backups stay.`
+    : `At these times a host backs up ${name}, and containers keep running. ${kept}`;
   return (
     <ActionForm
       verb={isOff ? 'End the schedule' : 'Schedule'}
       isReady={repository !== ''}
       obstacle={obstacle}
-      effect={
-        isOff
-          ? `${name} is no longer backed up. Its backups stay.`
-          : `At these times a host backs up ${name}, and containers keep running. ${kept}`
-      }
+      effect={effect + leaves}
       command={holdfast('volume', 'set', name, ...settings)}
       run={async () => {
         const params = { path: { name }, query: await sinceRevisionOf(volume) };
-        const body = {
-          policy: { backupSchedule, ...(!isOff && { backupRepository: repository, backupKeep }) },
-        };
+        const own = { backupRepository: repository, backupKeep: keep };
+        const body = { policy: { backupSchedule: schedule, ...(!isOff && own) } };
         await ask(api.PATCH('/v1/volumes/{name}', { params, body }));
         return isOff ? `${name} has no backup schedule.` : `The backups of ${name} are scheduled.`;
       }}
     >
-      {field}
-      <Field label="When" description={CRON_HINT} value={when} set={setWhen} />
-      <Field
-        label="Keep"
-        placeholder="all, or a rule such as daily=7,weekly=5"
-        value={keep}
-        set={setKeep}
-      />
+      {fields}
     </ActionForm>
+  );
+}
+
+/** `holdfast backup schedule reset` */
+function ResetForm({ volume: { name } }: OfVolume) {
+  return (
+    <ActionForm
+      verb="Use the default"
+      effect={`${name} follows the default schedule that fits its name, with that schedule's rule for what to keep. If none fits, it has no schedule.`}
+      command={holdfast('backup', 'schedule', 'reset', name)}
+      run={async () => {
+        const request = { params: { path: { name } }, body: { kind: 'backup' as const } };
+        await ask(api.POST('/v1/volumes/{name}/reset-schedule', request));
+        return `${name} follows the default schedules.`;
+      }}
+    />
   );
 }
 
@@ -116,7 +111,7 @@ function RunScheduleForm({ volume: { name, policy } }: OfVolume) {
 /** `holdfast backup create` */
 function BackUpForm({ volume }: OfVolume) {
   const { name } = volume;
-  const { repository, obstacle, field } = useRepositoryChoice(volume);
+  const { repository, obstacle, field } = useRepositoryChoice(volume.policy.backupRepository);
   return (
     <ActionForm
       verb="Back up"

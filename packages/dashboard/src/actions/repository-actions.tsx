@@ -2,14 +2,12 @@
 import { SimpleGrid } from '@mantine/core';
 import { Plus } from 'lucide-react';
 import { useState } from 'react';
+import { useDefaultSchedules } from '../api/backups.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
-import { useThisHost } from '../api/live.ts';
+import { useLive, useThisHost } from '../api/live.ts';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Choice, Field, Tick } from './action.tsx';
-
-/** Below a field for a schedule. */
-export const CRON_HINT =
-  "@hourly, @daily, @weekly, @monthly, or cron's five fields in UTC. Empty means never.";
+import { CRON_HINT } from './schedule-fields.tsx';
 
 /** For each kind of store: how its place begins, the labels of its credentials, and its one option. */
 const STORES = {
@@ -157,6 +155,11 @@ function AddForm() {
 /** `holdfast backup repo schedule` and `holdfast backup repo rm` */
 export function RepositoryActions({ repository }: { repository: Shapes['Repository'] }) {
   const { name } = repository;
+  const byDefault = useDefaultSchedules().data?.find((one) => one.repository === name);
+  const volume = useLive('/v1/volumes').data?.volumes.find(
+    ({ policy }) => policy.backupRepository === name,
+  );
+  const inUseBy = byDefault?.pattern ?? volume?.name;
   return (
     <>
       <Action label="Prune and verify" title={`Prune and verify ${name}`} look="row">
@@ -167,6 +170,10 @@ export function RepositoryActions({ repository }: { repository: Shapes['Reposito
           verb="Remove"
           isHarmful
           confirmWith={name}
+          obstacle={
+            inUseBy !== undefined &&
+            `the schedule of ${inUseBy} uses this repository; end it first, or give it another`
+          }
           effect="The cluster forgets the repository and its password. The backups stay, but only somebody who has the password can read them."
           command={holdfast('backup', 'repo', 'rm', name)}
           run={async () => {

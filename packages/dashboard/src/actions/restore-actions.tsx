@@ -69,7 +69,7 @@ function RestoreForm({ repository, backup: { id, volume, at } }: OfBackup) {
       verb="Restore"
       isReady={isFree && then.isSuccess && policy !== undefined}
       obstacle={then.error?.message}
-      effect={`A new volume of this type and size, without schedules, gets the files that ${volume} had on ${momentText(at)}. No other volume changes. This page shows how far it is, and containers can use it when it is done.`}
+      effect={`A new volume of this type and size, with only the default schedules, gets the files that ${volume} had on ${momentText(at)}. No other volume changes. This page shows how far it is, and containers can use it when it is done.`}
       {...restoring(name, policy ?? {}, { source, withPolicy: false })}
     >
       <Field label="Name of the new volume" {...field} />

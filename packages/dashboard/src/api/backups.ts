@@ -10,6 +10,16 @@ export function useRepositories() {
   });
 }
 
+/** The schedules of backups that hold for all volumes of a pattern. */
+export function useDefaultSchedules() {
+  return useQuery({
+    queryKey: ['default-schedules'],
+    queryFn: () => ask(api.GET('/v1/default-schedules')),
+    select: ({ defaults }) => defaults.filter(({ kind }) => kind === 'backup'),
+    refetchInterval: 30_000,
+  });
+}
+
 /** The backups in a repository. A listing reads from the store, so it is made again only when `newest` is another. */
 export function backupsIn(name: string, newest: string | undefined) {
   const list = () =>

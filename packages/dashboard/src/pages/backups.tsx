@@ -10,6 +10,7 @@ import { backupsIn, useRepositories } from '../api/backups.ts';
 import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { DefaultSchedules } from '../parts/default-schedules.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, CommandLine, Muted, Pill, Sentence, VolumeLink } from '../parts/marks.tsx';
@@ -31,6 +32,22 @@ function JobState({ job }: { job: Shapes['Job'] | undefined }) {
   return job.nextAt === undefined ? job.schedule : <Ago at={job.nextAt} />;
 }
 
+/** Somebody has said that the volume needs no backup, by its name or by a pattern. */
+function isExempt({ policy, scheduleOrigins }: Volume): boolean {
+  return policy.backupSchedule === undefined && scheduleOrigins?.backup !== undefined;
+}
+
+function NextBackup({ volume, job }: { volume: Volume; job: Shapes['Job'] | undefined }) {
+  const pattern = volume.scheduleOrigins?.backup?.pattern;
+  const own = isExempt(volume) ? <Muted>off</Muted> : volume.policy.backupSchedule;
+  return (
+    <>
+      {(job === undefined && own) || <JobState job={job} />}
+      {pattern !== undefined && <Muted> (default of {pattern})</Muted>}
+    </>
+  );
+}
+
 /** The page of backups. */
 export function BackupsPage() {
   const volumes = useLive('/v1/volumes');
@@ -50,6 +67,7 @@ export function BackupsPage() {
         </div>
       )}
       <Restores />
+      {Boolean(repositories.data?.repositories.length) && <DefaultSchedules />}
       <Loaded of={volumes}>{(answer) => <Jobs volumes={answer.volumes} />}</Loaded>
       <Loaded of={repositories}>
         {(answer) =>
@@ -71,12 +89,7 @@ function jobColumns(jobs: ReadonlyMap<string, Shapes['Job'] | undefined>): Table
     {
       title: 'Next',
       isWide: true,
-      cell: ({ name, policy }) =>
-        jobs.has(name) || !policy.backupSchedule ? (
-          <JobState job={jobs.get(name)} />
-        ) : (
-          policy.backupSchedule
-        ),
+      cell: (volume) => <NextBackup volume={volume} job={jobs.get(volume.name)} />,
     },
     {
       title: 'Repository',
@@ -101,7 +114,7 @@ function jobColumns(jobs: ReadonlyMap<string, Shapes['Job'] | undefined>): Table
 
 function Jobs({ volumes }: { volumes: readonly Volume[] }) {
   const jobs = new Map(useLive('/v1/status').data?.backups.map(({ volume, job }) => [volume, job]));
-  const others = volumes.filter(({ lastBackup }) => lastBackup === undefined).length;
+  const others = volumes.filter((one) => one.lastBackup === undefined && !isExempt(one)).length;
   return (
     <Panel
       title="Volumes"

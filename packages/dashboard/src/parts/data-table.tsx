@@ -52,6 +52,14 @@ function sorted<Row>(
   });
 }
 
+/** The layout stays while a dialog is open: a cell that moves to another line is mounted anew, and would lose its dialog. */
+function useNarrowLayout(): boolean {
+  const isNarrow = useMediaQuery('(width < 62em)', false, { getInitialValueInEffect: false });
+  const [layout, setLayout] = useState(isNarrow);
+  if (layout !== isNarrow && document.querySelector('[role=dialog]') === null) setLayout(isNarrow);
+  return layout;
+}
+
 /** Only 50 rows are drawn at a time, so a thousand cost no more. */
 export function DataTable<Row>({
   label,
@@ -66,7 +74,7 @@ export function DataTable<Row>({
   const [wanted, setWanted] = useState({ page: 1, search });
   if (wanted.search !== search) setWanted({ page: 1, search });
   const setPage = (page: number): void => setWanted({ page, search });
-  const isNarrow = useMediaQuery('(width < 62em)', false, { getInitialValueInEffect: false });
+  const isNarrow = useNarrowLayout();
   const below = columns.filter(({ isWide }) => isWide && isNarrow);
   const beside = columns.filter((column) => !below.includes(column));
   const [first] = rows;
