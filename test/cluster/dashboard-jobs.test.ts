@@ -248,6 +248,18 @@ describe('a search', () => {
 });
 
 describe('an action', () => {
+  it('in a row keeps its dialog when the window narrows, and the table follows afterwards', async () => {
+    const wide = page.viewportSize() ?? { width: 1440, height: 900 };
+    onTestFinished(() => page.setViewportSize(wide));
+    await visit(page, '/backups');
+    const dialog = await openDialog(page, 'Schedule backups of notes', { Keep: 'last=9' });
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.waitForFunction('innerWidth === 390');
+    expect(await dialog.getByLabel('Keep').inputValue()).toBe('last=9');
+    await closeDialog(page);
+    await page.getByText('Next:').first().waitFor();
+  });
+
   it('runs once for two clicks, and keeps its dialog until it has ended', async () => {
     const held = Promise.withResolvers<void>();
     await visit(page, '/access');

@@ -1,9 +1,9 @@
 /** The one table of all pages: it sorts, and shows many rows page by page. */
 import { Group, Pagination, Table, Text, UnstyledButton, VisuallyHidden } from '@mantine/core';
-import { useMediaQuery } from '@mantine/hooks';
 import { ArrowDown, ArrowUp } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { Muted } from './marks.tsx';
+import { useNarrowLayout } from './narrow-layout.ts';
 import { useSearch } from './search-box.tsx';
 
 const PAGE_ROWS = 50;
@@ -50,14 +50,6 @@ function sorted<Row>(
     const order = typeof a === 'string' ? NAMES.compare(a, String(b)) : Number(b) - a;
     return isReversed ? -order : order;
   });
-}
-
-/** The layout stays while a dialog is open: a cell that moves to another line is mounted anew, and would lose its dialog. */
-function useNarrowLayout(): boolean {
-  const isNarrow = useMediaQuery('(width < 62em)', false, { getInitialValueInEffect: false });
-  const [layout, setLayout] = useState(isNarrow);
-  if (layout !== isNarrow && document.querySelector('[role=dialog]') === null) setLayout(isNarrow);
-  return layout;
 }
 
 /** Only 50 rows are drawn at a time, so a thousand cost no more. */
