@@ -51,7 +51,9 @@ it("reads each cluster's newest settings of version 1, beside damaged ones", asy
   const repository = await repositoryWith({ version: 1, ...newest }, { version: 1, ...older }, {});
   await repository.store.put(`holdfast/${'f'.repeat(64)}`, Buffer.from('damaged'));
   const problems: string[] = [];
-  expect(await loadSettings(repository, (problem) => problems.push(problem))).toMatchObject([newest]);
+  expect(await loadSettings(repository, (problem) => problems.push(problem))).toMatchObject([
+    newest,
+  ]);
   expect(problems).toHaveLength(2);
 });
 
