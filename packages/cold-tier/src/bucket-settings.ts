@@ -83,7 +83,8 @@ export class BucketSettings {
   async remove(): Promise<void> {
     const { registry, known } = this.#parts;
     await this.#refuseNone();
-    for (const { name, disks = [] } of answering(await this.#parts.peers())) {
+    const peers = mayHaveStubs(await this.#parts.peers());
+    for (const { name, disks = [] } of peers) {
       const bytes = disks.reduce((sum, { archivedBytes }) => sum + archivedBytes, 0);
       if (bytes > 0)
         throw new HoldfastError(
@@ -91,6 +92,8 @@ export class BucketSettings {
           `${name} has ${bytesText(bytes)} only in the bucket; run 'holdfast volume set NAME archive-after=none' for each volume, and wait until 'holdfast df' shows nothing archived`,
         );
     }
+    // Only now: waiting for a silent peer is of no use while another has archived data.
+    answering(peers);
     await registry.execute({ op: 'remove-bucket' });
     await known.refresh();
   }
@@ -113,7 +116,7 @@ export class BucketSettings {
     const all = await this.#parts.peers();
     // A recovery can lose the setting and leave the stubs.
     const peers = before
-      ? answering(all)
+      ? answering(mayHaveStubs(all))
       : all.filter(({ disks }) => disks?.some(({ archivedBytes }) => archivedBytes > 0));
     const numbers = peers.map(({ number }) => number);
     const stubs = (prefix: string) => known.stubs(numbers, prefix);
@@ -126,9 +129,12 @@ export class BucketSettings {
   }
 }
 
-/** The peers that may have stubs. Throws EBUSY unless all of them and their disks answer. */
-function answering(all: readonly PeerWithDisks[]): PeerWithDisks[] {
-  const peers = all.filter(({ isDrained }) => isDrained !== true);
+function mayHaveStubs(all: readonly PeerWithDisks[]): PeerWithDisks[] {
+  return all.filter(({ isDrained }) => isDrained !== true);
+}
+
+/** Returns the peers. Throws EBUSY unless all of them and their disks answer. */
+function answering(peers: PeerWithDisks[]): PeerWithDisks[] {
   const silent = peers.find(({ disks }) => disks === undefined || disks.some(isDiskOut));
   if (silent === undefined) return peers;
   throw new HoldfastError(
