@@ -17,7 +17,7 @@ import { useIsAdmin } from '../api/session.ts';
 import { Watched } from '../api/watched.ts';
 import { Problem } from '../parts/layout.tsx';
 import { CommandLine } from '../parts/marks.tsx';
-import { useFixedLayout } from '../parts/narrow-layout.ts';
+import { useOpenDialog } from '../parts/under-dialog.ts';
 
 /** What the last action has done, or why it has failed after its dialog had gone. The shell shows it. */
 export const notice = new Watched<
@@ -42,7 +42,7 @@ export function Action({ label, title, icon: Icon, look = 'plain', children }: A
   const [isOpen, setOpen] = useState(false);
   const [isLocked, lock] = useState(false);
   const isStale = useIsStale();
-  useFixedLayout(isOpen);
+  useOpenDialog(isOpen);
   if (!useIsAdmin()) return null;
   const close = (): void => setOpen(false);
   return (

@@ -27,7 +27,7 @@ export function backupsIn(name: string, newest: string | undefined) {
   return queryOptions({
     queryKey: ['backups', name, newest],
     queryFn: list,
-    // The earlier rows stay meanwhile, or a dialog that is open in one of them would vanish.
+    // The earlier rows stay meanwhile, so that the list does not flash.
     placeholderData: () =>
       queries
         .getQueriesData<Awaited<ReturnType<typeof list>>>({ queryKey: ['backups', name] })

@@ -1,4 +1,5 @@
 /** The snapshots and backups of a volume in one list, the newest first. */
+
 import { bytesText } from '@holdfast/protocol/texts';
 import { Box, Button, Group, Text } from '@mantine/core';
 import { useQueries, useQuery } from '@tanstack/react-query';
@@ -14,6 +15,7 @@ import { useIsAdmin } from '../api/session.ts';
 import { Empty, Loaded, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, Halo, volumePage } from '../parts/marks.tsx';
 import { momentText } from '../parts/texts.ts';
+import { useHeldUnderDialog } from '../parts/under-dialog.ts';
 
 type Volume = Shapes['Volume'];
 
@@ -45,7 +47,10 @@ function useBackupRows({ name, policy, lastBackup }: Volume) {
         row: <BackupRow key={backup.id} {...{ repository, backup }} />,
       })),
   );
-  return { backups, problem: listings.find(({ error }) => error)?.error };
+  return {
+    backups: useHeldUnderDialog(backups),
+    problem: listings.find(({ error }) => error)?.error,
+  };
 }
 
 /** The panel with that list. */

@@ -1,10 +1,12 @@
 /** The one table of all pages: it sorts, and shows many rows page by page. */
+
 import { Group, Pagination, Table, Text, UnstyledButton, VisuallyHidden } from '@mantine/core';
+import { useMediaQuery } from '@mantine/hooks';
 import { ArrowDown, ArrowUp } from 'lucide-react';
 import { type ReactNode, useState } from 'react';
 import { Muted } from './marks.tsx';
-import { useNarrowLayout } from './narrow-layout.ts';
 import { useSearch } from './search-box.tsx';
+import { useHeldUnderDialog } from './under-dialog.ts';
 
 const PAGE_ROWS = 50;
 const NAMES = new Intl.Collator('en', { numeric: true });
@@ -66,7 +68,9 @@ export function DataTable<Row>({
   const [wanted, setWanted] = useState({ page: 1, search });
   if (wanted.search !== search) setWanted({ page: 1, search });
   const setPage = (page: number): void => setWanted({ page, search });
-  const isNarrow = useNarrowLayout();
+  const isNarrow = useHeldUnderDialog(
+    useMediaQuery('(width < 62em)', false, { getInitialValueInEffect: false }),
+  );
   const below = columns.filter(({ isWide }) => isWide && isNarrow);
   const beside = columns.filter((column) => !below.includes(column));
   const [first] = rows;
