@@ -133,6 +133,10 @@ describe('somebody who has only the page', () => {
 
   it('sees a restore fail where it began, and tries it again', async () => {
     await visit(page, '/volumes/notes');
+    // This page may learn of the second backup a moment after the other one.
+    await button(/^Restore backup/)
+      .nth(1)
+      .waitFor();
     await failRestore('copy');
     expect.soft(await seriousFindings(page)).toEqual([]);
     await byButton('Retry the restore of copy');
@@ -158,9 +162,22 @@ describe('somebody who has only the page', () => {
     const [, id = ''] =
       /@(\w+) --size=256M/.exec((await dialog.locator('code').textContent()) ?? '') ?? [];
     await holdfast('backup', 'forget', id, '-r', 'offsite');
+    // The page learns of it, and the dialog must outlive its row.
+    await page.getByText('never', { exact: true }).waitFor();
     await expect(submitDialog(page)).rejects.toThrow(/no longer has this backup/);
     expect(await holdfast('volume', 'ls')).not.toContain('too-late');
     await page.reload();
+  });
+
+  it('sees what a fire would take, as the command does', async () => {
+    await visit(page, '/backups');
+    await page.getByRole('link', { name: 'What would a fire take?' }).click();
+    await page.getByRole('row', { name: /^disk everything nowhere/ }).waitFor();
+    await page.getByRole('row', { name: /^notes the last .* backup offsite/ }).waitFor();
+    await page.getByRole('row', { name: /^copy the last .* backup offsite/ }).waitFor();
+    await page.getByText('offsite: the repository is a directory').waitFor();
+    const printed = await run((await page.locator('code.command').textContent()) ?? '');
+    expect(printed).toMatch(/^disk .* everything +nowhere$.*^notes .* backup offsite$/ms);
   });
 
   it('invites a viewer, and takes back a link that is unused', async () => {

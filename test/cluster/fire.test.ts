@@ -106,6 +106,15 @@ test('one command backs up all volumes, present and future, but those that say n
   await runFirst('apart');
   await holdfast('volume', 'create', 'manual', '--type', 'block', '--size', '64M');
   await holdfast('backup', 'create', 'manual', '--repo', 'nightly');
+
+  const lastOfManual = async () =>
+    /"lastBackup": ?\{\s*"id": ?"(\w+)"/.exec(
+      await holdfast('--json', 'volume', 'inspect', 'manual'),
+    )?.[1];
+  const kept = await lastOfManual();
+  await holdfast('backup', 'create', 'manual', '--repo', 'nightly');
+  await holdfast('backup', 'forget', 'latest', '--volume', 'manual', '--repo', 'nightly');
+  expect([kept?.length, await lastOfManual()]).toEqual([64, kept]);
 });
 
 test("'latest' does not take the empty volume of a new cluster for the lost one", async () => {

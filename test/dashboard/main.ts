@@ -64,8 +64,10 @@ async function shootAll(page: Page, cluster: LocalCluster): Promise<void> {
   for (const [name, path] of Object.entries(PAGES)) {
     await visit(page, path);
     if (name === 'what-if') {
+      await page.getByRole('table', { name: 'Loss by volume' }).waitFor();
+      await shoot(page, 'fire');
       await page.getByLabel('Zone rack-c').check();
-      await page.getByRole('table').waitFor();
+      await page.getByRole('table', { name: 'Outcome by volume' }).waitFor();
     }
     await shoot(page, name);
   }

@@ -153,6 +153,7 @@ describe('every route', () => {
         'GET /v1/volumes/{name}/tiers',
         'GET /v1/volumes/{volume}/snapshots',
         'GET /v1/what-if',
+        'GET /v1/what-if/fire',
       ].sort(),
     );
   });

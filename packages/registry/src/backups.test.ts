@@ -67,6 +67,16 @@ describe('the last backup of a volume', () => {
     expect(bench.volume?.lastBackup).toEqual(backup(6));
   });
 
+  it('is forgotten by its id only, and an earlier one can then take its place', () => {
+    const bench = new Bench();
+    const forget = (backupId: string) => bench.try({ op: 'forget-backup', volume: V, backupId });
+    bench.backUp(5);
+    expect(forget('cd'.repeat(32))).toMatchObject(isChanged(false));
+    expect(forget(backup(5).id)).toMatchObject(isChanged(true));
+    expect(bench.volume).not.toHaveProperty('lastBackup');
+    expect(bench.backUp(4)).toMatchObject(isChanged(true));
+  });
+
   it('keeps the verification of its repository, and of no other', () => {
     const bench = new Bench();
     expect(bench.verify(1)).toMatchObject(isChanged(false));

@@ -28,6 +28,17 @@ export function noteBackup(
   return done({ volume: record });
 }
 
+export function forgetBackup(
+  records: RegistryRecords,
+  { volume: number, backupId }: ChangeOf<'forget-backup'>,
+): RegistryResult {
+  const volume = records.volumes.get(number);
+  if (volume?.record.lastBackup?.id !== backupId) return unchanged();
+  const { lastBackup: _, lastVerification: __, ...record } = volume.record;
+  records.putVolume({ ...volume, record });
+  return changed();
+}
+
 export function noteVerification(
   records: RegistryRecords,
   { repository, verification }: ChangeOf<'note-verification'>,

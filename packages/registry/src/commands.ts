@@ -290,6 +290,8 @@ export type RegistryChange =
     }
   /** Ends that claim. No change when the volume has another one, or none. */
   | { readonly op: 'release-populate'; readonly name: string; readonly token: string }
+  /** The last backup of a volume is gone from its repository. No change if the volume has another one by now. */
+  | { readonly op: 'forget-backup'; readonly volume: VolumeNumber; readonly backupId: string }
   /** A repository was looked through: noted at every volume whose last backup it has. */
   | {
       readonly op: 'note-verification';

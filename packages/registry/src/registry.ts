@@ -14,7 +14,7 @@ import type {
 } from '@holdfast/protocol';
 import { release } from './attachments.ts';
 import { askJob, beginJob, endJob, revokeClaim } from './backup-jobs.ts';
-import { noteBackup, noteVerification } from './backups.ts';
+import { forgetBackup, noteBackup, noteVerification } from './backups.ts';
 import { removeBucket, setBucket } from './bucket.ts';
 import { refuseTakenName, registerClient, removeClient, revokeClients } from './clients.ts';
 import {
@@ -395,6 +395,8 @@ function changeBackups(
       return claimPopulate(records, change);
     case 'release-populate':
       return releasePopulate(records, change);
+    case 'forget-backup':
+      return forgetBackup(records, change);
     case 'note-verification':
       return noteVerification(records, change);
     case 'set-bucket':

@@ -271,6 +271,7 @@ const CHANGES: {
     trouble: maybeText,
   },
   'note-backup': { ...ofVolume, backup },
+  'forget-backup': { op: FIELD_CHECKS.since(3, any), ...ofVolume, backupId: text },
   'note-database': { name: text, database: oneOf(...DATABASES), runsOn: maybeText },
   'claim-populate': { name: text, host: text, token: text },
   'release-populate': { name: text, token: text },

@@ -56,6 +56,19 @@ export const BACKUP_CALLS = {
     },
     wire: { method: 'registry.backup-note', by: 'leader' },
   }),
+  forget: call({
+    summary: "Note that a volume's last backup is gone from its repository",
+    request: { volume: VOLUME_NUMBER, backupId: z.string() },
+    answer: NOTHING,
+    roles: MEMBERS,
+    right: byWriter,
+    event: ({ request, volumeName }) => {
+      const volume = volumeName(request.volume);
+      const did = `found that the last backup of volume '${volume}' is gone`;
+      return { kind: 'backup.gone', did, volume };
+    },
+    wire: { method: 'registry.backup-forget', by: 'leader' },
+  }),
   noteVerification: call({
     summary: 'Note a verification, on all volumes whose last backup is in that repository',
     request: {

@@ -5,7 +5,7 @@ import { ADMINS, call, EVERYONE, MEMBERS, trusted } from '../call.ts';
 import { restrictedStatus } from '../rights/restricted-status.ts';
 import { open, visible } from '../rights/right.ts';
 import { COUNT } from '../shapes/fields.ts';
-import { FORECAST } from '../shapes/forecast.ts';
+import { FIRE, FORECAST } from '../shapes/forecast.ts';
 import { NODE } from '../shapes/peer.ts';
 import { SPACE } from '../shapes/space.ts';
 import { LEVEL, type SentStatus, STATUS } from '../shapes/status.ts';
@@ -79,6 +79,13 @@ export const CLUSTER_CALLS = {
     answer: FORECAST,
     roles: EVERYONE,
     http: { route: 'GET /v1/what-if' },
+  }),
+  fire: call({
+    summary: 'What each volume would lose if all hosts were destroyed now',
+    request: {},
+    answer: FIRE,
+    roles: EVERYONE,
+    http: { route: 'GET /v1/what-if/fire' },
   }),
   raiseLevel: call({
     summary:

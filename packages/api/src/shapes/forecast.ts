@@ -51,3 +51,29 @@ export const FORECAST = z
 
 /** See {@link FORECAST}. */
 export type ShownForecast = Received<z.output<typeof FORECAST>>;
+
+const RECOVERY_POINT = z
+  .object({
+    at: z.string().describe('the moment whose content it has, in ISO 8601'),
+    kind: z.enum(['backup', 'standby']),
+    where: z.string().describe('the name of the repository or the other site, or else its place'),
+    doubt: z.string().optional().describe('why it may not help'),
+  })
+  .describe('the newest copy outside the cluster. Absent: the whole volume would be lost');
+
+const FIRE_LOSS = z
+  .object({
+    name: z.string(),
+    usedBytes: COUNT.optional(),
+    isOptedOut: z.boolean().describe('somebody has said that it needs no backup'),
+    recoveryPoint: RECOVERY_POINT.optional(),
+  })
+  .meta({ id: 'FireLoss' });
+
+/** What each volume would lose with all hosts of the cluster. */
+export const FIRE = z
+  .object({ volumes: z.array(FIRE_LOSS).readonly().describe('the worst first') })
+  .meta({ id: 'Fire' });
+
+/** See {@link FIRE}. */
+export type ShownFire = Received<z.output<typeof FIRE>>;

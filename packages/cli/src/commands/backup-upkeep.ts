@@ -4,13 +4,17 @@ import {
   prune,
   type Repository,
   removeLocks,
-  type VerifyResult,
   verify,
 } from '@holdfast/backup';
+import type { ClusterClient } from '@holdfast/client';
 import { isMember } from '@holdfast/data-directory/names';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
-import { noteVerification, verificationOf } from '@holdfast/volume-jobs/backup/backup-reports';
+import {
+  noteGone,
+  noteVerification,
+  verificationOf,
+} from '@holdfast/volume-jobs/backup/backup-reports';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
@@ -60,7 +64,10 @@ export function addVerify(backup: Command): void {
         packsRead === 0
           ? 'the contents of files were not read (--read-data reads them all)'
           : `${packsRead} of ${countText(packs, 'pack')} of data (${bytesText(bytesRead)}) read and checked for damage`;
-      await tell(dataDirectory, place, result).catch(untold(output));
+      await tellCluster(command, async (client) => {
+        await noteVerification(client, place, verificationOf(result, Date.now()));
+        await noteGone(client, place, repository);
+      });
       output.result(result, () => [
         ...problems.slice(0, PROBLEMS_SHOWN),
         `${countText(snapshots, 'backup')} checked for missing parts; ${read}; ${countText(problems.length, 'problem')}`,
@@ -73,15 +80,16 @@ export function addVerify(backup: Command): void {
     });
 }
 
-/** Tells the cluster, on a host that belongs to one: a repository can be verified anywhere. */
-async function tell(dataDirectory: string, place: string, result: VerifyResult): Promise<void> {
+/** Tells the cluster, on a host that belongs to one: a repository can be worked on anywhere. A failure is only a warning. */
+export async function tellCluster(
+  command: Command,
+  tell: (client: ClusterClient) => Promise<void>,
+): Promise<void> {
+  const { dataDirectory, output } = contextOf(command);
   if (!isMember(dataDirectory)) return;
-  const client = await connectToCluster(dataDirectory);
-  try {
-    await noteVerification(client, place, verificationOf(result, Date.now()));
-  } finally {
-    await client.close();
-  }
+  await connectToCluster(dataDirectory)
+    .then((client) => tell(client).finally(() => client.close()))
+    .catch(untold(output));
 }
 
 interface PruneCommandOptions extends PlaceOptions {

@@ -7,7 +7,7 @@ import {
   type Repository,
 } from '@holdfast/backup';
 import { bytesText, countText, HoldfastError, parseSnapshotName } from '@holdfast/protocol';
-import { noteBackup, totalsOf } from '@holdfast/volume-jobs/backup/backup-reports';
+import { noteBackup, noteGone, totalsOf } from '@holdfast/volume-jobs/backup/backup-reports';
 import {
   backupVolume,
   type VolumeBackup,
@@ -31,7 +31,7 @@ import { addPeriod } from './backup-period.ts';
 import { addRepository } from './backup-repository.ts';
 import { addRestore } from './backup-restore.ts';
 import { addBackupSchedule } from './backup-schedule.ts';
-import { addPrune, addUnlock, addVerify, pruneRepository } from './backup-upkeep.ts';
+import { addPrune, addUnlock, addVerify, pruneRepository, tellCluster } from './backup-upkeep.ts';
 import { damaged, ID_SHOWN, lockWait, working } from './backup-work.ts';
 import { addWorker } from './backup-worker.ts';
 
@@ -237,7 +237,7 @@ function addForget(backup: Command): void {
           'BAD_REQUEST',
           'name backups by id, or give a rule such as --keep-daily 7',
         );
-      const { repository } = await openPlace(options, dataDirectory, warningTo(output));
+      const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
       const warnings = new Warnings(output);
       const onDamaged = damaged(warnings);
       const { removed, kept } =
@@ -257,6 +257,8 @@ function addForget(backup: Command): void {
               lockWaitMs: lockWait(options),
             });
       warnings.end();
+      if (removed.length > 0 && options.dryRun !== true)
+        await tellCluster(command, (client) => noteGone(client, place, repository));
       const isPruned = options.prune === true && options.dryRun !== true;
       const pruned = isPruned ? await pruneRepository(repository, options) : undefined;
       const facts = { removed: removed.map(removedValue), kept: kept.map(snapshotValue) };

@@ -1,6 +1,6 @@
-import type { ShownForecast } from '@holdfast/api/shapes/forecast';
-import { countText } from '@holdfast/protocol';
-import type { Command } from 'commander';
+import type { ShownFire, ShownForecast } from '@holdfast/api/shapes/forecast';
+import { bytesText, countText, durationText } from '@holdfast/protocol';
+import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
 
@@ -13,7 +13,8 @@ It changes nothing, and works without a quorum. With --json, keepsWorking is the
 Examples:
   holdfast what-if --without h3        may I switch h3 off?
   holdfast what-if --without h2,h3
-  holdfast what-if --zone rack-b`;
+  holdfast what-if --zone rack-b
+  holdfast what-if --fire              what would I lose with all hosts?`;
 
 const FATE_TEXTS: Readonly<Record<VolumeFate['fate'], string>> = {
   safe: 'is safe',
@@ -23,6 +24,12 @@ const FATE_TEXTS: Readonly<Record<VolumeFate['fate'], string>> = {
   'stands-still': 'stands still',
 };
 
+interface WhatIfOptions {
+  readonly without?: string[];
+  readonly zone?: string[];
+  readonly fire?: boolean;
+}
+
 /** `holdfast what-if` */
 export function addWhatIf(program: Command): void {
   program
@@ -30,9 +37,19 @@ export function addWhatIf(program: Command): void {
     .description('show what would happen to each volume if some hosts died now')
     .option('--without <names...>', 'hosts or zones, separated by commas or spaces')
     .option('--zone <names...>', 'zones only, for one that is named like a host')
+    .addOption(
+      new Option(
+        '--fire',
+        'all hosts are destroyed: show what is left outside the cluster',
+      ).conflicts(['without', 'zone']),
+    )
     .addHelpText('after', ABOUT)
-    .action(async (options: { without?: string[]; zone?: string[] }, command: Command) => {
+    .action(async (options: WhatIfOptions, command: Command) => {
       const { admin, output } = contextOf(command);
+      if (options.fire) {
+        const fire = await admin('GET /v1/what-if/fire');
+        return output.result(fire, () => fireLines(fire, Date.now()));
+      }
       const { without = [], zone = [] } = options;
       const query = { without: without.join(), zone: zone.join() };
       const forecast = await admin('GET /v1/what-if', query);
@@ -51,6 +68,21 @@ export function forecastLines(forecast: ShownForecast): string[] {
     healing.message,
     ...(rows.length === 0 ? [] : ['', ...table(['VOLUME', 'THEN', 'USED BY', 'WHY'], rows)]),
   ];
+}
+
+function fireLines({ volumes }: ShownFire, nowMs: number): string[] {
+  if (volumes.length === 0) return ['there are no volumes'];
+  const rows = volumes.map(({ name, usedBytes, isOptedOut, recoveryPoint: point }) => {
+    const size = usedBytes === undefined ? '-' : bytesText(usedBytes);
+    if (point === undefined)
+      return [name, size, 'everything', isOptedOut ? 'nowhere, by choice' : 'nowhere'];
+    const age = durationText(Math.max(0, nowMs - Date.parse(point.at)));
+    return [name, size, `the last ${age}`, `${point.kind} ${point.where}`];
+  });
+  const doubts = volumes.flatMap(({ recoveryPoint: point }) =>
+    point?.doubt === undefined ? [] : `${point.where}: ${point.doubt}`,
+  );
+  return [...table(['VOLUME', 'SIZE', 'LOSES', 'COMES BACK FROM'], rows), ...new Set(doubts)];
 }
 
 /** A service stands for its containers. Hosts are named only if none of their containers is known. */

@@ -304,6 +304,11 @@ export class Volumes {
     await this.#call('registry.backup-note', { volume, backup }, signal);
   }
 
+  /** Notes that the volume's last backup is gone. */
+  async forgetBackup(volume: VolumeNumber, backupId: string, signal?: AbortSignal): Promise<void> {
+    await this.#call('registry.backup-forget', { volume, backupId }, signal);
+  }
+
   /** Records a repository's verification on all volumes whose last backup is in it. */
   async noteVerification(
     repository: string,

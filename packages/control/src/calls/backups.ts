@@ -22,6 +22,10 @@ export function backupHandlers({ registry, jobs }: BackupCallParts): HandlersOf<
       await registry.execute({ op: 'note-backup', volume, backup: notAhead(backup) });
       return {};
     },
+    forget: async ({ volume, backupId }) => {
+      await registry.execute({ op: 'forget-backup', volume, backupId });
+      return {};
+    },
     noteVerification: async ({ repository, verification: told }) => {
       await registry.execute({ op: 'note-verification', repository, verification: notAhead(told) });
       return {};

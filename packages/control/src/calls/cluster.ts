@@ -1,8 +1,10 @@
 /** Answers the calls about the cluster as a whole. */
+
 import type { AskHistory } from '@holdfast/history/questions';
 import { type ClusterMap, HoldfastError } from '@holdfast/protocol';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Registry } from '@holdfast/shard/system/registry';
+import { fireLosses } from '../health/fire.ts';
 import type { LevelStatus } from '../health/levels.ts';
 import { shownStatus } from '../health/shown-status.ts';
 import type { ClusterStatus } from '../health/status.ts';
@@ -18,7 +20,7 @@ export interface ClusterCallParts {
   readonly status: () => Promise<ClusterStatus>;
   /** Without that, or two peers would ask each other for ever. */
   readonly peerStatus: () => Promise<ClusterStatus>;
-  readonly space: Pick<SpaceSurvey, 'breakdown' | 'knownVolumes'>;
+  readonly space: Pick<SpaceSurvey, 'breakdown' | 'knownVolumes' | 'withUsage'>;
   readonly askHistory: AskHistory;
   readonly config: WhatIfInput['config'];
 }
@@ -52,6 +54,11 @@ export function clusterHandlers(parts: ClusterCallParts): HandlersOf<'cluster'> 
       ]);
       const users = new Map(load?.volumes.map((volume) => [volume.name, volume]));
       return whatIf({ without, map: currentMap(map), nodes, shards, volumes, users, config });
+    },
+    fire: async () => {
+      const [known, found] = await Promise.all([space.knownVolumes(), status()]);
+      const volumes = await space.withUsage(known.filter(({ state }) => state === 'ready'));
+      return { volumes: fireLosses(volumes, found) };
     },
     raiseLevel: () => raiseLevel(parts),
   };

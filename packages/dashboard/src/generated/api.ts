@@ -362,6 +362,60 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/what-if/fire": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** What each volume would lose if all hosts were destroyed now */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Fire"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/level": {
         parameters: {
             query?: never;
@@ -5942,6 +5996,27 @@ export interface components {
                 endsInMs?: number;
             };
         };
+        FireLossInput: {
+            name: string;
+            usedBytes?: number;
+            /** @description somebody has said that it needs no backup */
+            isOptedOut: boolean;
+            /** @description the newest copy outside the cluster. Absent: the whole volume would be lost */
+            recoveryPoint?: {
+                /** @description the moment whose content it has, in ISO 8601 */
+                at: string;
+                /** @enum {string} */
+                kind: "backup" | "standby";
+                /** @description the name of the repository or the other site, or else its place */
+                where: string;
+                /** @description why it may not help */
+                doubt?: string;
+            };
+        };
+        FireInput: {
+            /** @description the worst first */
+            readonly volumes: components["schemas"]["FireLossInput"][];
+        };
         /** @description bytes */
         SpacePartsInput: {
             /** @description one copy of the files as they are now */
@@ -7035,6 +7110,27 @@ export interface components {
                 /** @description likewise, at the earliest */
                 endsInMs?: number;
             };
+        };
+        FireLoss: {
+            name: string;
+            usedBytes?: number;
+            /** @description somebody has said that it needs no backup */
+            isOptedOut: boolean;
+            /** @description the newest copy outside the cluster. Absent: the whole volume would be lost */
+            recoveryPoint?: {
+                /** @description the moment whose content it has, in ISO 8601 */
+                at: string;
+                /** @enum {string} */
+                kind: "backup" | "standby";
+                /** @description the name of the repository or the other site, or else its place */
+                where: string;
+                /** @description why it may not help */
+                doubt?: string;
+            };
+        };
+        Fire: {
+            /** @description the worst first */
+            readonly volumes: components["schemas"]["FireLoss"][];
         };
         /** @description bytes */
         SpaceParts: {

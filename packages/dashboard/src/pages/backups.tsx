@@ -1,8 +1,10 @@
 /** Which volumes are backed up, and what is in each repository. */
+
 import { bytesText, countText } from '@holdfast/protocol/texts';
-import { Box, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+import { Box, Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Archive, Database } from 'lucide-react';
+import { Archive, Database, Flame } from 'lucide-react';
+import { Link } from 'wouter';
 import { BackupActions } from '../actions/backup-actions.tsx';
 import { AddRepository, RepositoryActions } from '../actions/repository-actions.tsx';
 import { RestoreBackup } from '../actions/restore-actions.tsx';
@@ -16,6 +18,7 @@ import { Empty, Facts, Loaded, Page, Panel, Problem } from '../parts/layout.tsx'
 import { Ago, CommandLine, Muted, Pill, Sentence, VolumeLink } from '../parts/marks.tsx';
 import { Restores } from '../parts/restores.tsx';
 import { commandLine, holdfast, momentText } from '../parts/texts.ts';
+import { useHeldUnderDialog } from '../parts/under-dialog.ts';
 
 type Volume = Shapes['Volume'];
 
@@ -56,7 +59,19 @@ export function BackupsPage() {
     <Page
       title="Backups"
       lead="Copies survive the loss of a host. Backups survive the loss of the cluster."
-      actions={<AddRepository />}
+      actions={
+        <>
+          <Button
+            component={Link}
+            href="/what-if"
+            variant="default"
+            leftSection={<Flame size={16} />}
+          >
+            What would a fire take?
+          </Button>
+          <AddRepository />
+        </>
+      }
     >
       {repositories.data?.repositories.length === 0 && (
         <div className="panel">
@@ -177,10 +192,11 @@ function Repository({ repository }: { repository: Shapes['Repository'] }) {
   const status = useLive('/v1/status').data;
   const jobs = status?.repositories.find((one) => one.name === name);
   const times = status?.backups.map(({ last }) => last?.at ?? '');
-  const listing = useQuery({
+  const { data, error } = useQuery({
     ...backupsIn(name, times?.toSorted().at(-1)),
     enabled: status !== undefined,
   });
+  const listing = useHeldUnderDialog({ data, error });
   const facts = {
     Place: place,
     'Used by': hosts.length === 0 ? 'all hosts' : hosts.join(', '),

@@ -1,12 +1,14 @@
-/** What would happen to each volume and service if some hosts died now. */
+/** What would happen to each volume and service if some hosts died now, or all of them. */
+
 import { countText } from '@holdfast/protocol/texts';
 import { Box, Checkbox, Group, Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Database, FlaskConical } from 'lucide-react';
+import { Database } from 'lucide-react';
 import { useParameter } from '../api/address.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { Fire } from '../parts/fire.tsx';
 import { HEALTH, HOST_TONES } from '../parts/health.ts';
 import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
 import {
@@ -52,17 +54,16 @@ export function WhatIfPage() {
       title="What if"
       lead="See what the loss of hosts would do, before it happens. Nothing here changes the cluster."
     >
-      <Panel title="Without these hosts">
+      <Panel
+        title="Without these hosts"
+        aside={<Muted>Tick some to see which volumes stay safe, lose copies or stop</Muted>}
+      >
         <Loaded of={{ data: status }}>
           {({ nodes }) => <Choice hosts={nodes} ticked={ticked} set={setTicked} />}
         </Loaded>
       </Panel>
       {without === '' ? (
-        <div className="panel">
-          <Empty icon={FlaskConical} title="Tick a host or a zone">
-            You will see which volumes and services stay safe, lose copies or stop.
-          </Empty>
-        </div>
+        <Fire />
       ) : (
         <Loaded of={forecast.error ? { error: forecast.error } : forecast}>
           {(answer) => <Outcome forecast={answer} />}

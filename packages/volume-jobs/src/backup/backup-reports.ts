@@ -1,9 +1,15 @@
 /** Tells the cluster of each backup, so that it can warn when the last good one is too old. */
-import type { BackupSnapshot, VerifyResult } from '@holdfast/backup';
+import {
+  type BackupSnapshot,
+  listSnapshots,
+  type Repository,
+  type VerifyResult,
+} from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
-import type { LastVerification, VolumeNumber } from '@holdfast/protocol';
+import { type LastVerification, levelOf, type VolumeNumber } from '@holdfast/protocol';
 import { timeText } from '../time-text.ts';
-import type { VolumeBackup } from './backup-volume.ts';
+import { heldIn, type VolumeBackup } from './backup-volume.ts';
+import { backupHost, volumeNumberOf } from './lineage.ts';
 
 /** Milliseconds that telling the cluster may take: the work is done, and done well. */
 const TELL_MS_MAX = 20_000;
@@ -72,6 +78,36 @@ export async function noteFound(
     ...unknown,
   };
   await client.volumes.noteBackup(volume, backup, AbortSignal.timeout(TELL_MS_MAX));
+}
+
+/**
+ * Where a volume's last backup is gone from the repository, has the cluster remember the one before it, or none. Otherwise the status
+ * would call the volume backed up. It does nothing below feature level 3. Throws an outage, and the store's errors.
+ */
+export async function noteGone(
+  client: ClusterClient,
+  place: string,
+  repository: Repository,
+): Promise<void> {
+  const told = () => AbortSignal.timeout(TELL_MS_MAX);
+  // In this order, so that a backup which ends meanwhile is not taken for gone.
+  const volumes = await client.volumes.list(told());
+  if (levelOf(client.cluster.map) < 3) return;
+  const host = backupHost(client.cluster.map.clusterId);
+  const all = await listSnapshots(repository, undefined, () => {});
+  const ofVolume = Map.groupBy(
+    all.filter(({ hostname }) => hostname === host),
+    volumeNumberOf,
+  );
+  const ids = new Set(all.map(({ id }) => id));
+  for (const { number: volume, lastBackup } of volumes) {
+    if (lastBackup?.repository !== placeName(place) || ids.has(lastBackup.id)) continue;
+    await client.volumes.forgetBackup(volume, lastBackup.id, told());
+    const snapshot = ofVolume.get(volume)?.at(-1);
+    if (snapshot === undefined) continue;
+    const held = await heldIn(repository, snapshot, told());
+    await noteFound(client, place, { volume, snapshot, ...held });
+  }
 }
 
 /** Has the cluster remember what a verification found. Throws an outage. */

@@ -15,6 +15,7 @@ import { parseBackupKeep } from '@holdfast/schedule';
 import {
   noteBackup,
   noteFound,
+  noteGone,
   noteVerification,
   verificationOf,
 } from '../backup/backup-reports.ts';
@@ -198,6 +199,7 @@ async function verifyPart(order: JobOrder, repository: Repository, parts: RunPar
     signal,
   });
   await noteVerification(client, place, verificationOf(result, Date.now()));
+  await noteGone(client, place, repository);
   const { packs, packsRead, problems } = result;
   report('backup.verified', { repository: name, packs, packsRead, problems: problems.length });
 }

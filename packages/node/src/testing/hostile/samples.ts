@@ -159,6 +159,7 @@ export function wireSamples(volume: number): readonly Sample[] {
       volume: 1,
       backup: { ...BACKUP, bytesRead: 1, bytesSent: 1, tookMs: 1 },
     }),
+    on('registry.backup-forget', { volume: 1, backupId: BACKUP.id }),
     on('registry.database-note', { name: 'v', database: 'MySQL' }),
     on('registry.populate-claim', { name: 'v', host: 'h1', token: TOKEN }),
     on('registry.populate-release', { name: 'v', token: TOKEN }),

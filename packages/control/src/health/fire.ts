@@ -1,0 +1,63 @@
+/** Works out what each volume would lose with all hosts of the cluster. No I/O. */
+import type { ShownFire } from '@holdfast/api/shapes/forecast';
+import { countText, type VolumeRecord } from '@holdfast/protocol';
+
+type FireLoss = ShownFire['volumes'][number];
+type RecoveryPoint = NonNullable<FireLoss['recoveryPoint']>;
+
+/** What {@link fireLosses} needs of a volume. */
+export type ExposedVolume = Pick<
+  VolumeRecord,
+  'name' | 'policy' | 'lastBackup' | 'lastVerification' | 'scheduleOrigins' | 'restore'
+> & { readonly usedBytes?: number };
+
+/** What lies outside the cluster. */
+interface Outside {
+  readonly repositories: readonly { readonly name: string; readonly place: string }[];
+}
+
+/** The worst first: volumes without a copy outside, then the others by the age of theirs, and last those that need none. */
+export function fireLosses(volumes: readonly ExposedVolume[], outside: Outside): FireLoss[] {
+  const losses = volumes.map((volume): FireLoss => {
+    const { name, usedBytes, policy, scheduleOrigins } = volume;
+    const isOptedOut = policy.backupSchedule === undefined && scheduleOrigins?.backup !== undefined;
+    const recoveryPoint = backupPoint(volume, outside) ?? sourcePoint(volume);
+    return {
+      name,
+      isOptedOut,
+      ...(usedBytes !== undefined && { usedBytes }),
+      ...(recoveryPoint && { recoveryPoint }),
+    };
+  });
+  const atOf = ({ recoveryPoint }: FireLoss): number => Date.parse(recoveryPoint?.at ?? '') || 0;
+  return losses.sort(
+    (one, other) =>
+      Number(one.isOptedOut) - Number(other.isOptedOut) ||
+      atOf(one) - atOf(other) ||
+      (other.usedBytes ?? 0) - (one.usedBytes ?? 0),
+  );
+}
+
+function backupPoint(volume: ExposedVolume, { repositories }: Outside): RecoveryPoint | undefined {
+  if (volume.lastBackup === undefined) return undefined;
+  const { at, repository: place } = volume.lastBackup;
+  const where = repositories.find((one) => one.place === place)?.name ?? place;
+  const doubt = doubtOf(place, volume);
+  return { at, kind: 'backup', where, ...(doubt !== undefined && { doubt }) };
+}
+
+/** A restored volume can be restored again, so it loses only what was written since. */
+function sourcePoint({ restore }: ExposedVolume): RecoveryPoint | undefined {
+  if (restore?.backupId === undefined) return undefined;
+  const doubt =
+    'some volumes have only the backup that they were restored from, if that is still kept';
+  return { at: restore.since, kind: 'backup', where: restore.source.repository, doubt };
+}
+
+function doubtOf(place: string, { lastVerification }: ExposedVolume): string | undefined {
+  if (lastVerification?.problems)
+    return `the last verification of the repository found ${countText(lastVerification.problems, 'problem')}`;
+  return /^(local:)?\//.test(place)
+    ? 'the repository is a directory, which survives only if it is mounted from another site'
+    : undefined;
+}
