@@ -33,7 +33,7 @@ import { checkDelegation, exclusiveHolder } from './operations/volumes.ts';
 import { perform } from './perform.ts';
 import { useVolume } from './sessions/single-host.ts';
 import { checkGcWatermark, presentTree } from './snapshots/trees.ts';
-import type { StateWriter } from './state/state.ts';
+import type { StateReader, StateWriter } from './state/state.ts';
 import { Transaction } from './state/transaction.ts';
 
 /** The outcome of applying a command. */
@@ -56,6 +56,11 @@ export interface Outcome {
  */
 export function apply(state: StateWriter, command: Command): CommandResult {
   return outcomeOf(state, command).result;
+}
+
+/** The result that an internal operation other than 'replay-intents' would have now. Changes nothing. */
+export function dryRun(state: StateReader, command: Command): CommandResult {
+  return apply({ get: (key) => state.get(key), put: () => {}, delete: () => {} }, command);
 }
 
 /** Like {@link apply}, but also reports whether the result is the stored answer to a retry. */

@@ -1,4 +1,4 @@
-export { type AppliedStep, apply, type Outcome, outcomeOf } from './apply.ts';
+export { type AppliedStep, apply, dryRun, type Outcome, outcomeOf } from './apply.ts';
 export { check } from './check/check.ts';
 export {
   BaseMemory,

@@ -91,6 +91,8 @@ export interface Core extends CoreInput, Consensus {
   readonly snapshots: VolumeSnapshots;
   readonly freezes: FreezeRequests;
   readonly shardCalls: ShardCalls;
+  /** For calls of the leader of any shard. */
+  readonly shardCaller: ShardCallerOptions;
   /** What the cluster itself does in volume shards, wherever they are led. */
   readonly runInShard: RunInShard;
   readonly queryShard: QueryShard;
@@ -239,6 +241,7 @@ function callsOf(shards: () => VolumeShards): ShardCalls {
   return {
     run: (request, signal) => shards().run(request, signal),
     look: (request, signal) => shards().look(request, signal),
+    pause: async (request, signal) => shards().service(request.shard).pause(request, signal),
     replica: (question, signal) => shards().replicaReply(question, signal),
   };
 }
@@ -254,6 +257,7 @@ function ownWork(
   | 'snapshots'
   | 'freezes'
   | 'shardCalls'
+  | 'shardCaller'
   | 'runInShard'
   | 'queryShard'
   | 'queryStale'
@@ -276,6 +280,7 @@ function ownWork(
     snapshots,
     freezes,
     shardCalls,
+    shardCaller: options,
     runInShard: run,
     queryShard: look,
     queryStale,

@@ -41,6 +41,7 @@ import { SnapshotSchedules } from '@holdfast/control/jobs/snapshot-schedules';
 import { TrashKeeper } from '@holdfast/control/jobs/trash-keeper';
 import { spacesOf } from '@holdfast/control/jobs/trash-space';
 import { SpaceSurvey } from '@holdfast/control/space/space-survey';
+import { VolumeGroups } from '@holdfast/control/volumes/groups';
 import { ChunkPeers, chunkPeersOf, fsck } from '@holdfast/repair';
 import { isOwnAddress } from '@holdfast/rpc';
 import { certificateDigest } from '@holdfast/rpc/certificates';
@@ -86,6 +87,7 @@ export function openControl(
   const replicas = { self, raft, map, peers, systemShard, replicaState, stopping };
   const space = new SpaceSurvey({ ...replicas, rpc, queryShard, registry, config }, chunks.store);
   const { volumes, snapshots, freezes } = core;
+  const groups = new VolumeGroups({ ...core, caller: core.shardCaller, look: queryShard });
   const { store, encryption, findAbsent } = chunks;
   const shown = statusForAdmins(core, statusParts, source);
   const createToken = tokenMaker(certificateDigest(identity.authority.cert), registry);
@@ -101,7 +103,7 @@ export function openControl(
     recovery,
     volumes: volumeHandlers({ ...common, volumes, snapshots, spaces, queryShard, fsck: check }),
     attachments: attachmentHandlers({ registry, volumes, freezes }),
-    snapshots: snapshotHandlers(snapshots),
+    snapshots: snapshotHandlers(snapshots, groups),
     trash: trashHandlers({ registry, volumes }),
     bucket: bucketHandlers(
       new BucketSettings({ registry, map, known: chunks.bucket, peers: withDisks }),
@@ -120,7 +122,7 @@ export function openControl(
   });
   const health = new HealthMetrics({ registry, status, space, metrics, workers });
   const { backups: _, ...running } = jobs;
-  return { dispatcher, status, statusParts, services: { ...running, ...past, health } };
+  return { dispatcher, status, statusParts, services: { ...running, ...past, health, groups } };
 }
 
 function statusPartsOf(core: Core): StatusParts {

@@ -59,6 +59,7 @@ export * from './volumes/block-volumes.ts';
 export * from './volumes/databases.ts';
 export * from './volumes/default-schedules.ts';
 export type * from './volumes/fsck.ts';
+export * from './volumes/groups.ts';
 export * from './volumes/image-geometry.ts';
 export * from './volumes/image-trouble.ts';
 export {

@@ -14,6 +14,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    The regions of Berkeley DB are shared memory files, and two boots of one host name count as two hosts.
  *    Volume drivers report the local volumes that hide those of the cluster.
  *    Patterns give volumes default schedules, and a volume notes which backup it was restored from.
+ *    Several volumes are snapshotted or rolled back at one instant.
  *    A volume is renamed without a moment in the trash.
  *    Peers pass a writer's chunks on to each other.
  *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.

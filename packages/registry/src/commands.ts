@@ -21,6 +21,7 @@ import type {
   ScheduleKind,
   ShardId,
   TokenRecord,
+  UnsettledGroup,
   VolumeNumber,
   VolumeOrigin,
   VolumePolicy,
@@ -365,6 +366,10 @@ export type RegistryChange =
   | ({ readonly op: 'remove-default-schedule' } & Omit<DefaultSchedule, 'policy'>)
   /** Has a volume follow the default schedules again. NOT_FOUND. */
   | { readonly op: 'reset-schedule'; readonly name: string; readonly kind: ScheduleKind }
+  /** A group snapshot is about to be taken. CONFLICT if too many are. */
+  | ({ readonly op: 'begin-group' } & UnsettledGroup)
+  /** All members of that group have its snapshot, or none has. */
+  | { readonly op: 'end-group'; readonly id: string }
   /** All of the volume was restored from the backup of this id. NOT_FOUND. */
   | { readonly op: 'note-restored'; readonly volume: VolumeNumber; readonly backupId: string }
   /** '' removes it. */
@@ -453,6 +458,8 @@ export const REGISTRY_LIMITS = {
   repositoriesMax: 1_000,
   /** Default schedules: each change of one compares every volume's name with all of them. */
   defaultSchedulesMax: 64,
+  /** Group snapshots under way: they are part of the record that every command writes. */
+  unsettledGroupsMax: 64,
   /** Revoked certificates: the list is part of the map. */
   revokedMax: 10_000,
   /** Hosts that have one volume attached. */

@@ -19,6 +19,7 @@ import {
   type ShardId,
   type ShardRecord,
   type TokenRecord,
+  type UnsettledGroup,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -50,6 +51,8 @@ export interface ClusterRecord {
   readonly bucket?: BucketAccess;
   /** In the order in which they were set. Since feature level 3. */
   readonly defaultSchedules?: readonly DefaultSchedule[];
+  /** Since feature level 3. */
+  readonly unsettledGroups?: readonly UnsettledGroup[];
 }
 
 /** Peers that are to hold nothing show a weight of 0; their own is kept for when they come back. */

@@ -46,6 +46,7 @@ import { changed, done, refuse, unchanged } from './results.ts';
 import { addShard, openShard } from './shard-growth.ts';
 import { awaitSecondCopies } from './single-copies.ts';
 import { changeTrash } from './trash.ts';
+import { beginGroup, endGroup } from './unsettled-groups.ts';
 import * as volumes from './volumes.ts';
 import { setWebhook } from './webhook.ts';
 
@@ -409,6 +410,10 @@ function changeBackups(
       return removeDefaultSchedule(records, change, time);
     case 'reset-schedule':
       return resetSchedule(records, change, time);
+    case 'begin-group':
+      return beginGroup(records, change);
+    case 'end-group':
+      return endGroup(records, change);
     case 'note-restored':
       return noteRestored(records, change);
     case 'set-webhook':

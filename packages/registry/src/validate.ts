@@ -312,6 +312,8 @@ const CHANGES: {
   'set-default-schedule': { op: FIELD_CHECKS.since(3, any), kind, pattern: text, policy },
   'remove-default-schedule': { op: FIELD_CHECKS.since(3, any), kind, pattern: text },
   'reset-schedule': { op: FIELD_CHECKS.since(3, any), name: text, kind },
+  'begin-group': { op: FIELD_CHECKS.since(3, any), id: text, name: text, volumes: numbers },
+  'end-group': { op: FIELD_CHECKS.since(3, any), id: text },
   'note-restored': { op: FIELD_CHECKS.since(3, any), ...ofVolume, backupId: text },
   'set-webhook': { url: text },
   'create-token': { token },

@@ -4,6 +4,7 @@ import type { LeaderChange, ShardCallOptions, ShardHost } from '@holdfast/consen
 import {
   BaseMemory,
   conflictingDelegations,
+  dryRun,
   type FreedPlace,
   intentLogsOf,
   lockHolders,
@@ -34,6 +35,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { Workers } from '@holdfast/runtime';
+import type { PauseRequest } from './calls/shard-calls.ts';
 import { BaseCopier } from './clones/base-copier.ts';
 import { toldAsOutage } from './clones/base-outage.ts';
 import { Delegator } from './delegations/delegator.ts';
@@ -49,6 +51,7 @@ import {
   type SyncedLoss,
   type TakeIntents,
 } from './intent-log/replay.ts';
+import { pauseLost, VolumePauses } from './pauses.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
 import { type BlockedVolume, BlockedVolumes } from './sessions/blocked-volumes.ts';
 import { SessionCallbacks } from './sessions/callbacks.ts';
@@ -104,6 +107,7 @@ export class VolumeService {
   readonly leases: SessionLeases;
   readonly blocked: BlockedVolumes;
   readonly #recalls: DelegationRecalls;
+  readonly #pauses = new VolumePauses();
   readonly #stores = new StoreAllowance();
   readonly #delegator: Delegator;
   readonly #callbacks: SessionCallbacks;
@@ -185,9 +189,13 @@ export class VolumeService {
       state: this.#shard.state,
       run: (volume, operation) => this.run(volume, operation),
       notify: (session, notice) => this.leases.notify(session, notice),
-      isRecalling: (volume) => this.#recalls.isWanted(volume),
+      isRecalling: (volume) => this.#grantsNothing(volume),
       nowMs: this.#now,
     });
+  }
+
+  #grantsNothing(volume: VolumeNumber): boolean {
+    return this.#recalls.isWanted(volume) || this.#pauses.has(volume);
   }
 
   #watchForBlocked(): BlockedVolumes {
@@ -265,6 +273,7 @@ export class VolumeService {
     clearInterval(this.#sweeping);
     this.leases.resign();
     this.#recalls.release();
+    this.#pauses.forget();
     this.blocked.forget();
     this.#delegator.forget();
     this.#callbacks.release();
@@ -354,7 +363,7 @@ export class VolumeService {
   ): Promise<CommandResult> {
     const nothing = { op: 'acquire-delegation', mode: 'write', directories: [] } as const;
     const refused = { ...command, operation: nothing };
-    for (const one of this.#recalls.isWanted(command.volume) ? [refused] : [command, refused]) {
+    for (const one of this.#grantsNothing(command.volume) ? [refused] : [command, refused]) {
       try {
         const waitMs = one === command ? DELEGATION_TUNING.acquireWaitMs : 0;
         return await this.#execute(one, encode(one), { signal, waitMs });
@@ -376,9 +385,11 @@ export class VolumeService {
   ): Promise<CommandResult> {
     return this.#retryAfterRecall({ volume: command.volume, signal, waitMs }, async () => {
       const result = await this.#retryAfterFetch(command, () =>
-        this.#stores.run(command.operation, data.length, (takesSpace) =>
-          this.#proposeData(data, { ...(signal && { signal }), takesSpace }),
-        ),
+        this.#stores.run(command.operation, data.length, async (takesSpace) => {
+          const held = () => this.#pauses.holding(command);
+          for (let pause = held(); pause !== undefined; pause = held()) await pause;
+          return this.#proposeData(data, { ...(signal && { signal }), takesSpace });
+        }),
       );
       if (!result.ok && result.code === 'DELEGATED') throw refusalOf(result);
       if (!result.ok) this.#inlineMover?.refused(command, result.detail);
@@ -414,6 +425,41 @@ export class VolumeService {
     const result = await this.execute(command, o.signal);
     if (result.ok) return result.answer;
     throw refusalOf(result);
+  }
+
+  /**
+   * One step of a group's pause. 'prepare' recalls what the operation needs, and 'hold' stops the volume's changes; both throw what
+   * the operation would. 'finish' applies it if no change has got through since, and 'cancel' gives it up. Throws pauseLost, or an outage.
+   */
+  async pause(
+    { volume, timeNs, to }: PauseRequest,
+    signal?: AbortSignal,
+  ): Promise<OperationAnswer> {
+    const { raft } = this.#options;
+    if (to.step === 'cancel') {
+      await this.#pauses.cancel(timeNs, volume);
+      // A deposed leader cannot tell whether the pause is over.
+      await raft.readBarrier(this.#id);
+      return {};
+    }
+    const command = { ...this.#internalCommand(to.operation, volume), timeNs };
+    const tryOut = () => Promise.resolve(dryRun(this.#shard.state, command));
+    if (to.step === 'prepare') {
+      this.#pauses.prepare(timeNs, volume);
+      return this.#retryAfterRecall({ volume, signal }, async () => {
+        await raft.readBarrier(this.#id);
+        const result = await this.#retryAfterFetch(command, tryOut);
+        if (result.ok) return {};
+        throw refusalOf(result);
+      });
+    }
+    if (to.step === 'finish')
+      return this.#pauses.finish(timeNs, volume, async () =>
+        answerInPause(await this.#proposeData(encode(command), {})),
+      );
+    this.#pauses.hold(timeNs, volume);
+    answerInPause(await tryOut());
+    return {};
   }
 
   /**
@@ -578,6 +624,12 @@ export class VolumeService {
     await this.#inlineMover?.stop();
     await this.#copier.stop();
   }
+}
+
+/** A grant that was under way when the pause was prepared has a holder that does not pause. */
+function answerInPause(result: CommandResult): OperationAnswer {
+  if (result.ok) return result.answer;
+  throw result.code === 'DELEGATED' ? pauseLost('a host has got a delegation') : refusalOf(result);
 }
 
 /** Milliseconds that a Mount for containers waits for the host that uses the volume: the driver asks again. */

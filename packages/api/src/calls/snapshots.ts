@@ -1,9 +1,9 @@
 /** Calls about the snapshots of a volume. */
-import type { Snapshot, ViewAnswers } from '@holdfast/protocol';
+import { GROUP_VOLUMES_MAX, type Snapshot, type ViewAnswers } from '@holdfast/protocol';
 import { z } from 'zod';
 import { call, EVERYONE, MEMBERS, trusted } from '../call.ts';
 import type { UserAction } from '../events.ts';
-import { needs } from '../rights/right.ts';
+import { needs, needsForAll } from '../rights/right.ts';
 import { COUNT, flag, VOLUME_NUMBER } from '../shapes/fields.ts';
 import { MEASURED, makerOf, SNAPSHOT, shownSnapshot } from '../shapes/snapshot.ts';
 
@@ -23,10 +23,29 @@ const since = GENERATION.describe(
 /** `timeNs` tells one request from another across its tries. `byFiller`: the caller is filling the volume. */
 const OF_CLIENT = { timeNs: z.bigint().optional(), byFiller: z.boolean().default(false) };
 
+const FORCE = flag(
+  'also while hosts have the volume attached: files that are open then become stale',
+);
+
 const ONE = trusted<{ readonly snapshot: Snapshot }>();
 const SHOWN_ONE = {
   answer: z.object({ snapshot: SNAPSHOT }),
   of: ({ snapshot }: { readonly snapshot: Snapshot }) => ({ snapshot: shownSnapshot(snapshot) }),
+};
+
+const GROUP = z
+  .array(z.strictObject({ ...OF_VOLUME, since }))
+  .min(1)
+  .max(GROUP_VOLUMES_MAX, `a group has at most ${GROUP_VOLUMES_MAX} volumes`)
+  .readonly();
+const OF_GROUP = trusted<{ readonly snapshots: readonly Snapshot[] }>();
+const SHOWN_GROUP = {
+  answer: z.object({
+    snapshots: z.array(SNAPSHOT).readonly().describe('one for each volume, in their order'),
+  }),
+  of: ({ snapshots }: { readonly snapshots: readonly Snapshot[] }) => ({
+    snapshots: snapshots.map(shownSnapshot),
+  }),
 };
 
 /** The framed protocol has a snapshot as its shard keeps it. */
@@ -118,9 +137,7 @@ export const SNAPSHOT_CALLS = {
       ...OF_CLIENT,
       since,
       name,
-      force: flag(
-        'also while hosts have the volume attached: files that are open then become stale',
-      ),
+      force: FORCE,
     },
     answer: ONE,
     roles: MEMBERS,
@@ -137,6 +154,33 @@ export const SNAPSHOT_CALLS = {
       shown: SHOWN_ONE,
     },
     wire: { method: 'registry.snapshot-rollback', by: 'confirmed-leader' },
+  }),
+  createGroup: call({
+    summary: 'Snapshot several volumes at one instant, all or none; their writers pause meanwhile',
+    request: { volumes: GROUP, name: name.optional().describe('the time in UTC when absent') },
+    answer: OF_GROUP,
+    roles: MEMBERS,
+    right: needsForAll('write'),
+    event: ({ request: { volumes }, answer: { snapshots } }) =>
+      unlessInternal(snapshots[0]?.name ?? '', {
+        kind: 'snapshot.created',
+        did: `took snapshot '${snapshots[0]?.name}' of ${groupText(volumes)} at one instant`,
+      }),
+    http: { route: 'POST /v1/group-snapshots', shown: SHOWN_GROUP, pace: 'long' },
+    wire: { method: 'registry.snapshot-group', by: 'confirmed-leader' },
+  }),
+  rollBackGroup: call({
+    summary:
+      'Roll several volumes back to a snapshot that they got as a group; answers the snapshots that keep what they were',
+    request: { volumes: GROUP, name, force: FORCE },
+    answer: OF_GROUP,
+    roles: MEMBERS,
+    right: needsForAll('manage'),
+    event: ({ request: { volumes, name: snapshot } }) => ({
+      kind: 'volume.rolled-back',
+      did: `rolled ${groupText(volumes)} back to snapshot '${snapshot}'`,
+    }),
+    http: { route: 'POST /v1/group-snapshots/{name}/rollback', shown: SHOWN_GROUP, pace: 'long' },
   }),
   remove: call({
     summary: 'Remove a snapshot; while it has clones, its space stays with them',
@@ -173,4 +217,13 @@ export const SNAPSHOT_CALLS = {
 /** The snapshots that backups and receives take for themselves leave no event. */
 function unlessInternal(snapshot: string, action: UserAction): UserAction | undefined {
   return ['backup', 'receive'].includes(makerOf(snapshot)) ? undefined : action;
+}
+
+/** Volumes that an event names; it counts the others. */
+const NAMED_MAX = 5;
+
+function groupText(members: readonly { readonly volume: string }[]): string {
+  const names = members.slice(0, NAMED_MAX).map(({ volume }) => `'${volume}'`);
+  const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : '';
+  return `${members.length === 1 ? 'volume' : 'volumes'} ${names.join(', ')}${more}`;
 }

@@ -48,6 +48,17 @@ export function needs(right: VolumeRight) {
   };
 }
 
+/** A right to each of the request's `volumes`. */
+export function needsForAll(right: VolumeRight) {
+  return async <Request extends { readonly volumes: readonly OfVolume[] }, Answer>(
+    call: GuardedCall<Request, Answer>,
+  ) => {
+    for (const request of call.request.volumes)
+      await needs(right)({ ...call, request, pass: () => Promise.resolve() });
+    return call.pass();
+  };
+}
+
 /** The right to write to the volume whose number is in the field `volume`. */
 export async function byWriter<Request extends { readonly volume: VolumeNumber }, Answer>(
   call: GuardedCall<Request, Answer>,

@@ -11,6 +11,7 @@ import {
   nameAndNumber,
   ROOT_INODE,
   type Snapshot,
+  snapshotNameAt,
   type View,
   type ViewAnswers,
   type VolumeNumber,
@@ -86,6 +87,25 @@ export class Snapshots {
       meant = { name: where.volume, number: where.number };
       const asked = { ...where, ...header };
       return (await this.#call('registry.snapshot-create', asked, signal)).snapshot;
+    });
+  }
+
+  /**
+   * Takes a snapshot of each volume, all at one instant or none, and returns them in the order of `volumes`. They have the same
+   * `timeNs`. Writers pause meanwhile. Throws as {@link create}, and CONFLICT if the instant cannot be held, as when the host of a
+   * block volume does not freeze it. After an outage, all volumes end up with the snapshot or none.
+   */
+  async createGroup(
+    volumes: readonly MeantVolume[],
+    name: string = snapshotNameAt(BigInt(Date.now()) * 1_000_000n),
+    { signal }: { readonly signal?: AbortSignal } = {},
+  ): Promise<readonly Snapshot[]> {
+    let meant = volumes;
+    return askAnew(async () => {
+      const members = await Promise.all(meant.map((volume) => this.#since(volume, signal)));
+      meant = members.map(({ volume, number }) => ({ name: volume, number }));
+      const request = { volumes: members, name };
+      return (await this.#call('registry.snapshot-group', request, signal)).snapshots;
     });
   }
 

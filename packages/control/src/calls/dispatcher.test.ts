@@ -27,7 +27,7 @@ function call(
   const given = all as never;
   const handlers: Partial<ApiHandlers> = {
     volumes: volumeHandlers(given),
-    snapshots: snapshotHandlers(Reflect.get(all, 'snapshots')),
+    snapshots: snapshotHandlers(Reflect.get(all, 'snapshots'), Reflect.get(all, 'groups')),
     backups: backupHandlers(given),
     restores: restoreHandlers(given),
   };

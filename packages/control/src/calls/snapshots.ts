@@ -1,10 +1,15 @@
 /** Answers the calls about snapshots. */
+
 import { shownSnapshot } from '@holdfast/api/shapes/snapshot';
+import type { VolumeGroups } from '../volumes/groups.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { type HandlersOf, present } from './handlers.ts';
 
 /** See SNAPSHOT_CALLS. */
-export function snapshotHandlers(snapshots: VolumeSnapshots): HandlersOf<'snapshots'> {
+export function snapshotHandlers(
+  snapshots: VolumeSnapshots,
+  groups: VolumeGroups,
+): HandlersOf<'snapshots'> {
   return {
     since: ({ volume, number }) => snapshots.since({ name: volume, number }),
     list: async ({ volume, number }) => ({
@@ -22,6 +27,12 @@ export function snapshotHandlers(snapshots: VolumeSnapshots): HandlersOf<'snapsh
     }),
     rollBack: async ({ volume, number, name, ...how }) => ({
       snapshot: await snapshots.rollBack({ name: volume, number }, name, present(how)),
+    }),
+    createGroup: async ({ volumes, name }, { signal }) => ({
+      snapshots: await groups.create(volumes, name, signal),
+    }),
+    rollBackGroup: async ({ volumes, name, force }) => ({
+      snapshots: await groups.rollBack(volumes, name, force),
     }),
     remove: async ({ volume, number, name, generation, since }) => {
       const meant = { name: volume, number };

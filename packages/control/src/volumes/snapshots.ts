@@ -18,6 +18,7 @@ import {
   replacedText,
   SNAPSHOT_HOLDS_AT,
   type Snapshot,
+  snapshotNameAt,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeOrigin,
@@ -68,7 +69,7 @@ export class VolumeSnapshots {
 
   /** What a caller sends with each try of a change: the volume that it means, and its generation now. NOT_FOUND. */
   async since(volume: MeantVolume): Promise<{ number: VolumeNumber; since: number }> {
-    const record = await this.#volume(volume);
+    const record = await this.volume(volume);
     return { number: record.number, since: await this.#generation(record) };
   }
 
@@ -88,16 +89,11 @@ export class VolumeSnapshots {
     name?: string,
     { timeNs = nowNs(), origin, byFiller = false, since: given }: SnapshotRequest = {},
   ): Promise<Snapshot> {
-    if (name !== undefined && scheduledTime(name) !== undefined) {
-      throw new HoldfastError(
-        'EINVAL',
-        `snapshots named like '${name}' are made, and removed, by snapshot schedules: choose another name`,
-      );
-    }
-    const record = await this.#volume(volume);
+    if (name !== undefined) refuseScheduledName(name);
+    const record = await this.volume(volume);
     const since = given ?? (await this.#generation(record));
-    const wanted = name ?? nameOf(timeNs);
-    if (!byFiller) await this.#refuseIncomplete(record);
+    const wanted = name ?? snapshotNameAt(timeNs);
+    if (!byFiller) await this.refuseIncomplete(record);
     try {
       const came = origin === undefined ? {} : { origin };
       const asked = { name: wanted, ...came, since, unlessRestoring: !byFiller };
@@ -119,10 +115,11 @@ export class VolumeSnapshots {
 
   /** As {@link whyIncomplete}. Throws NOT_FOUND, too. */
   async whyIncompleteByName(name: string): Promise<string | undefined> {
-    return this.whyIncomplete(await this.#volume(name));
+    return this.whyIncomplete(await this.volume(name));
   }
 
-  async #refuseIncomplete(record: VolumeRecord): Promise<void> {
+  /** Throws CONFLICT while a volume is incomplete, or an outage. */
+  async refuseIncomplete(record: VolumeRecord): Promise<void> {
     const found = await incompletenessOf(this.#options.look, record);
     if (found !== undefined) throw incompleteError(found);
   }
@@ -134,7 +131,7 @@ export class VolumeSnapshots {
     if (!(await showsIncomplete(look, record, generation))) return;
     const operation = { op: 'remove-snapshot', name, generation } as const;
     await run(record.shard, record.number, operation);
-    await this.#refuseIncomplete(record);
+    await this.refuseIncomplete(record);
     const message = `something was filling volume '${record.name}' at this moment; try again`;
     throw incompleteError({ message, isUnderWay: true });
   }
@@ -161,14 +158,10 @@ export class VolumeSnapshots {
       throw new HoldfastError('INTERNAL', 'the shard answered without a snapshot');
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'EEXIST') throw error;
-      const existing = await this.#find(record, wanted);
+      const existing = await this.find(record, wanted);
       // An earlier try took effect, but its answer was lost.
       if (existing?.timeNs === timeNs) return existing;
-      throw new HoldfastError(
-        'EEXIST',
-        `volume '${volume}' has a snapshot '${wanted}' already: choose another name, or remove it first`,
-        { cause: error, detail: { volume, snapshot: wanted } },
-      );
+      throw snapshotExists(volume, wanted, error);
     }
   }
 
@@ -185,11 +178,11 @@ export class VolumeSnapshots {
     const name = scheduledName(dueMs);
     const since = await this.#generation(record);
     // In this order: another leader that has done the run has noted it by now, or takes its snapshot from `since` on.
-    const present = await this.#volume(record);
+    const present = await this.volume(record);
     const { snapshotRuns } = present;
     if (snapshotRuns?.since !== record.snapshotRuns?.since) return false;
     if (snapshotRuns?.due !== undefined && Date.parse(snapshotRuns.due) >= dueMs) return true;
-    await this.#refuseIncomplete(record);
+    await this.refuseIncomplete(record);
     const operation = { op: 'create-snapshot', name, since, unlessRestoring: true } as const;
     let made: Snapshot | undefined;
     try {
@@ -197,7 +190,7 @@ export class VolumeSnapshots {
     } catch (error) {
       // Nobody else gives this name: an earlier try, or another leader, has made it.
       if (!(error instanceof HoldfastError) || error.code !== 'EEXIST') throw error;
-      made = await this.#find(record, name);
+      made = await this.find(record, name);
     }
     if (made !== undefined) await this.#dropIncomplete(record, made);
     return true;
@@ -205,12 +198,12 @@ export class VolumeSnapshots {
 
   /** All snapshots of a volume, oldest first. NOT_FOUND. */
   async list(volume: MeantVolume): Promise<readonly Snapshot[]> {
-    return this.#list(await this.#volume(volume));
+    return this.#list(await this.volume(volume));
   }
 
   /** One snapshot with what removing it would give back; costs the versions that died after it. NOT_FOUND. */
   async measure(volume: MeantVolume, name: string): Promise<MeasuredSnapshot> {
-    const record = await this.#volume(volume);
+    const record = await this.volume(volume);
     return this.#measure(record, await this.#get(record, name));
   }
 
@@ -222,7 +215,7 @@ export class VolumeSnapshots {
     volume: string,
     after: number,
   ): Promise<{ snapshots: MeasuredSnapshot[]; left: number }> {
-    const record = await this.#volume(volume);
+    const record = await this.volume(volume);
     const waiting = (await this.#list(record)).filter(({ generation }) => generation > after);
     const snapshots: MeasuredSnapshot[] = [];
     const endMs = performance.now() + MEASURE_MS;
@@ -248,7 +241,7 @@ export class VolumeSnapshots {
    * them. Answers what it was. NOT_FOUND, also for one that was taken `since`; ENOENT when the volume is removed meanwhile.
    */
   async remove(volume: MeantVolume, meant: MeantSnapshot, since?: number): Promise<Snapshot> {
-    const record = await this.#volume(volume);
+    const record = await this.volume(volume);
     const snapshot = await this.#get(record, meant);
     refuseYounger(record, snapshot, since);
     await this.#remove(record, snapshot);
@@ -257,7 +250,7 @@ export class VolumeSnapshots {
 
   /** As {@link remove}, but success when that snapshot is gone already. */
   async removeListed(volume: MeantVolume, snapshot: ListedSnapshot): Promise<void> {
-    await this.#remove(await this.#volume(volume), snapshot);
+    await this.#remove(await this.volume(volume), snapshot);
   }
 
   async #remove(record: VolumeRecord, { name, generation }: ListedSnapshot): Promise<void> {
@@ -267,7 +260,7 @@ export class VolumeSnapshots {
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'ENOENT') throw error;
       // An earlier try, or someone else, has removed it. Or it is in the trash with its volume.
-      if ((await this.#find(record, name))?.generation === generation) throw error;
+      if ((await this.find(record, name))?.generation === generation) throw error;
     }
   }
 
@@ -287,29 +280,12 @@ export class VolumeSnapshots {
       since: given,
     }: Omit<SnapshotRequest, 'origin'> & { readonly force: boolean },
   ): Promise<Snapshot> {
-    const record = await this.#volume(volume);
+    const record = await this.volume(volume);
     const since = given ?? (await this.#generation(record));
-    const keep = `${ROLLBACK_SNAPSHOTS}${nameOf(timeNs)}`;
-    const done = await this.#find(record, keep);
+    const keep = `${ROLLBACK_SNAPSHOTS}${snapshotNameAt(timeNs)}`;
+    const done = await this.find(record, keep);
     if (done?.timeNs === timeNs) return done; // by an earlier try, whose answer was lost
-    const { generation } = await this.#getWhole(record, name);
-    refuseYounger(record, { name, generation }, since);
-    const found = byFiller ? undefined : await incompletenessOf(this.#options.look, record);
-    // Of what was killed in the middle it is the way out.
-    if (found?.isUnderWay === true) throw incompleteError(found);
-    // Asked again: the looks may have waited for a holder, while containers started.
-    const { attachedTo } = await this.#volume(record);
-    if (attachedTo.length > 0 && record.policy.type === 'block') {
-      const message = `block volume '${record.name}' is in use on ${attachedTo.join(', ')}, and a mounted file system cannot be rolled back, not even by force; stop what uses it first`;
-      throw new HoldfastError('CONFLICT', message, { detail: { attachedTo } });
-    }
-    if (attachedTo.length > 0 && !force) {
-      throw new HoldfastError(
-        'CONFLICT',
-        `volume '${record.name}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
-        { detail: { attachedTo } },
-      );
-    }
+    const { generation } = await this.checkRollback(record, name, { force, byFiller, since });
     const operation = { op: 'rollback-volume', snapshot: name, generation, keep, since } as const;
     const { snapshot } = await this.#options
       .run(record.shard, record.number, operation, timeNs)
@@ -323,12 +299,43 @@ export class VolumeSnapshots {
     throw new HoldfastError('INTERNAL', 'the shard answered without a snapshot');
   }
 
+  /** The snapshot to which a volume may be rolled back now. Throws as {@link rollBack}. */
+  async checkRollback(
+    record: VolumeRecord,
+    name: string,
+    {
+      force,
+      byFiller,
+      since,
+    }: Pick<SnapshotRequest, 'byFiller' | 'since'> & { readonly force: boolean },
+  ): Promise<Snapshot> {
+    const snapshot = await this.#getWhole(record, name);
+    refuseYounger(record, snapshot, since);
+    const found = byFiller ? undefined : await incompletenessOf(this.#options.look, record);
+    // Of what was killed in the middle it is the way out.
+    if (found?.isUnderWay === true) throw incompleteError(found);
+    // Asked again: the looks may have waited for a holder, while containers started.
+    const { attachedTo } = await this.volume(record);
+    if (attachedTo.length > 0 && record.policy.type === 'block') {
+      const message = `block volume '${record.name}' is in use on ${attachedTo.join(', ')}, and a mounted file system cannot be rolled back, not even by force; stop what uses it first`;
+      throw new HoldfastError('CONFLICT', message, { detail: { attachedTo } });
+    }
+    if (attachedTo.length > 0 && !force) {
+      throw new HoldfastError(
+        'CONFLICT',
+        `volume '${record.name}' is in use on ${attachedTo.join(', ')}; stop what uses it first, or force it (--force): files that are open then fail with ESTALE`,
+        { detail: { attachedTo } },
+      );
+    }
+    return snapshot;
+  }
+
   /**
    * Whether someone reads the snapshot and wants it to stay: told by a lock on the volume's root, at
    * the byte {@link SNAPSHOT_HOLDS_AT} and its generation. NOT_FOUND.
    */
   async isHeld(volume: MeantVolume, meant: MeantSnapshot): Promise<boolean> {
-    const record = await this.#volume(volume);
+    const record = await this.volume(volume);
     const { generation } = await this.#get(record, meant);
     const start = SNAPSHOT_HOLDS_AT + generation;
     const wanted = { family: 'posix', type: 'write', start, end: start + 1, owner: '0', pid: 0 };
@@ -339,7 +346,7 @@ export class VolumeSnapshots {
 
   /** A snapshot as what a clone begins with. NOT_FOUND, CONFLICT when the volume was incomplete then. */
   async origin(volume: string, name: string): Promise<VolumeOrigin> {
-    const record = await this.#volume(volume);
+    const record = await this.volume(volume);
     const { generation } = await this.#getWhole(record, name);
     return { volume: record.number, volumeName: record.name, snapshot: name, generation };
   }
@@ -352,7 +359,7 @@ export class VolumeSnapshots {
     { volume, volumeName, generation }: VolumeOrigin,
     wantedBytes: number,
   ): Promise<number | undefined> {
-    const { shard, policy } = await this.#volume({ name: volumeName, number: volume });
+    const { shard, policy } = await this.volume({ name: volumeName, number: volume });
     if (
       policy.type !== 'block' ||
       wantedBytes >= policy.quotaBytes ||
@@ -369,7 +376,8 @@ export class VolumeSnapshots {
       : Math.min(imageBytes, policy.quotaBytes);
   }
 
-  async #volume(meant: MeantVolume): Promise<VolumeRecord> {
+  /** The record of a volume that can be used. NOT_FOUND, CONFLICT while it is being made. */
+  async volume(meant: MeantVolume): Promise<VolumeRecord> {
     const { name, number } = nameAndNumber(meant);
     const { volume } = await this.#options.registry.view({ view: 'volume', name });
     if (number !== undefined && volume?.number !== number) {
@@ -387,7 +395,7 @@ export class VolumeSnapshots {
 
   async #get(volume: VolumeRecord, meant: MeantSnapshot): Promise<Snapshot> {
     if (typeof meant !== 'string') return meant;
-    const found = await this.#find(volume, meant);
+    const found = await this.find(volume, meant);
     if (found !== undefined) return found;
     throw new HoldfastError(
       'NOT_FOUND',
@@ -405,7 +413,8 @@ export class VolumeSnapshots {
     );
   }
 
-  async #find(volume: VolumeRecord, name: string): Promise<Snapshot | undefined> {
+  /** A volume's snapshot of this name, if it has one. */
+  async find(volume: VolumeRecord, name: string): Promise<Snapshot | undefined> {
     return (await this.#list(volume)).find((snapshot) => snapshot.name === name);
   }
 
@@ -426,6 +435,24 @@ type MeantSnapshot = string | Snapshot;
 
 /** What tells a snapshot from all others that its volume had or will have. */
 type ListedSnapshot = Pick<Snapshot, 'name' | 'generation'>;
+
+/** Throws EINVAL for the names that schedules give. */
+export function refuseScheduledName(name: string): void {
+  if (scheduledTime(name) === undefined) return;
+  throw new HoldfastError(
+    'EINVAL',
+    `snapshots named like '${name}' are made, and removed, by snapshot schedules: choose another name`,
+  );
+}
+
+/** EEXIST. */
+export function snapshotExists(volume: string, snapshot: string, cause?: unknown): HoldfastError {
+  return new HoldfastError(
+    'EEXIST',
+    `volume '${volume}' has a snapshot '${snapshot}' already: choose another name, or remove it first`,
+    { cause, detail: { volume, snapshot } },
+  );
+}
 
 /** Who asked for a snapshot by its name did not mean one that got that name later. */
 function refuseYounger(
@@ -455,11 +482,6 @@ function inDoubt(
 }
 
 /** Nanoseconds since the epoch, of which the clock does not tell the last six digits: they are drawn. */
-function nowNs(): bigint {
+export function nowNs(): bigint {
   return BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
-}
-
-/** The time in UTC, in letters that a name may have: 2026-11-23T15-52-59.123Z. */
-function nameOf(timeNs: bigint): string {
-  return new Date(Number(timeNs / 1_000_000n)).toISOString().replaceAll(':', '-');
 }

@@ -32,6 +32,7 @@ it('asks a replica on another peer what the search for chunks to delete asks', a
   const server = new RpcServer({ ...common, tls: await certificateFor(authority, OTHER) });
   const asked: ReplicaQuestion[] = [];
   const callsOf = (peer: PeerNumber): ShardCalls => ({
+    pause: () => Promise.resolve({}),
     run: () => Promise.reject(new RangeError()),
     look: () => Promise.reject(new RangeError()),
     replica: async (question): Promise<ReplicaReply> => {
@@ -104,7 +105,7 @@ describe('a call that waits at the leader of a shard on another peer', () => {
     onTestFinished(() => server.cut());
     const stop = new AbortController();
     const wait = (): Promise<never> => new Promise(() => stop.abort());
-    serveShards(server, { run: wait, look: wait, replica: wait }, wait);
+    serveShards(server, { run: wait, look: wait, pause: wait, replica: wait }, wait);
     const { port } = await server.listen();
     const tls = await certificateFor(authority, SELF);
     const peers = new Peers({ clusterId: CLUSTER_ID, tls, addressOf: () => `127.0.0.1:${port}` });

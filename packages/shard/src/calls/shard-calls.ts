@@ -37,15 +37,20 @@ const PLACE = z.strictObject({
   shard: z.int().min(1).max(65_534) as unknown as z.ZodType<ShardId>,
   volume: z.int().min(0).max(LIMITS.volumesMax) as unknown as z.ZodType<VolumeNumber>,
 });
+const TIME_NS = z
+  .bigint()
+  .min(0n)
+  .max(2n ** 63n - 1n);
 // Operations and views are checked by the functions that also check them where they are applied.
 const RUN = PLACE.extend({
   operation: z.custom<Operation>(),
-  timeNs: z
-    .bigint()
-    .min(0n)
-    .max(2n ** 63n - 1n)
-    .optional(),
+  timeNs: TIME_NS.optional(),
 });
+const PAUSE_STEP = z.union([
+  z.strictObject({ step: z.enum(['prepare', 'hold', 'finish']), operation: z.custom<Operation>() }),
+  z.strictObject({ step: z.literal('cancel') }),
+]);
+const PAUSE = PLACE.extend({ timeNs: TIME_NS, to: PAUSE_STEP });
 const LOOK = PLACE.extend({ view: z.custom<View>() });
 const CHUNK = z.custom<ChunkId>(isChunkId, 'a chunk has an id of 32 hexadecimal digits');
 const REPLICA = PLACE.pick({ shard: true }).extend({
@@ -73,6 +78,20 @@ export type RunInShard = (
   timeNs?: bigint,
 ) => Promise<OperationAnswer>;
 
+/** See VolumeService.pause. Since feature level 3. */
+export type PauseStep = z.infer<typeof PAUSE_STEP>;
+
+/** One step of the pause of one volume. */
+export type PauseRequest = z.infer<typeof PAUSE>;
+
+/** Takes a step of a pause, wherever the shard is led. Throws as VolumeService.pause, or an outage. */
+export type PauseInShard = (
+  shard: ShardId,
+  volume: VolumeNumber,
+  timeNs: bigint,
+  to: PauseStep,
+) => Promise<OperationAnswer>;
+
 /** Looks at a volume, wherever its shard is led. Throws the view's refusals, or an outage. */
 export type QueryShard = <V extends View>(
   shard: ShardId,
@@ -90,6 +109,7 @@ export type QueryHere = (request: QueryRequest, signal?: AbortSignal) => Promise
 export interface ShardCalls {
   readonly run: RunHere;
   readonly look: QueryHere;
+  readonly pause: (request: PauseRequest, signal?: AbortSignal) => Promise<OperationAnswer>;
   /** What the replica here says by itself; see VolumeShards. */
   readonly replica: (question: ReplicaQuestion, signal: AbortSignal) => Promise<ReplicaReply>;
 }
@@ -120,6 +140,10 @@ export function serveShards(
     checkView(request.view);
     return calls.look(request);
   });
+  server.handle(RPC.pause, ['node'], shapeOf(PAUSE), ({ request }) => {
+    if (request.to.step !== 'cancel') checkOperation(request.to.operation);
+    return calls.pause(request);
+  });
   server.handle(RPC.replica, ['node'], shapeOf(REPLICA), ({ request }) =>
     calls.replica(request, AbortSignal.timeout(REPLICA_MS)),
   );
@@ -136,6 +160,16 @@ export function shardRunner(options: ShardCallerOptions): RunInShard {
       waitMs: RECALL_WAIT_MS,
     });
   };
+}
+
+/** Pauses volumes wherever their shard is led. */
+export function shardPauser(options: ShardCallerOptions): PauseInShard {
+  return (shard, volume, timeNs, to) =>
+    withLeader<PauseRequest, OperationAnswer>(
+      options,
+      { shard, volume, timeNs, to },
+      { here: options.here.pause, path: RPC.pause, tryMs: TRY_MS, waitMs: RECALL_WAIT_MS },
+    );
 }
 
 /** Looks at volumes wherever their shard is led. */
