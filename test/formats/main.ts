@@ -88,6 +88,7 @@ async function useCluster(root: string): Promise<void> {
   await client.volumes.create('block', { type: 'block', quotaBytes: 2 ** 24 });
   await client.volumes.create('removed', { class: 'hdd' });
   await client.volumes.remove('removed', { force: true });
+  await client.snapshots.createGroup(['files', 'clone'], 'together');
   await client.volumes.attach('files', 'sample');
   await client.close();
   await command(root, 'volume', 'send', 'files@first', '-o', join(root, 'files.stream'));
