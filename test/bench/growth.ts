@@ -1,4 +1,5 @@
 /** `pnpm bench --growth`: what an operation costs as files, processes and peers become more, and a file larger. */
+
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Figure, latency, operationsPerSecond, timed } from '@holdfast/host/bench/figures';
@@ -11,6 +12,7 @@ import { withCluster } from './cluster.ts';
 import { cpuOfAll } from './cpu.ts';
 import { measureLargeFile } from './large-file.ts';
 import { createAtOnce, syncDirectory } from './many-files.ts';
+import { measureUnchanged } from './unchanged.ts';
 
 const PAGE = Buffer.alloc(4096, 'y');
 /** Operations that are measured at one point of a curve, and that warm a new cluster up. */
@@ -27,6 +29,7 @@ export const CURVES: Readonly<Record<string, (filesMax: number) => Promise<strin
   processes: () => withCluster(3, (cluster) => tableOf(byProcesses(cluster))),
   peers: () => tableOf(byPeers()),
   'file-size': () => withCluster(3, (cluster) => tableOf(byFileSize(cluster))),
+  unchanged: (filesMax) => withCluster(3, (cluster) => tableOf(byVolumeSize(cluster, filesMax))),
 };
 
 async function tableOf(points: Points): Promise<string> {
@@ -107,6 +110,16 @@ async function* byFileSize(cluster: LocalCluster): Points {
     yield [
       `${mebibytes.toLocaleString('en')} MiB`,
       await measureLargeFile(path, mebibytes, snapshot),
+    ];
+  }
+}
+
+async function* byVolumeSize(cluster: LocalCluster, filesMax: number): Points {
+  for (let files = 1_000; files <= filesMax; files *= 10) {
+    const mebibytes = files / 100;
+    yield [
+      `${files.toLocaleString('en')} files and ${mebibytes.toLocaleString('en')} MiB`,
+      await measureUnchanged(cluster, files, mebibytes),
     ];
   }
 }
