@@ -90,6 +90,14 @@ parameters:
   type: "block"
 
 ---
+# Source: holdfast/templates/hooks.yaml
+# The CSI driver reads the annotations of the pods that have its volumes, also to report hooks that it may not run.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: holdfast-find-hooks }
+rules:
+  - { apiGroups: [""], resources: [pods], verbs: [get] }
+---
 # Source: holdfast/templates/nodes.yaml
 # A node that joins looks for the addresses of the storage nodes, and for its own zone. Those look which of them are cordoned.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -120,6 +128,20 @@ rules:
   - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch] }
   - { apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch] }
   - { apiGroups: [storage.k8s.io], resources: [volumeattributesclasses], verbs: [get, list, watch] }
+---
+# Source: holdfast/templates/hooks.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: holdfast-find-hooks }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast-find-hooks }
+subjects:
+  - kind: ServiceAccount
+    name: holdfast-storage
+    namespace: holdfast
+  - kind: ServiceAccount
+    name: holdfast-client
+    namespace: holdfast
+
 ---
 # Source: holdfast/templates/nodes.yaml
 apiVersion: rbac.authorization.k8s.io/v1

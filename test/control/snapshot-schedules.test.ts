@@ -1,6 +1,9 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type ErrorCode,
   HoldfastError,
+  type HookProgress,
+  type HookWish,
   type Snapshot,
   type VolumeNumber,
   type VolumePolicy,
@@ -34,6 +37,7 @@ class World {
   before: (who: string, step: string) => void = () => {};
   /** What the snapshots of a volume wait for. */
   readonly stalls = new Map<VolumeNumber, Promise<void>>();
+  askForHooks: (wish: HookWish) => Promise<HookProgress> = async () => ({ state: 'none' });
   #commands = 0;
 
   constructor(policy: Partial<VolumePolicy>) {
@@ -87,6 +91,7 @@ class Peer {
       workers: new Workers(),
       now: () => world.nowMs,
       lookMs: 5,
+      hooks: { ask: (wish) => world.askForHooks(wish) },
       metrics: this.metrics,
       log: pino({ level: 'silent' }) as never,
       registry: {
@@ -150,6 +155,25 @@ const isDone = (world: World, due: string) => (): boolean =>
 const HOURLY = { snapshotSchedule: '0 * * * *', snapshotKeep: 'last=2' };
 
 describe('snapshot schedules', () => {
+  it('go on while the hooks of another volume take long', async () => {
+    const world = new World(HOURLY);
+    const slow = 2 as VolumeNumber;
+    world.change({ op: 'create-volume', name: 'slow', policy: HOURLY });
+    world.change({ op: 'volume-ready', volume: slow });
+    const asked = new Set<string>();
+    world.askForHooks = async ({ id, volume }) => {
+      if (volume !== slow) return { state: 'none' };
+      asked.add(id);
+      return sleep(5, { state: 'waiting' });
+    };
+    world.nowMs += HOUR;
+    start(world, 'a');
+    await eventually('a run', isDone(world, '2026-11-23T20:00'));
+    world.nowMs += HOUR;
+    await eventually('the next run', isDone(world, '2026-11-23T21:00'));
+    expect([asked.size, world.state.volume(slow)?.snapshotRuns?.due]).toEqual([1, undefined]);
+  });
+
   it('remove what their rule does not keep when there is no space for another, and no more', async () => {
     const world = new World(HOURLY);
     for (const day of [1, 2, 3]) world.take(`auto-2026-11-0${day}T00-00Z`);

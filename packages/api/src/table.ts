@@ -8,6 +8,7 @@ import { BUCKET_CALLS } from './calls/bucket.ts';
 import { CLUSTER_CALLS } from './calls/cluster.ts';
 import { DISK_CALLS } from './calls/disks.ts';
 import { HISTORY_CALLS } from './calls/history.ts';
+import { HOOK_CALLS } from './calls/hooks.ts';
 import { PEER_CALLS } from './calls/peers.ts';
 import { RECOVERY_CALLS } from './calls/recovery.ts';
 import { REPOSITORY_CALLS } from './calls/repositories.ts';
@@ -31,6 +32,7 @@ export const CALLS = {
   repositories: REPOSITORY_CALLS,
   backups: BACKUP_CALLS,
   schedules: SCHEDULE_CALLS,
+  hooks: HOOK_CALLS,
   restores: RESTORE_CALLS,
   tokens: ACCESS_CALLS,
   history: HISTORY_CALLS,

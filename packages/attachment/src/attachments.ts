@@ -66,6 +66,11 @@ export class Attachments {
     );
   }
 
+  /** Whether any user of this host has a volume. It reads no record. */
+  hasUses(): boolean {
+    return this.#host.records.names().length > 0;
+  }
+
   /** Where the files of an attached volume are. */
   folderOf(name: string): string {
     return this.mountRoot.mountpointOf(name);

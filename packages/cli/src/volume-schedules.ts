@@ -177,3 +177,12 @@ function addList(schedule: Command, kind: ScheduleKind): void {
       );
     });
 }
+
+/** What the hooks of a volume's containers did at its last scheduled snapshot; nothing if there were none. */
+export function hooksText({ hooks }: VolumeRecord): string[] {
+  if (hooks === undefined) return [];
+  const { hosts, failure, failedAt } = hooks;
+  return [
+    failure === undefined ? `ran on ${hosts.join(', ')}` : `FAILED at ${failedAt}: ${failure}`,
+  ];
+}

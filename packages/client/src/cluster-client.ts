@@ -27,6 +27,7 @@ import {
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/runtime';
 import { BackupRuns } from './admin/backup-jobs.ts';
+import { HookCalls } from './admin/hooks.ts';
 import { Repositories } from './admin/repositories.ts';
 import { Snapshots } from './admin/snapshots.ts';
 import { Volumes } from './admin/volumes.ts';
@@ -136,6 +137,7 @@ export class ClusterClient {
   readonly snapshots: Snapshots;
   readonly repositories: Repositories;
   readonly jobs: BackupRuns;
+  readonly hooks: HookCalls;
   readonly #reads: ReadReports;
   readonly #options: ClusterClientOptions;
   /** The voters of each shard, kept until the map changes: each `fsync` asks for them. */
@@ -152,6 +154,7 @@ export class ClusterClient {
     this.volumes = new Volumes(cluster);
     this.repositories = new Repositories(cluster);
     this.jobs = new BackupRuns(cluster);
+    this.hooks = new HookCalls(cluster);
     this.snapshots = new Snapshots({
       cluster,
       volumes: this.volumes,

@@ -1,18 +1,20 @@
 /** Puts the driver together and starts it. */
 import type { Admin } from '@holdfast/api/client';
 import type { Attachments } from '@holdfast/attachment';
+import { HookAgent } from '@holdfast/attachment/hooks/hook-agent';
 import type { ClusterClient } from '@holdfast/client';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
-import type { Log } from '@holdfast/runtime';
+import { type Log, Workers } from '@holdfast/runtime';
 import { watchCopies } from './controller/abandoned-copies.ts';
 import { ClusterVolumes } from './controller/cluster-volumes.ts';
 import { controllerAnswers } from './controller/controller.ts';
 import { identityAnswers, registrationAnswers } from './identity.ts';
 import { CSI_USER, nodeAnswers } from './node/node.ts';
+import { type PodCalls, PodHooks } from './node/pod-hooks.ts';
 import { serve } from './protocol/serve.ts';
 import { SERVICES } from './protocol/services.ts';
 
@@ -31,6 +33,8 @@ export interface CsiDriverOptions {
   readonly socketPath: string;
   /** A socket in the kubelet's plugins_registry. Default: no kubelet is told of the driver. */
   readonly registrationPath?: string;
+  /** The API server, and a file on disk for the post hooks that pods are owed. Default: no hooks are run. */
+  readonly hooks?: { readonly api: PodCalls; readonly path: string };
   /** Of Holdfast. */
   readonly version: string;
   readonly log: Log;
@@ -57,8 +61,9 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
   const closers = [await serve(socketPath, services, log)];
   const watch = attachments.watch();
   const measure = async () => ({ containers: podsOf(attachments) });
+  const workers = new Workers(log);
   const route = routeOfClient(client.cluster);
-  const reporter = new Reporter({ ...route, source: 'csi-driver', outbox, measure });
+  const reporter = new Reporter({ ...route, source: 'csi-driver', outbox, measure, workers });
   reporter.start();
   closers.push(
     watchCopies(cluster, log),
@@ -70,6 +75,13 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
     await Promise.all(closers.map((closer) => closer()));
   };
   try {
+    if (options.hooks !== undefined) {
+      const { api, path } = options.hooks;
+      const containers = new PodHooks(api, attachments);
+      const agent = new HookAgent({ cluster: client.hooks, containers, host, path, log, workers });
+      agent.start();
+      closers.push(() => agent.close());
+    }
     // Last, because the kubelet calls the driver as soon as it sees this socket.
     const registration = [SERVICES.registration, registrationAnswers(socketPath, log)] as const;
     if (registrationPath !== undefined)

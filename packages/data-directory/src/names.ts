@@ -22,6 +22,7 @@ export const DATA_NAMES = {
   history: 'history',
   mounted: 'mounted',
   volumeDriver: 'volume-driver',
+  podHooks: 'pod-hooks.json',
   adminSocket: 'admin.sock',
   dashboardSocket: 'ui.sock',
   dashboardSessions: 'ui-sessions.json',

@@ -12,6 +12,7 @@ import { diskHandlers } from '@holdfast/control/calls/disks';
 import { CallDispatcher } from '@holdfast/control/calls/dispatcher';
 import type { ApiHandlers } from '@holdfast/control/calls/handlers';
 import { historyHandlers } from '@holdfast/control/calls/history';
+import { hookHandlers } from '@holdfast/control/calls/hooks';
 import { peerHandlers } from '@holdfast/control/calls/peers';
 import { repositoryHandlers } from '@holdfast/control/calls/repositories';
 import { restoreHandlers } from '@holdfast/control/calls/restores';
@@ -36,6 +37,7 @@ import { HealthWatch } from '@holdfast/control/history/health-watch';
 import { noteHostStates } from '@holdfast/control/history/host-events';
 import { PeerHistory } from '@holdfast/control/history/peer-history';
 import { BackupJobs } from '@holdfast/control/jobs/backup-jobs';
+import { HookRequests } from '@holdfast/control/jobs/hook-requests';
 import { BackupWatch } from '@holdfast/control/jobs/overdue-backups';
 import { SnapshotSchedules } from '@holdfast/control/jobs/snapshot-schedules';
 import { TrashKeeper } from '@holdfast/control/jobs/trash-keeper';
@@ -111,6 +113,7 @@ export function openControl(
     repositories: repositoryHandlers(registry),
     backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
     schedules: scheduleHandlers({ registry, map }),
+    hooks: hookHandlers(jobs.hooks),
     restores: restoreHandlers({ registry, volumes }),
     tokens: accessHandlers({ registry, createToken }),
     history: historyHandlers(askHistory, past.webhook),
@@ -121,7 +124,7 @@ export function openControl(
     volumeName: (volume) => systemShard()?.state.volume(volume)?.name,
   });
   const health = new HealthMetrics({ registry, status, space, metrics, workers });
-  const { backups: _, ...running } = jobs;
+  const { backups: _, hooks: _hooks, ...running } = jobs;
   return { dispatcher, status, statusParts, services: { ...running, ...past, health, groups } };
 }
 
@@ -141,11 +144,14 @@ function openJobs(
   const { config, map, registry, volumes, snapshots, queryShard, queryStale } = core;
   const { metrics, log, workers } = core;
   const common = { registry, now: Date.now, metrics, log, workers };
-  const backupJobs = new BackupJobs({ ...common, snapshots, clock: () => performance.now() });
+  const clock = (): number => performance.now();
+  const backupJobs = new BackupJobs({ ...common, snapshots, clock });
+  const hooks = new HookRequests({ registry, log, clock });
   const badCopies = (): number => badCopiesOf(store);
   return {
     backupJobs,
-    schedules: new SnapshotSchedules({ ...common, snapshots }),
+    hooks,
+    schedules: new SnapshotSchedules({ ...common, snapshots, hooks }),
     backups: new BackupWatch({ registry, now: Date.now, metrics, jobs: backupJobs }),
     trash: new TrashKeeper({ ...common, volumes, queryShard, spaces }),
     absent: new AbsentDataWatch({ map, registry, config, workers, findAbsent, badCopies }),

@@ -60,6 +60,15 @@ export * from './volumes/databases.ts';
 export * from './volumes/default-schedules.ts';
 export type * from './volumes/fsck.ts';
 export * from './volumes/groups.ts';
+export {
+  HOOK_FAILURE_MAX,
+  HOOK_TIMES,
+  type HookOrder,
+  type HookProgress,
+  type HookReport,
+  type HookRun,
+  type HookWish,
+} from './volumes/hooks.ts';
 export * from './volumes/image-geometry.ts';
 export * from './volumes/image-trouble.ts';
 export {

@@ -372,6 +372,13 @@ export type RegistryChange =
   | { readonly op: 'end-group'; readonly id: string }
   /** All of the volume was restored from the backup of this id. NOT_FOUND. */
   | { readonly op: 'note-restored'; readonly volume: VolumeNumber; readonly backupId: string }
+  /** Replaces what is known of the hooks of a volume's containers. NOT_FOUND. */
+  | {
+      readonly op: 'note-hooks';
+      readonly volume: VolumeNumber;
+      readonly hosts: readonly string[];
+      readonly failure?: string;
+    }
   /** '' removes it. */
   | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */

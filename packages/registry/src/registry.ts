@@ -27,6 +27,7 @@ import {
 import { noteDatabase } from './databases.ts';
 import { removeDefaultSchedule, resetSchedule, setDefaultSchedule } from './default-schedules.ts';
 import { activatePeer, drainPeer } from './drains.ts';
+import { noteHooks } from './hooks.ts';
 import { awaitLastKeepers } from './last-keeper.ts';
 import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
@@ -416,6 +417,8 @@ function changeBackups(
       return endGroup(records, change);
     case 'note-restored':
       return noteRestored(records, change);
+    case 'note-hooks':
+      return noteHooks(records, change, time);
     case 'set-webhook':
       return setWebhook(records, change);
     case 'put-repository':

@@ -315,6 +315,12 @@ const CHANGES: {
   'begin-group': { op: FIELD_CHECKS.since(3, any), id: text, name: text, volumes: numbers },
   'end-group': { op: FIELD_CHECKS.since(3, any), id: text },
   'note-restored': { op: FIELD_CHECKS.since(3, any), ...ofVolume, backupId: text },
+  'note-hooks': {
+    op: FIELD_CHECKS.since(3, any),
+    ...ofVolume,
+    hosts: list(text, ITEMS_MAX),
+    failure: maybeText,
+  },
   'set-webhook': { url: text },
   'create-token': { token },
   'revoke-token': { id: text },

@@ -52,6 +52,11 @@ export function sendHttp(server: HttpServer, call: HttpCall): Promise<IncomingMe
         ? request(server.url, { ...options, agent: new Agent({ proxyEnv: process.env }) }, resolve)
         : request({ ...options, ...server, agent: false }, resolve);
     sent.on('timeout', () => sent.destroy(new Error('no answer in time')));
+    // After a 101 the other protocol's bytes are read from the answer's `socket`.
+    sent.on('upgrade', (response, socket, head) => {
+      socket.unshift(head);
+      resolve(response);
+    });
     sent.on('finish', () => onSent?.());
     sent.on('error', reject);
     // The request reports a failure by itself.

@@ -28,3 +28,4 @@ export {
   scheduledTime,
   unkeptAmong,
 } from './snapshot-plan.ts';
+export { type AskForHooks, withHooks } from './with-hooks.ts';

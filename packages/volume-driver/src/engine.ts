@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EngineView } from '@holdfast/attachment';
+import type { HookContainer } from '@holdfast/attachment/hooks/containers';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
@@ -39,6 +40,11 @@ export function isDriver(name: string, said: string | undefined): boolean {
   return said === name || said === `${name}:latest`;
 }
 
+/** A name with a second slash is that of a link from another container. */
+function nameOf({ Id, Names }: z.infer<typeof containersSchema>[number]): string {
+  return (Names?.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id).slice(0, 256);
+}
+
 /** The Docker Engine of this host, through its own API socket. */
 export class EngineClient {
   readonly #api: EngineApi;
@@ -70,21 +76,25 @@ export class EngineClient {
 
   /** Ids of the containers that have processes, and this volume. Throws as {@link view}. */
   async usersOf(volume: string): Promise<string[]> {
+    return (await this.containersWith(volume)).map(({ id }) => id);
+  }
+
+  /** As {@link usersOf}, with their names and labels. */
+  async containersWith(volume: string): Promise<HookContainer[]> {
     return containersSchema
       .parse(await this.#api.activeContainers())
       .filter(({ State }) => State !== 'restarting')
       .filter(({ Mounts }) =>
         Mounts?.some(({ Name, Driver }) => Name === volume && isDriver(this.#driverName, Driver)),
       )
-      .map(({ Id }) => Id);
+      .map((one) => ({ id: one.Id, name: nameOf(one), labels: one.Labels ?? {} }));
   }
 
   /** The containers that run or are paused, once for each of their volumes of this driver. Throws as {@link view}. */
   async containerUses(): Promise<ContainerUse[]> {
     const containers = containersSchema.parse(await this.#api.activeContainers());
-    return containers.flatMap(({ Id, Names, Labels, Mounts }) => {
-      // A name with a second slash is that of a link from another container.
-      const name = (Names?.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id).slice(0, 256);
+    return containers.flatMap((container) => {
+      const [{ Labels, Mounts }, name] = [container, nameOf(container)];
       const service = Labels?.['com.docker.swarm.service.name']?.slice(0, 256);
       const own = (Mounts ?? []).filter(({ Driver }) => isDriver(this.#driverName, Driver));
       const volumes = new Set(own.flatMap(({ Name }) => Name ?? []));
@@ -95,12 +105,19 @@ export class EngineClient {
   /** `isTask`: it belongs to a Swarm service. NOT_FOUND. */
   async inspect(
     id: string,
-  ): Promise<{ name: string; hasRestartPolicy: boolean; isTask: boolean; isPaused: boolean }> {
+  ): Promise<{
+    name: string;
+    labels: HookContainer['labels'];
+    hasRestartPolicy: boolean;
+    isTask: boolean;
+    isPaused: boolean;
+  }> {
     const { Name, State, Config, HostConfig } = containerSchema.parse(
       await this.#api.call('GET', `/containers/${id}/json`),
     );
     return {
       name: Name.slice(1),
+      labels: Config?.Labels ?? {},
       hasRestartPolicy: !['', 'no'].includes(HostConfig.RestartPolicy.Name),
       isTask: Config?.Labels?.['com.docker.swarm.task.id'] !== undefined,
       isPaused: State?.Paused === true,

@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Attachments } from '@holdfast/attachment';
+import { HookAgent, type HookAgentOptions } from '@holdfast/attachment/hooks/hook-agent';
 import { DOCKER_USER, MountCounts } from '@holdfast/attachment/mount-counts';
 import { notingEvents } from '@holdfast/history/events/log-events';
 import { EventOutbox } from '@holdfast/history/events/outbox';
@@ -17,6 +18,7 @@ import { VolumeDriver } from './driver.ts';
 import { PATIENCE_MS } from './driver-parts.ts';
 import { EngineClient, introduceToEngines } from './engine.ts';
 import { ENGINE_SOCKET, EngineApi } from './engine-api.ts';
+import { EngineHooks } from './engine-hooks.ts';
 import { FencedContainers } from './fenced-containers.ts';
 import { CATALOGUE_FILE } from './front/local-answers.ts';
 import { GivenUpContainers } from './given-up-containers.ts';
@@ -51,6 +53,8 @@ export interface VolumeDriverOptions {
   readonly attachmentsDirectory?: string;
   /** How its containers and events get into the cluster's history. Default: they do not. */
   readonly reports?: ReportRoute;
+  /** Where it hears when to run the hooks of containers. Default: none are run. */
+  readonly hooks?: HookAgentOptions['cluster'];
   /** Milliseconds that a container waits for the mount; default 20,000. */
   readonly patienceMs?: number;
 }
@@ -115,6 +119,7 @@ export async function startVolumeDriver(
 
 /** The Docker Engine of this host, and what it did not start for want of this driver. */
 interface LocalEngine {
+  readonly api: EngineApi;
   readonly engine: EngineClient;
   readonly givenUp: GivenUpContainers;
   readonly localVolumes: LocalVolumes;
@@ -123,6 +128,7 @@ interface LocalEngine {
 function localEngine(socketPath: string, driverName: string, log: DriverLog): LocalEngine {
   const api = new EngineApi(socketPath);
   return {
+    api,
     engine: new EngineClient(api, driverName),
     givenUp: new GivenUpContainers(api, driverName, log),
     localVolumes: new LocalVolumes(api),
@@ -202,8 +208,19 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     ...stranded,
     ...(names ? [names] : []),
     ...reporters,
+    ...hookAgentsOf(options, { local, attachments, workers }),
   ];
   return { server, attachments, names, watches };
+}
+
+function hookAgentsOf(
+  { hooks: cluster, host, stateDirectory, log }: VolumeDriverOptions,
+  { local, attachments, workers }: Omit<Parameters<typeof reporterOf>[2], 'names'>,
+): HookAgent[] {
+  if (cluster === undefined || local === undefined) return [];
+  const containers = new EngineHooks(local.api, local.engine, attachments.mounts);
+  const path = join(stateDirectory, 'hooks.json');
+  return [new HookAgent({ cluster, containers, host, path, log, workers })];
 }
 
 function watchOf(attachments: Attachments, containers: FencedContainers): Assembly['watches'][0] {

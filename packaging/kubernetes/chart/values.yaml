@@ -46,6 +46,9 @@ resources:
 # Seconds for which a peer must be ready before an upgrade goes on to the next.
 settleSeconds: 30
 
+# The namespaces whose pods may have hooks: see docs/how-to/hooks.md. Holdfast's pods may then run commands in all pods there.
+hookNamespaces: []
+
 # Parameters are the options of a volume: see docs/reference/volume-options.md.
 storageClasses:
   holdfast:

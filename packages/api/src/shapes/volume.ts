@@ -65,6 +65,14 @@ export const VOLUME = z
       })
       .optional()
       .describe('how far the snapshot schedule is; times in ISO 8601'),
+    hooks: z
+      .object({
+        hosts: z.array(z.string()).readonly(),
+        failure: z.string().optional(),
+        failedAt: z.string().optional(),
+      })
+      .optional()
+      .describe('where containers had hooks at the last scheduled snapshot, and what failed'),
     scheduleOrigins: z
       .object({ backup: ORIGIN.optional(), snapshot: ORIGIN.optional() })
       .optional()

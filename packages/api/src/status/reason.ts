@@ -25,6 +25,7 @@ export const REASON_CODES = [
   'disk.missing',
   'disk.stuck',
   'history.forked',
+  'hook.failed',
   'host.refused',
   'level.raisable',
   'level.raising',

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import {
   addScheduleCommands,
+  hooksText,
   PATTERN_HELP,
   type ScheduleCommands,
   setSchedule,
@@ -66,9 +67,17 @@ function addSet(schedule: Command): void {
     });
 }
 
-function shownOf({ name, policy, backupRuns, lastBackup }: VolumeRecord): object {
+function shownOf({ name, policy, backupRuns, lastBackup, hooks }: VolumeRecord): object {
   const { backupSchedule: schedule = '', backupRepository: repository = '', backupKeep } = policy;
-  return { volume: name, schedule, repository, keep: backupKeep ?? '', ...backupRuns, lastBackup };
+  return {
+    volume: name,
+    schedule,
+    repository,
+    keep: backupKeep ?? '',
+    ...backupRuns,
+    lastBackup,
+    hooks,
+  };
 }
 
 /** What a schedule of jobs has done and does, a line each. */
@@ -98,6 +107,7 @@ function backupScheduleLines(volume: VolumeRecord, nowMs: number): string[] {
     ...runLines(backupSchedule, volume.backupRuns, nowMs),
     `repository:  ${backupRepository}`,
     `keeps:       ${backupKeep ?? 'all'}`,
+    ...hooksText(volume).map((text) => `hooks:       ${text}`),
     `backups:     ${backupText(volume)}`,
   ];
 }

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { THIS_BUILD } from '@holdfast/durable/this-build';
 import { requireMember } from '@holdfast/host/data-directory';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
@@ -66,6 +67,7 @@ export function addCsi(program: Command): void {
           version: THIS_BUILD.version,
           log,
           ...socketsOf(options),
+          ...(await hooksOf(dataDirectory)),
         });
         await stopSignal();
         await stop();
@@ -74,6 +76,13 @@ export function addCsi(program: Command): void {
       }
       endSoon();
     });
+}
+
+/** Only in a pod is there an account with which to ask Kubernetes. */
+async function hooksOf(dataDirectory: string) {
+  const { isInPod, KubernetesApi } = await import('@holdfast/install/kubernetes/api');
+  const path = resolve(dataDirectory, DATA_NAMES.podHooks);
+  return isInPod() ? { hooks: { api: new KubernetesApi(), path } } : {};
 }
 
 function socketsOf({ socket, kubelet }: CsiOptions) {

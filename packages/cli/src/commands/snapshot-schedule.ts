@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import {
   addScheduleCommands,
+  hooksText,
   PATTERN_HELP,
   type ScheduleCommands,
   setSchedule,
@@ -39,9 +40,9 @@ export function addSchedule(snapshot: Command): void {
   addScheduleCommands(schedule, SNAPSHOTS);
 }
 
-function shownOf({ name, policy, snapshotRuns }: VolumeRecord): object {
+function shownOf({ name, policy, snapshotRuns, hooks }: VolumeRecord): object {
   const { snapshotSchedule: schedule = '', snapshotKeep: keep = '' } = policy;
-  return { volume: name, schedule, keep, ...snapshotRuns };
+  return { volume: name, schedule, keep, ...snapshotRuns, hooks };
 }
 
 /** A volume's schedule in one line. */
@@ -62,6 +63,7 @@ export function linesOf(volume: VolumeRecord, nowMs: number): string[] {
     `schedule:  ${snapshotSchedule} (UTC), since ${since}`,
     `keeps:     ${snapshotKeep ?? 'all'}`,
     `last:      ${made === undefined ? 'none yet' : `@${made}, made at ${madeAt ?? '-'}`}`,
+    ...hooksText(volume).map((text) => `hooks:     ${text}`),
     `next due:  ${nextMs === undefined ? 'never' : new Date(nextMs).toISOString()}`,
   ];
 }

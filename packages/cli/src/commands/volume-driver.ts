@@ -73,6 +73,7 @@ export function addVolumeDriver(program: Command): void {
         stateDirectory: driverStateDirectory(dataDirectory),
         log,
         reports: routeOfClient(client.cluster),
+        hooks: client.hooks,
         mountRoot: options.mountPath,
         attachmentsDirectory: attachmentsDirectory(identity),
         socketPath: options.socket,

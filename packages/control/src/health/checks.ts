@@ -13,6 +13,7 @@ import {
 } from './disk-reasons.ts';
 import { fewCopies } from './few-copies.ts';
 import { hiddenByDocker } from './hidden-volumes.ts';
+import { failedHooks } from './hook-reasons.ts';
 import { downParts, shakyParts } from './host-parts.ts';
 import { troubledImages } from './image-reasons.ts';
 import { leaderlessShards } from './leaderless-shards.ts';
@@ -100,6 +101,7 @@ const WARNINGS: readonly Check[] = [
       ...laggingMember(peer, facts),
     ]),
   ({ schedules }) => lateSchedules(schedules),
+  ({ known }) => failedHooks(known),
   ({ backups }) => overdueBackups(backups),
   ({ backups, repositories }) => failingBackups(backups, repositories),
   ({ restores }) => failedRestores(restores),

@@ -1,5 +1,6 @@
 /** Makes scheduled snapshots and removes old ones, on the leader of the system shard. */
 
+import { randomUUID } from 'node:crypto';
 import {
   codeOf,
   HoldfastError,
@@ -22,10 +23,12 @@ import {
   type ScheduleProgress,
   scheduledName,
   unkeptAmong,
+  withHooks,
 } from '@holdfast/schedule';
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
+import type { HookRequests } from './hook-requests.ts';
 import { ScheduleMetrics, type ScheduleStatus } from './schedule-metrics.ts';
 
 /** Milliseconds between looks at what is due. */
@@ -39,6 +42,7 @@ const RUNS_MAX = 8;
 export interface SnapshotSchedulesOptions {
   readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'read' | 'execute'>;
   readonly snapshots: Pick<VolumeSnapshots, 'list' | 'createScheduled' | 'remove' | 'isHeld'>;
+  readonly hooks: Pick<HookRequests, 'ask'>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   /** Where metrics are registered. */
@@ -62,6 +66,15 @@ interface Scheduled {
   readonly progress: ScheduleProgress;
 }
 
+/** What a run has of the round that began it. */
+interface Turn {
+  /** Shards that did not answer in this round, and what was said; nobody waits for them again. */
+  readonly out: Map<ShardId, string>;
+  readonly signal: AbortSignal;
+  /** Lets the round go on without this run. */
+  readonly leave: () => void;
+}
+
 /**
  * Runs on every peer; acts only where the system shard is led. A run is done when the registry has
  * noted it: until then whoever leads does it again, to the same effect.
@@ -71,6 +84,8 @@ export class SnapshotSchedules {
   readonly #rounds: Rounds;
   /** By volume number. */
   readonly #failures = new Map<VolumeNumber, Failure>();
+  /** The runs under way. One that waits for hooks outlasts its round. */
+  readonly #running = new Map<VolumeNumber, Promise<void>>();
   readonly #metrics: ScheduleMetrics;
 
   constructor(options: SnapshotSchedulesOptions) {
@@ -90,6 +105,7 @@ export class SnapshotSchedules {
   /** Resolves when what is under way has ended. */
   async close(): Promise<void> {
     await this.#rounds.stop();
+    await Promise.all(this.#running.values());
   }
 
   /** All schedules where they are run, late ones first; none elsewhere. */
@@ -133,7 +149,16 @@ export class SnapshotSchedules {
     const due = this.#due((await registry.read()).volumes);
     const out = new Map<ShardId, string>();
     const isOver = (): boolean => signal.aborted || !registry.isLeader;
-    await forEachOf(due, RUNS_MAX, (one) => this.#run(one, out), isOver);
+    await forEachOf(due, RUNS_MAX, (one) => this.#begin(one, { out, signal }), isOver);
+  }
+
+  /** Resolves when the run has ended, or has left the round. */
+  #begin(one: Scheduled, round: Omit<Turn, 'leave'>): Promise<void> {
+    const { number } = one.record;
+    const { promise: left, resolve: leave } = Promise.withResolvers<void>();
+    const run = this.#run(one, { ...round, leave }).finally(() => this.#running.delete(number));
+    this.#running.set(number, run);
+    return Promise.race([run, left]);
   }
 
   #due(volumes: Iterable<StoredVolume>): readonly Scheduled[] {
@@ -142,7 +167,9 @@ export class SnapshotSchedules {
       const failedMs = this.#failures.get(record.number)?.atMs;
       // A clock that was put back must not hold a volume up.
       const isWaiting = failedMs !== undefined && Math.abs(nowMs - failedMs) < RETRY_MS;
-      return !isWaiting && dueRun(progress, nowMs) !== undefined;
+      return (
+        !isWaiting && !this.#running.has(record.number) && dueRun(progress, nowMs) !== undefined
+      );
     });
   }
 
@@ -170,8 +197,8 @@ export class SnapshotSchedules {
     }
   }
 
-  /** `out`: shards that did not answer in this round, and what was said; nobody waits for them again. */
-  async #run({ record, progress }: Scheduled, out: Map<ShardId, string>): Promise<void> {
+  async #run({ record, progress }: Scheduled, turn: Turn): Promise<void> {
+    const { out, signal } = turn;
     const { registry, now, log } = this.#options;
     const { name, number, shard } = record;
     const known = out.get(shard);
@@ -181,12 +208,12 @@ export class SnapshotSchedules {
     }
     try {
       const listed = await this.#options.snapshots.list(record);
-      const plan = await this.#make({ record, progress }, listed);
+      const plan = await this.#make({ record, progress }, listed, turn);
       this.#failures.delete(number);
       if (plan !== undefined) await this.#removeAll(record, plan, listed);
     } catch (error) {
       // Another leads: it does the run, and tells of it.
-      if (!registry.isLeader) return;
+      if (!registry.isLeader || signal.aborted) return;
       if (isIncompleteError(error)) {
         const { message } = error as HoldfastError;
         this.#failures.set(number, { message, atMs: now(), isWait: true });
@@ -206,8 +233,9 @@ export class SnapshotSchedules {
   async #make(
     { record, progress }: Scheduled,
     listed: readonly Snapshot[],
+    turn: Turn,
   ): Promise<RunPlan | undefined> {
-    const { snapshots, registry, now, log } = this.#options;
+    const { registry, now, log } = this.#options;
     const present = listed.map(({ name, clones }) => ({
       name,
       isHeld: clones > 0,
@@ -216,18 +244,16 @@ export class SnapshotSchedules {
     const plan = planRun({ ...progress, keep }, now(), present);
     if (plan === undefined) return undefined;
     // Also one that a leader made who died before it had seen that it is whole.
-    const isMade = await snapshots
-      .createScheduled(record, plan.dueMs)
-      .catch(async (error: unknown) => {
-        // Space for the next try. What only the new snapshot would replace stays.
-        if (codeOf(error) === 'ENOSPC') {
-          const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
-            isHeld ? [] : name,
-          );
-          await this.#removeAll(record, { ...plan, remove, held: [] }, listed);
-        }
-        throw error;
-      });
+    const isMade = await this.#take(record, plan, turn).catch(async (error: unknown) => {
+      // Space for the next try. What only the new snapshot would replace stays.
+      if (codeOf(error) === 'ENOSPC') {
+        const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
+          isHeld ? [] : name,
+        );
+        await this.#removeAll(record, { ...plan, remove, held: [] }, listed);
+      }
+      throw error;
+    });
     if (!isMade) return undefined; // the schedule has changed, so no old snapshot is removed
     if (plan.create !== undefined) this.#metrics.made.inc();
     const snapshot = scheduledName(plan.dueMs);
@@ -240,6 +266,20 @@ export class SnapshotSchedules {
     });
     log.info({ event: 'schedule.run', volume: record.name, snapshot });
     return plan;
+  }
+
+  /** A snapshot that is there already needs no hooks. */
+  #take(record: VolumeRecord, { create, dueMs }: RunPlan, turn: Turn): Promise<boolean> {
+    const { snapshots, hooks } = this.#options;
+    const take = (): Promise<boolean> => snapshots.createScheduled(record, dueMs);
+    if (create === undefined) return take();
+    const request = { id: randomUUID(), volume: record.number };
+    return withHooks(async (step) => {
+      if (step === 'begin') turn.signal.throwIfAborted();
+      const progress = await hooks.ask({ ...request, step });
+      if (progress.state !== 'none') turn.leave();
+      return progress;
+    }, take);
   }
 
   #hasSameRule({ number, policy }: VolumeRecord): boolean {

@@ -5949,6 +5949,12 @@ export interface components {
                 /** @description name of the last snapshot made */
                 made?: string;
             };
+            /** @description where containers had hooks at the last scheduled snapshot, and what failed */
+            hooks?: {
+                readonly hosts: string[];
+                failure?: string;
+                failedAt?: string;
+            };
             /** @description absent for a schedule that is the volume's own, and where no default fits */
             scheduleOrigins?: {
                 backup?: components["schemas"]["ScheduleOriginInput"];
@@ -7063,6 +7069,12 @@ export interface components {
                 madeAt?: string;
                 /** @description name of the last snapshot made */
                 made?: string;
+            };
+            /** @description where containers had hooks at the last scheduled snapshot, and what failed */
+            hooks?: {
+                readonly hosts: string[];
+                failure?: string;
+                failedAt?: string;
             };
             /** @description absent for a schedule that is the volume's own, and where no default fits */
             scheduleOrigins?: {

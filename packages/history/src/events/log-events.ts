@@ -118,6 +118,10 @@ const OF_PEERS: Readonly<Record<string, Wording>> = {
     'warning',
     ({ volume, why }) => `the scheduled snapshot of volume '${volume}' has failed: ${why}`,
   ],
+  'schedule.hook-failed': [
+    'warning',
+    ({ volume, why }) => `a hook of volume '${volume}' has failed: ${why}`,
+  ],
   'trash.deleted': [
     'info',
     ({ volume }) => `volume '${volume}' was deleted for good at the end of its time in the trash`,

@@ -1,10 +1,13 @@
 /** The few calls of the Kubernetes API that Holdfast's pods make, with the rights of their service account. */
 
-import { readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { addAbortSignal } from 'node:stream';
 import { type ErrorCode, HoldfastError } from '@holdfast/protocol';
-import { fetchHttp } from '@holdfast/runtime/http';
+import { type HttpCall, readHttp, sendHttp } from '@holdfast/runtime/http';
 import { z } from 'zod';
+import { readExec } from './exec-stream.ts';
 
 /** Where the kubelet puts the token, the authority and the namespace of a pod. */
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -12,6 +15,7 @@ const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 const CALL_MS = 10_000;
 /** All other failures may pass. */
 const REFUSALS: Readonly<Record<number, ErrorCode>> = {
+  400: 'BAD_REQUEST',
   403: 'FORBIDDEN',
   404: 'NOT_FOUND',
   409: 'CONFLICT',
@@ -44,6 +48,11 @@ const POD = z.object({
     phase: z.string(),
     conditions: z.array(z.object({ type: z.string(), status: z.string() })).default([]),
   }),
+});
+const DESCRIBED_POD = z.object({
+  metadata: z.object({ uid: z.string(), annotations: TEXTS }),
+  spec: z.object({ containers: z.array(z.object({ name: z.string() })) }),
+  status: z.object({ phase: z.string() }),
 });
 const BUDGET = z.object({
   metadata: z.object({ resourceVersion: z.string(), annotations: TEXTS }),
@@ -87,7 +96,18 @@ export interface SecretContent {
   readonly version: string;
 }
 
-/** All but nodes are of the pod's namespace. All methods throw FORBIDDEN, NOT_FOUND and UNREACHABLE. */
+/** A pod of any namespace. */
+interface PodPlace {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** Whether this process has a service account. */
+export function isInPod(): boolean {
+  return existsSync(ACCOUNT);
+}
+
+/** Objects are of the pod's namespace, unless one is named. All methods throw FORBIDDEN, NOT_FOUND and UNREACHABLE. */
 export class KubernetesApi {
   readonly #secrets: string;
   readonly #pods: string;
@@ -125,6 +145,35 @@ export class KubernetesApi {
         isRunning: phase === 'Running',
         isReady: conditions.some(({ type, status }) => type === 'Ready' && status === 'True'),
       }));
+  }
+
+  /** `containers`: their names, in the order of its spec. */
+  async describePod(pod: PodPlace) {
+    const { metadata, spec, status } = DESCRIBED_POD.parse(await call('GET', pathOf(pod)));
+    return { ...metadata, ...status, containers: spec.containers.map(({ name }) => name) };
+  }
+
+  /** Runs a program in a container to its end. `signal` ends only the wait. Also throws as {@link readExec}, and BAD_REQUEST. */
+  async exec(
+    pod: PodPlace & { readonly container: string },
+    {
+      words,
+      outputMax,
+      signal,
+    }: { words: readonly string[]; outputMax: number; signal: AbortSignal },
+  ): Promise<{ status: number; output: string }> {
+    const query = new URLSearchParams({ container: pod.container, stdout: '1', stderr: '1' });
+    for (const word of words) query.append('command', word);
+    const headers = {
+      connection: 'Upgrade',
+      upgrade: 'websocket',
+      'sec-websocket-version': '13',
+      'sec-websocket-key': randomBytes(16).toString('base64'),
+      'sec-websocket-protocol': 'v4.channel.k8s.io',
+    };
+    const path = `${pathOf(pod)}/exec?${query.toString()}`;
+    const { socket } = await send({ method: 'GET', path, headers, signal });
+    return readExec(addAbortSignal(signal, socket), outputMax);
   }
 
   /** Puts a pod on a node, as a scheduler does. CONFLICT when it has one. */
@@ -177,6 +226,10 @@ export class KubernetesApi {
   }
 }
 
+function pathOf({ namespace, name }: PodPlace): string {
+  return `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
+}
+
 async function nodesBy(query: Record<string, string>): Promise<KubernetesNode[]> {
   return (await list('/api/v1/nodes', query, NODE)).map(({ metadata, spec, status }) => ({
     name: metadata.name,
@@ -207,24 +260,31 @@ function ofAccount(file: string): string {
   }
 }
 
-async function call(method: string, path: string, content?: object): Promise<unknown> {
+async function call(method: string, path: string, body?: object): Promise<unknown> {
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  const signal = AbortSignal.timeout(CALL_MS);
+  const response = await send({ method, path, headers: { 'content-type': type }, body, signal });
+  return JSON.parse((await readHttp(response).catch(unreachable)).text);
+}
+
+/** Resolves at the head of an answer that is no failure. */
+async function send(asked: HttpCall & { readonly method: string; readonly path: string }) {
   const server = {
     host: process.env['KUBERNETES_SERVICE_HOST'],
     port: process.env['KUBERNETES_SERVICE_PORT'],
     ca: ofAccount('ca.crt'),
   };
   // Read each time, because the kubelet replaces it.
-  const headers = {
-    authorization: `Bearer ${ofAccount('token')}`,
-    'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
-  };
-  const asked = { method, path, headers, body: content, signal: AbortSignal.timeout(CALL_MS) };
-  const { status, text: body } = await fetchHttp(server, asked).catch((cause: unknown) => {
-    throw new HoldfastError('UNREACHABLE', `Kubernetes does not answer: ${String(cause)}`, {
-      cause,
-    });
-  });
-  if (status >= 200 && status < 300) return JSON.parse(body);
-  const message = `Kubernetes answers ${status} to ${method} ${path}: ${body.slice(0, 300)}`;
+  const headers = { ...asked.headers, authorization: `Bearer ${ofAccount('token')}` };
+  const response = await sendHttp(server, { ...asked, headers }).catch(unreachable);
+  if ((response.statusCode ?? 500) < 300) return response;
+  const { status, text } = await readHttp(response).catch(unreachable);
+  // The query of an exec has the command, which may hold a password.
+  const [path] = asked.path.split('?');
+  const message = `Kubernetes answers ${status} to ${asked.method} ${path}: ${text.slice(0, 300)}`;
   throw new HoldfastError(REFUSALS[status] ?? 'UNREACHABLE', message);
+}
+
+function unreachable(cause: unknown): never {
+  throw new HoldfastError('UNREACHABLE', `Kubernetes does not answer: ${String(cause)}`, { cause });
 }

@@ -5,6 +5,7 @@ import type { LastVerification } from '../backups/repositories.ts';
 import type { Epoch, PartitionId, PeerNumber, ShardId, VolumeNumber } from '../ids.ts';
 import type { Database } from '../volumes/databases.ts';
 import type { ScheduleKind, ScheduleOrigin } from '../volumes/default-schedules.ts';
+import type { VolumeHooks } from '../volumes/hooks.ts';
 import type { TrashRecord } from '../volumes/trash.ts';
 import type { VolumePolicy } from '../volumes/volume-policy.ts';
 import type { ClusterRecovery } from './recovery.ts';
@@ -177,6 +178,8 @@ export interface VolumeRecord {
   readonly scheduleOrigins?: Readonly<Partial<Record<ScheduleKind, ScheduleOrigin>>>;
   /** The id of the backup that a command has last restored into the whole volume. Since feature level 3. */
   readonly restoredBackup?: string;
+  /** Present if its containers had hooks at the last scheduled snapshot. Since feature level 3. */
+  readonly hooks?: VolumeHooks;
   /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */

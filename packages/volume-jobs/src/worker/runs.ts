@@ -1,5 +1,6 @@
 /** Does one scheduled run: a backup, a prune or a verification. */
 
+import { randomUUID } from 'node:crypto';
 import {
   type BackupSnapshot,
   forget,
@@ -11,7 +12,7 @@ import {
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type JobOrder, levelOf, type VolumeRecord } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/runtime';
-import { parseBackupKeep } from '@holdfast/schedule';
+import { type AskForHooks, parseBackupKeep, withHooks } from '@holdfast/schedule';
 import {
   noteBackup,
   noteFound,
@@ -110,12 +111,15 @@ async function makeBackup(
   const { repository, volume, tag } = of;
   const startedMs = performance.now();
   let bytesExpected: number | undefined;
+  const wish = { id: randomUUID(), volume: volume.number };
+  const askForHooks: AskForHooks = (step) => client.hooks.ask({ ...wish, step }, signal);
   const request = {
     volume: volume.name,
     number: volume.number,
     tags: [SCHEDULE_TAG, tag],
     isForced: false,
     lockWaitMs: LOCK_WAIT_MS,
+    take: <T>(step: () => Promise<T>) => withHooks(askForHooks, step),
     beforeSnapshot: () => held.confirm(),
   };
   const result = await backupVolume(client, repository, request, {

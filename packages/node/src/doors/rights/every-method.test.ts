@@ -24,6 +24,7 @@ const ANSWERED = {
     'intents.open',
     'meta.answer',
     'meta.keepalive',
+    'registry.hooks-poll',
     'registry.images-poll',
     'registry.map',
     'registry.repositories',

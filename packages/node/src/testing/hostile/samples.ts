@@ -165,6 +165,12 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.populate-claim', { name: 'v', host: 'h1', token: TOKEN }),
     on('registry.populate-release', { name: 'v', token: TOKEN }),
     on('registry.images-poll', { host: 'h1', volumes: [1], known: [TOKEN], met: [TOKEN] }),
+    on('registry.hooks-ask', { id: TOKEN, volume: 1, step: 'hold' }),
+    on('registry.hooks-poll', {
+      host: 'h1',
+      driver: TOKEN,
+      runs: [{ id: TOKEN, volume: 'hostile', state: 'done', failure: 'f' }],
+    }),
     on('registry.repositories', {}),
     on('registry.verification-note', {
       repository: 'r',

@@ -1,0 +1,28 @@
+/** Takes a scheduled snapshot between the hooks of its volume's containers. */
+import { HoldfastError, type HookProgress, type HookWish } from '@holdfast/protocol';
+
+/** Says a step of one request to the leader of the system shard, which waits a few seconds for news. */
+export type AskForHooks = (step: HookWish['step']) => Promise<HookProgress>;
+
+/**
+ * Runs `take` once the pre hooks have ended, also if they have failed. The leader records failures, and has the post hooks run
+ * even if this process dies. Throws CONFLICT for a container that wants no snapshot after a failure, and what `ask` and `take` do.
+ */
+export async function withHooks<T>(ask: AskForHooks, take: () => Promise<T>): Promise<T> {
+  let progress = await ask('begin');
+  while (progress.state === 'waiting') progress = await ask('begin');
+  if (progress.state === 'none') return take();
+  let isOver = false;
+  const hold = async (): Promise<void> => {
+    for (let isHeld = true; isHeld;) isHeld = (await ask('hold')).state === 'ready' && !isOver;
+  };
+  try {
+    if (progress.refusal !== undefined) throw new HoldfastError('CONFLICT', progress.refusal);
+    // If the leader cannot be told, the request lapses.
+    hold().catch(() => {});
+    return await take();
+  } finally {
+    isOver = true;
+    await ask('end').catch(() => {});
+  }
+}
