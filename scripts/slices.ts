@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** No slice gets more than one of the files that start a lab, which take longest. */
-export const SLICES = 14;
+export const SLICES = 16;
 
 const ROOT = join(import.meta.dirname, '..');
 

@@ -113,6 +113,12 @@ const OF_STORES: readonly Sample[] = [
   { method: 'bucket.stubs', header: { prefix: '00', after: CHUNK } },
 ];
 
+const HOOK_RUN = { id: TOKEN, volume: VOLUME, state: 'done', failure: 'f' };
+const OF_HOOKS: readonly Sample[] = [
+  { method: 'registry.hooks-ask', header: { id: TOKEN, volume: 1, step: 'hold' } },
+  { method: 'registry.hooks-poll', header: { host: 'h1', driver: TOKEN, runs: [HOOK_RUN] } },
+];
+
 /** Samples of the framed protocol; a method has one or more. */
 export function wireSamples(volume: number): readonly Sample[] {
   const command = { v: 1, session: SESSION, sequence: 1, answeredBelow: 0, timeNs: 1n, volume };
@@ -165,12 +171,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.populate-claim', { name: 'v', host: 'h1', token: TOKEN }),
     on('registry.populate-release', { name: 'v', token: TOKEN }),
     on('registry.images-poll', { host: 'h1', volumes: [1], known: [TOKEN], met: [TOKEN] }),
-    on('registry.hooks-ask', { id: TOKEN, volume: 1, step: 'hold' }),
-    on('registry.hooks-poll', {
-      host: 'h1',
-      driver: TOKEN,
-      runs: [{ id: TOKEN, volume: 'hostile', state: 'done', failure: 'f' }],
-    }),
+    ...OF_HOOKS,
     on('registry.repositories', {}),
     on('registry.verification-note', {
       repository: 'r',
