@@ -9,6 +9,8 @@ import { GENERATED, markdownTable } from './markdown.ts';
 
 /** What each label holds; all are bounded in number. */
 const LABELS: Readonly<Record<string, string>> = {
+  mirror: 'the name of a mirror',
+  role: 'what this cluster is to it: `primary`, `demoted`, `standby` or `promoting`',
   shard: 'number of the shard, 0 is the system shard',
   state: 'of a peer `up`, `down`, `draining`, `out`; of the health `ok`, `warning`, `error`',
   code: 'a [reason of the status](../troubleshooting.md#status-reasons), such as `peer.down`',

@@ -166,6 +166,11 @@ export class LocalPeer {
     this.#backupWorker = this.#spawn('backup-worker', ['backup', 'worker']);
   }
 
+  /** kill -9 of the worker; resolves when it is gone. */
+  async killBackupWorker(): Promise<void> {
+    await end(this.#backupWorker, 'SIGKILL');
+  }
+
   /** Starts the dashboard, on the loopback only. It stops with the peer. */
   startDashboard(...options: readonly string[]): void {
     this.#dashboard = this.#spawn('dashboard', ['ui', 'serve', '--ui-bind=127.0.0.1', ...options]);

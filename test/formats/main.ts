@@ -97,6 +97,7 @@ async function useCluster(root: string): Promise<void> {
   await command(root, 'snapshot', 'schedule', 'set', 'bl*', 'none');
   await command(root, 'snapshot', 'schedule', 'set', 'other-*', '@yearly');
   await command(root, 'backup', 'schedule', 'rm', 'clone');
+  await command(root, 'mirror', 'create', 'offsite', 'files', 'clone');
 }
 
 /** Leaves a restricted token, a client of it that has made a volume, and one that was removed. */

@@ -9,6 +9,7 @@ import { CLUSTER_CALLS } from './calls/cluster.ts';
 import { DISK_CALLS } from './calls/disks.ts';
 import { HISTORY_CALLS } from './calls/history.ts';
 import { HOOK_CALLS } from './calls/hooks.ts';
+import { MIRROR_CALLS } from './calls/mirrors.ts';
 import { PEER_CALLS } from './calls/peers.ts';
 import { RECOVERY_CALLS } from './calls/recovery.ts';
 import { REPOSITORY_CALLS } from './calls/repositories.ts';
@@ -34,6 +35,7 @@ export const CALLS = {
   schedules: SCHEDULE_CALLS,
   hooks: HOOK_CALLS,
   restores: RESTORE_CALLS,
+  mirrors: MIRROR_CALLS,
   tokens: ACCESS_CALLS,
   history: HISTORY_CALLS,
 };

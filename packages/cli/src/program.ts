@@ -68,6 +68,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   trash: async () => (await import('./commands/trash.ts')).addTrash,
   snapshot: async () => (await import('./commands/snapshot.ts')).addSnapshot,
   backup: async () => (await import('./commands/backup.ts')).addBackup,
+  mirror: async () => (await import('./commands/mirror.ts')).addMirror,
   fsck: async () => (await import('./commands/fsck.ts')).addFsck,
   ui: async () => (await import('./commands/ui.ts')).addUi,
   client: async () => (await import('./commands/client.ts')).addClient,

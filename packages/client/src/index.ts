@@ -1,4 +1,5 @@
 export { BackupRuns } from './admin/backup-jobs.ts';
+export { type CallRegistry, registryCaller } from './admin/registry-calls.ts';
 export { Repositories } from './admin/repositories.ts';
 export { type NamedDifference, Snapshots } from './admin/snapshots.ts';
 export { Volumes } from './admin/volumes.ts';

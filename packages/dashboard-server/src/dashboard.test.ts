@@ -150,6 +150,7 @@ describe('every route', () => {
         'GET /v1/trash',
         'GET /v1/volumes',
         'GET /v1/volumes/{name}',
+        'GET /v1/mirrors',
         'GET /v1/volumes/{name}/tiers',
         'GET /v1/volumes/{volume}/snapshots',
         'GET /v1/what-if',

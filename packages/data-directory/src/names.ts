@@ -21,6 +21,7 @@ export const DATA_NAMES = {
   discovery: 'discovery',
   history: 'history',
   mounted: 'mounted',
+  mirrors: 'mirrors',
   volumeDriver: 'volume-driver',
   podHooks: 'pod-hooks.json',
   adminSocket: 'admin.sock',

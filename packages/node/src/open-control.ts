@@ -13,6 +13,7 @@ import { CallDispatcher } from '@holdfast/control/calls/dispatcher';
 import type { ApiHandlers } from '@holdfast/control/calls/handlers';
 import { historyHandlers } from '@holdfast/control/calls/history';
 import { hookHandlers } from '@holdfast/control/calls/hooks';
+import { mirrorHandlers } from '@holdfast/control/calls/mirrors';
 import { peerHandlers } from '@holdfast/control/calls/peers';
 import { repositoryHandlers } from '@holdfast/control/calls/repositories';
 import { restoreHandlers } from '@holdfast/control/calls/restores';
@@ -115,6 +116,7 @@ export function openControl(
     schedules: scheduleHandlers({ registry, map }),
     hooks: hookHandlers(jobs.hooks),
     restores: restoreHandlers({ registry, volumes }),
+    mirrors: mirrorHandlers({ ...core, groups, createToken }),
     tokens: accessHandlers({ registry, createToken }),
     history: historyHandlers(askHistory, past.webhook),
   };

@@ -77,6 +77,7 @@ export {
   type ImageNews,
   type ImageReport,
 } from './volumes/image-upkeep.ts';
+export * from './volumes/mirrors.ts';
 export * from './volumes/single-host.ts';
 export * from './volumes/snapshot-names.ts';
 export * from './volumes/trash.ts';

@@ -16,6 +16,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Patterns give volumes default schedules, and a volume notes which backup it was restored from.
  *    Several volumes are snapshotted or rolled back at one instant.
  *    Drivers run the hooks of containers around scheduled snapshots.
+ *    Mirrors copy volumes to a standby cluster, where they are read-only.
  *    A volume is renamed without a moment in the trash.
  *    Peers pass a writer's chunks on to each other.
  *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.

@@ -10,6 +10,7 @@ import type {
   JobName,
   LastBackup,
   LastVerification,
+  MirrorRecord,
   PartitionId,
   PeerNumber,
   PeerRecord,
@@ -379,6 +380,13 @@ export type RegistryChange =
       readonly hosts: readonly string[];
       readonly failure?: string;
     }
+  /**
+   * Makes or replaces a mirror, if its revision is the next one; else CONFLICT with `stale` in the detail. Also CONFLICT for a volume
+   * of another mirror, and for one in use that would become read-only.
+   */
+  | { readonly op: 'put-mirror'; readonly mirror: MirrorRecord }
+  /** Its volumes become writable. NOT_FOUND. */
+  | { readonly op: 'remove-mirror'; readonly name: string }
   /** '' removes it. */
   | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */
@@ -467,6 +475,8 @@ export const REGISTRY_LIMITS = {
   defaultSchedulesMax: 64,
   /** Group snapshots under way: they are part of the record that every command writes. */
   unsettledGroupsMax: 64,
+  /** Mirrors: each has a connection to another cluster, and asks it every few seconds. */
+  mirrorsMax: 64,
   /** Revoked certificates: the list is part of the map. */
   revokedMax: 10_000,
   /** Hosts that have one volume attached. */

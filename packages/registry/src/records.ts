@@ -10,6 +10,7 @@ import {
   type Epoch,
   encode,
   levelOf,
+  type MirrorRecord,
   newerFormat,
   type PartitionPlacement,
   type PeerNumber,
@@ -139,6 +140,7 @@ export class RegistryRecords {
   readonly #tokens = new Map<string, StoredToken>();
   readonly #clients = new Map<string, ClientRecord>();
   readonly #repositories = new Map<string, RepositoryAccess>();
+  readonly #mirrors = new Map<string, MirrorRecord>();
   readonly #answers = new Map<string, StoredAnswer>();
   readonly #answerIds: (string | undefined)[] = [];
   readonly #dirty = new Set<string>();
@@ -166,6 +168,10 @@ export class RegistryRecords {
 
   get repositories(): ReadonlyMap<string, RepositoryAccess> {
     return this.#repositories;
+  }
+
+  get mirrors(): ReadonlyMap<string, MirrorRecord> {
+    return this.#mirrors;
   }
 
   /** The cluster record. Callers check `cluster` first: throws when init-cluster was not applied. */
@@ -250,6 +256,16 @@ export class RegistryRecords {
   deleteRepository(name: string): void {
     this.#repositories.delete(name);
     this.#dirty.add(`repository/${name}`);
+  }
+
+  putMirror(mirror: MirrorRecord): void {
+    this.#mirrors.set(mirror.name, mirror);
+    this.#dirty.add(`mirror/${mirror.name}`);
+  }
+
+  deleteMirror(name: string): void {
+    this.#mirrors.delete(name);
+    this.#dirty.add(`mirror/${name}`);
   }
 
   /** Adds serials to the list of revoked certificates; the oldest fall out beyond revokedMax. */
@@ -341,6 +357,7 @@ export class RegistryRecords {
     for (const id of this.#tokens.keys()) keys.push(`token/${id}`);
     for (const name of this.#clients.keys()) keys.push(`client/${name}`);
     for (const name of this.#repositories.keys()) keys.push(`repository/${name}`);
+    for (const name of this.#mirrors.keys()) keys.push(`mirror/${name}`);
     for (const slot of this.#answerIds.keys()) keys.push(`answer/${slot}`);
     const blocks = Math.ceil(this.partitions.length / PARTITIONS_PER_RECORD);
     for (let block = 0; block < blocks; block++) keys.push(`partitions/${block}`);
@@ -372,6 +389,8 @@ export class RegistryRecords {
         return this.#clients.get(id);
       case 'repository':
         return this.#repositories.get(id);
+      case 'mirror':
+        return this.#mirrors.get(id);
       case 'answer':
         return this.#answers.get(this.#answerIds[number] ?? '');
       case 'partitions': {
@@ -418,6 +437,9 @@ export class RegistryRecords {
         break;
       case 'repository':
         this.#repositories.set(id, decode<RepositoryAccess>(bytes));
+        break;
+      case 'mirror':
+        this.#mirrors.set(id, decode<MirrorRecord>(bytes));
         break;
       case 'answer':
         this.#placeAnswer(decode<StoredAnswer>(bytes));

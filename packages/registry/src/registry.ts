@@ -4,6 +4,7 @@ import { layeredTable } from '@holdfast/placement';
 import type {
   ClientRecord,
   ClusterMap,
+  MirrorRecord,
   PeerNumber,
   RepositoryAccess,
   RepositoryRecord,
@@ -29,6 +30,7 @@ import { removeDefaultSchedule, resetSchedule, setDefaultSchedule } from './defa
 import { activatePeer, drainPeer } from './drains.ts';
 import { noteHooks } from './hooks.ts';
 import { awaitLastKeepers } from './last-keeper.ts';
+import { markIfStandby, putMirror, removeMirror } from './mirrors.ts';
 import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
 import { doubtPolicy, policyTold } from './policy-revisions.ts';
@@ -121,6 +123,11 @@ export class RegistryState {
     return this.#records.repositories.get(name);
   }
 
+  /** In order of their names, with their secrets: for administrators and peers only. */
+  get mirrors(): readonly MirrorRecord[] {
+    return [...this.#records.mirrors.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
   /** Partitions whose bytes are still on their way to new replicas. */
   get movingPartitions(): number {
     return this.#records.partitions.filter((partition) => partition.previous !== undefined).length;
@@ -186,7 +193,7 @@ export class RegistryState {
       case 'cancel-create':
         return volumes.cancelCreate(records, change);
       case 'volume-ready':
-        return volumes.volumeReady(records, change);
+        return markIfStandby(records, volumes.volumeReady(records, change));
       case 'begin-remove':
         return volumes.beginRemove(records, change);
       case 'volume-trashed':
@@ -419,6 +426,10 @@ function changeBackups(
       return noteRestored(records, change);
     case 'note-hooks':
       return noteHooks(records, change, time);
+    case 'put-mirror':
+      return putMirror(records, change);
+    case 'remove-mirror':
+      return removeMirror(records, change);
     case 'set-webhook':
       return setWebhook(records, change);
     case 'put-repository':

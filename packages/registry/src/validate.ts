@@ -18,6 +18,12 @@ import {
   HoldfastError,
   type LastBackup,
   type LastVerification,
+  MIRROR_ROLES,
+  type MirrorAccess,
+  type MirrorInvitation,
+  type MirrorRecord,
+  type MirrorRound,
+  type MirrorSide,
   type PeerRecord,
   type PeerReplacement,
   type PolicyKey,
@@ -175,6 +181,31 @@ const token = fieldsOf<ChangeOf<'create-token'>['token']>({
   expiresAt: text,
 });
 
+const names = list(text, ITEMS_MAX);
+const role = oneOf(...MIRROR_ROLES);
+const round = optional(
+  fieldsOf<MirrorRound>({ snapshot: text, at: text, volumes: names, isFinal: maybeFlag }),
+);
+const invitation = optional(fieldsOf<MirrorInvitation>({ token: text, addresses: names }));
+const mirror = fieldsOf<MirrorRecord>({
+  name: text,
+  id: text,
+  revision: number,
+  volumes: names,
+  intervalMs: number,
+  bytesPerSecond: number,
+  role,
+  since: text,
+  token: text,
+  synced: round,
+  taken: round,
+  partner: optional(fieldsOf<MirrorSide>({ clusterId: text, role, problem: text })),
+  problem: text,
+  offered: invitation,
+  invitation,
+  access: optional(fieldsOf<MirrorAccess>({ files: texts, addresses: names })),
+});
+
 const backupJob = object({ kind: oneOf('backup'), volume: number });
 const upkeepJob = object({ kind: oneOf('prune', 'verify'), repository: text });
 const job = described(
@@ -321,6 +352,8 @@ const CHANGES: {
     hosts: list(text, ITEMS_MAX),
     failure: maybeText,
   },
+  'put-mirror': { op: FIELD_CHECKS.since(3, any), mirror },
+  'remove-mirror': { op: FIELD_CHECKS.since(3, any), name: text },
   'set-webhook': { url: text },
   'create-token': { token },
   'revoke-token': { id: text },

@@ -357,6 +357,11 @@ export function attach(records: RegistryRecords, change: ChangeOf<'attach'>): Re
   }
   const incomplete = whyIncomplete(volume.record);
   if (incomplete !== undefined) return refuse('CONFLICT', incomplete, { restoring: true });
+  if (volume.record.isStandby === true)
+    return refuse(
+      'CONFLICT',
+      `volume '${name}' is a mirror's read-only copy; use a clone ('holdfast mirror drill'), or make this cluster the primary ('holdfast mirror promote')`,
+    );
   if (isOvertaken(volume, change))
     return refuse('CONFLICT', `a later try to attach volume '${name}' has come first`);
   const isKnown = attachedTo.includes(change.host);

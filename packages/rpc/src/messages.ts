@@ -8,6 +8,7 @@ import type {
   DefaultSchedule,
   Epoch,
   MapUpdate,
+  MirrorRecord,
   PeerNumber,
   RepositoryRecord,
   TokenRecord,
@@ -140,6 +141,7 @@ export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('webhook') }),
   z.strictObject({ view: z.literal('bucket') }),
   z.strictObject({ view: z.literal('default-schedules') }),
+  z.strictObject({ view: z.literal('mirrors') }),
 ]);
 
 /** See {@link REGISTRY_VIEW}. */
@@ -160,6 +162,8 @@ export interface RegistryViewAnswers {
   revision: { readonly revision: number };
   /** Since feature level 3. */
   'default-schedules': { readonly defaults: readonly DefaultSchedule[] };
+  /** Since feature level 3. With their secrets. */
+  mirrors: { readonly mirrors: readonly MirrorRecord[] };
   /** A secret: only peers may ask for views. */
   webhook: { readonly url?: string };
   /** Likewise. */

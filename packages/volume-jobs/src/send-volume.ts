@@ -46,8 +46,8 @@ export interface SendRequest {
   readonly from?: string;
   /** How far the receiver is, who has what was before. Of a whole snapshot that is named. */
   readonly resume?: string;
-  /** A path, or `-`. */
-  readonly output: string;
+  /** A path, `-`, or what takes the bytes. */
+  readonly output: string | ((bytes: AsyncIterable<Uint8Array>) => Promise<void>);
   readonly isCompressed: boolean;
   /** Bytes a second that leave at most, as they are packed; 1 or more. */
   readonly uploadLimit?: number;
@@ -244,9 +244,11 @@ async function write(
     uploadLimit === undefined
       ? packed
       : limitStream(packed, uploadLimit, ownSurroundings(), signal);
-  await writeArchive(request.output, paced).catch((error: unknown) => {
-    throw asEnded(error, signal);
-  });
+  if (typeof request.output === 'function') await request.output(paced);
+  else
+    await writeArchive(request.output, paced).catch((error: unknown) => {
+      throw asEnded(error, signal);
+    });
   const { dataBytes, streamBytes } = counts;
   return { volume: volume.name, snapshot: held.snapshot.name, inodes, dataBytes, streamBytes };
 }

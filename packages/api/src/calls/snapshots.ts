@@ -214,9 +214,9 @@ export const SNAPSHOT_CALLS = {
   }),
 };
 
-/** The snapshots that backups and receives take for themselves leave no event. */
+/** The snapshots that backups, receives and mirrors take for themselves leave no event. */
 function unlessInternal(snapshot: string, action: UserAction): UserAction | undefined {
-  return ['backup', 'receive'].includes(makerOf(snapshot)) ? undefined : action;
+  return ['backup', 'receive', 'mirror'].includes(makerOf(snapshot)) ? undefined : action;
 }
 
 /** Volumes that an event names; it counts the others. */

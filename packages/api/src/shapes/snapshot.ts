@@ -1,5 +1,10 @@
 /** Snapshots as the admin API shows them. */
-import { BACKUP_SNAPSHOTS, RECEIVE_SNAPSHOTS, type Snapshot } from '@holdfast/protocol';
+import {
+  BACKUP_SNAPSHOTS,
+  MIRROR_SNAPSHOTS,
+  RECEIVE_SNAPSHOTS,
+  type Snapshot,
+} from '@holdfast/protocol';
 import { scheduledTime } from '@holdfast/schedule';
 import { z } from 'zod';
 import { COUNT } from './fields.ts';
@@ -9,9 +14,9 @@ const FIELDS = {
   generation: z.int().describe('its number in the volume, growing, never used again'),
   createdAt: z.string().describe('ISO 8601'),
   madeBy: z
-    .enum(['user', 'schedule', 'backup', 'receive'])
+    .enum(['user', 'schedule', 'backup', 'receive', 'mirror'])
     .describe(
-      "a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end",
+      "a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round",
     ),
   clones: COUNT.describe('volumes that were cloned from it and exist'),
   usedBytes: COUNT.describe('what the volume used then'),
@@ -41,6 +46,7 @@ export const MEASURED = z
 export function makerOf(name: string): z.infer<typeof SNAPSHOT>['madeBy'] {
   if (name.startsWith(BACKUP_SNAPSHOTS)) return 'backup';
   if (name.startsWith(RECEIVE_SNAPSHOTS)) return 'receive';
+  if (name.startsWith(MIRROR_SNAPSHOTS)) return 'mirror';
   return scheduledTime(name) === undefined ? 'user' : 'schedule';
 }
 

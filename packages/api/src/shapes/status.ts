@@ -4,6 +4,7 @@ import type { ReasonCode } from '../status/reason.ts';
 import { SUBJECT_KINDS } from '../status/subject.ts';
 import { COUNT, PEER_NUMBER, SHARD_NUMBER } from './fields.ts';
 import { JOB, LAST_BACKUP, LAST_VERIFICATION } from './jobs.ts';
+import { MIRROR } from './mirror.ts';
 import { NODE_STATUS } from './peer.ts';
 import type { Received } from './received.ts';
 
@@ -190,6 +191,7 @@ export const STATUS = z
       .describe(
         'volumes that are being filled from a backup, failed ones first, at most 256; empty while nobody leads',
       ),
+    mirrors: z.array(MIRROR).readonly().optional().describe('absent if there are none'),
     leftVolumes: z
       .array(z.object({ volume: z.string(), why: z.string() }))
       .readonly()

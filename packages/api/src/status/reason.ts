@@ -31,6 +31,8 @@ export const REASON_CODES = [
   'level.raising',
   'map.absent',
   'metadata.fetching',
+  'mirror.behind',
+  'mirror.split-brain',
   'packets.dropped',
   'part.down',
   'part.restarting',

@@ -5,6 +5,7 @@ import { endSoon, stopReason } from '@holdfast/host/stop-signal';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { runsForLong } from '../memory.ts';
+import { MEMBERSHIP } from '../mirror-membership.ts';
 import { parseCount } from '../sizes.ts';
 
 /** How far programs of the host go before this one (nice(1)). */
@@ -15,16 +16,19 @@ const JOBS_MAX = 8;
 export function addWorker(backup: Command): void {
   backup
     .command('worker')
-    .description("make scheduled backups on this host, in the foreground; 'holdfast run' starts it")
+    .description(
+      "make scheduled backups and keep mirrors going on this host, in the foreground; 'holdfast run' starts it",
+    )
     .option('--jobs <count>', 'runs at once', parseCount('--jobs', 1, JOBS_MAX), 1)
     .action(async ({ jobs: jobsMax }: { jobs: number }, command: Command) => {
       const { dataDirectory } = contextOf(command);
       await requireMember(dataDirectory);
       const signal = stopReason((name) => `stopped by ${name}`);
       setPriority(NICE); // before it loads its modules: the peer starts at the same time
-      const [{ createLog }, { BackupWorker }] = await Promise.all([
+      const [{ createLog }, { BackupWorker }, { keepMirrors }] = await Promise.all([
         import('@holdfast/runtime/create-log'),
         import('@holdfast/volume-jobs/worker/worker'),
+        import('@holdfast/volume-jobs/mirror/mirror-worker'),
       ]);
       await runsForLong();
       const log = createLog('info', 'backup-worker');
@@ -38,9 +42,19 @@ export function addWorker(backup: Command): void {
       });
       const report = (event: string, fields: Readonly<Record<string, unknown>>): void =>
         log.info({ event, ...fields });
+      const ended = new AbortController();
+      const mirroring = keepMirrors({
+        client,
+        dataDirectory,
+        report,
+        membership: MEMBERSHIP,
+        signal: AbortSignal.any([signal, ended.signal]),
+      });
       try {
         await new BackupWorker({ client, dataDirectory, jobsMax, report, signal }).run();
       } finally {
+        ended.abort();
+        await mirroring;
         await client.close();
       }
       endSoon();

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import type { Admin } from '@holdfast/api/client';
 import { processUsing } from '@holdfast/data-directory/process-using';
 import {
   driverStateDirectory,
@@ -79,7 +80,7 @@ export function addRun(program: Command): void {
     )
     .option('--csi', 'start the CSI driver too, for Kubernetes')
     .addOption(kubeletOption())
-    .option('--no-backups', 'make no scheduled backups on this host; other hosts make them')
+    .option('--no-backups', 'leave scheduled backups and mirrors to other hosts')
     .option('--no-ui', 'do not serve the dashboard on this host')
     .option('--mount-path <path>', 'where the volumes are mounted', '/mnt/cluster')
     .addOption(
@@ -248,18 +249,27 @@ function startParts(
     });
 }
 
-/** Gives the question whether the cluster has a repository. Where the peer cannot tell for long, it may have. */
+/** Gives the question whether the cluster has a repository or a mirror. Where the peer cannot tell for long, it may have. */
 function mayHaveBackups(dataDirectory: string): () => Promise<boolean> {
   let heardMs = performance.now();
   return async () => {
     try {
-      const { repositories } = await adminAt({ dataDirectory })('GET /v1/repositories');
+      const admin = adminAt({ dataDirectory });
+      const { repositories } = await admin('GET /v1/repositories');
       heardMs = performance.now();
-      return repositories.length > 0;
+      return repositories.length > 0 || (await hasMirrors(admin));
     } catch {
       return performance.now() - heardMs > UNHEARD_MS_MAX;
     }
   };
+}
+
+/** A leader of the build before does not know the question. */
+function hasMirrors(admin: Admin): Promise<boolean> {
+  return admin('GET /v1/mirrors').then(
+    ({ mirrors }) => mirrors.length > 0,
+    () => false,
+  );
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */

@@ -18,6 +18,7 @@ import { buildLines } from '../build-lines.ts';
 import { type CommandContext, contextOf } from '../context.ts';
 import { diskLines } from '../disk-lines.ts';
 import { EXIT } from '../failures.ts';
+import { mirrorLines } from '../mirror-lines.ts';
 import { table } from '../output.ts';
 
 type JobStatus = NonNullable<ShownStatus['backups'][number]['job']>;
@@ -134,6 +135,7 @@ export function statusLines(status: ShownStatus): string[] {
     ...backupLines(status, Date.now()),
     ...repositoryLines(status),
     ...restoreLines(status),
+    ...(status.mirrors === undefined ? [] : ['', ...mirrorLines(status.mirrors)]),
     ...trashLines(status),
   ];
 }

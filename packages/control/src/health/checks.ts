@@ -1,5 +1,6 @@
 import { type RatedReason, rated, type StatusReason, shortened } from '@holdfast/api/status/reason';
 import { levelOf } from '@holdfast/protocol';
+import { troubledMirrors } from '../mirrors/mirror-status.ts';
 import { uncheckedData, unreadableData } from './absent-data-reasons.ts';
 import { closedPortReason } from './closed-ports.ts';
 import { type KnownVolume, withShardVolumes } from './concerned-volumes.ts';
@@ -105,6 +106,7 @@ const WARNINGS: readonly Check[] = [
   ({ backups }) => overdueBackups(backups),
   ({ backups, repositories }) => failingBackups(backups, repositories),
   ({ restores }) => failedRestores(restores),
+  ({ mirrors = [] }) => troubledMirrors(mirrors),
   ({ leftVolumes = [] }) => incompleteVolumes(leftVolumes),
   ({ copyChanges: changes }) => shortened('copies.changing', changingCopies(changes)),
   ({ trash }) => trashUsingSpace(trash),

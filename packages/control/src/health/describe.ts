@@ -42,6 +42,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     backups: input.backups,
     repositories: input.repositories,
     restores: input.restores,
+    ...(input.mirrors !== undefined && { mirrors: input.mirrors }),
     leftVolumes,
     copyChanges: input.copyChanges,
     ...(trash !== undefined && { trash }),

@@ -61,6 +61,7 @@ export async function clusterStatus(
     backups: told.find((answer) => answer.backups !== undefined)?.backups ?? [],
     repositories: told.find((answer) => answer.repositories !== undefined)?.repositories ?? [],
     restores: told.find((answer) => answer.restores !== undefined)?.restores ?? [],
+    mirrors: told.find((answer) => answer.mirrors !== undefined)?.mirrors,
     leftVolumes: told.flatMap((answer) => answer.leftVolumes ?? []),
     blockedVolumes: told.flatMap((answer) => answer.blockedVolumes ?? []),
     copyChanges: copyChanges(goals, peers),

@@ -17,13 +17,13 @@ const VOLUMES_MAX = 1_000;
 /** What {@link HealthMetrics} works with. */
 export interface HealthMetricsParts {
   readonly registry: Pick<Registry, 'isLeader' | 'applied'>;
-  readonly status: () => Promise<Pick<ClusterStatus, 'health' | 'reasons'>>;
+  readonly status: () => Promise<Pick<ClusterStatus, 'health' | 'reasons' | 'mirrors'>>;
   readonly space: { withUsage(volumes: readonly VolumeRecord[]): Promise<UsedVolume[]> };
   readonly metrics: MetricsRegistry;
   readonly workers: Workers;
 }
 
-interface Seen extends Pick<ClusterStatus, 'health' | 'reasons'> {
+interface Seen extends Required<Pick<ClusterStatus, 'health' | 'reasons' | 'mirrors'>> {
   readonly volumes: readonly UsedVolume[];
 }
 
@@ -53,6 +53,11 @@ export class HealthMetrics {
         })),
       );
       for (const one of all.slice(0, VOLUMES_MAX)) gauge.inc(one);
+    });
+    const lag = "Age of the newest state that a mirror's standby has whole";
+    this.#gauge('mirror_lag_seconds', lag, ['mirror', 'role'], (gauge, { mirrors }) => {
+      for (const { name: mirror, role, lagMs } of mirrors)
+        if (lagMs !== undefined) gauge.set({ mirror, role }, lagMs / 1_000);
     });
     this.#perVolume('used_bytes', 'Bytes of the files of a volume', (one) => one.usedBytes);
     this.#perVolume('used_inodes', 'Inodes of a volume', (one) => one.usedInodes);
@@ -87,8 +92,9 @@ export class HealthMetrics {
     try {
       const records = Array.from(registry.applied().volumes, ({ record }) => record);
       const used = await space.withUsage(records.filter(({ state }) => state === 'ready'));
-      const { health, reasons } = await status();
-      this.#seen = { health, reasons, volumes: used.sort(fullestFirst).slice(0, VOLUMES_MAX) };
+      const { health, reasons, mirrors = [] } = await status();
+      const volumes = used.sort(fullestFirst).slice(0, VOLUMES_MAX);
+      this.#seen = { health, reasons, mirrors, volumes };
     } catch (error) {
       this.#seen = undefined;
       throw error;

@@ -1,4 +1,5 @@
 /** Tells other peers how this one is. */
+import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import type { HostPart } from '@holdfast/api/shapes/peer';
 import type { RatedReason, StatusReason } from '@holdfast/api/status/reason';
 import type { StoreSpace } from '@holdfast/chunk-store';
@@ -31,6 +32,7 @@ import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
+import { mirrorStatus } from '../mirrors/mirror-status.ts';
 import { buildsHere } from './builds.ts';
 import type { KnownVolume } from './concerned-volumes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
@@ -209,6 +211,8 @@ export interface PeerAnswer {
   readonly tooFewPeers?: readonly StatusReason[];
   /** Likewise. */
   readonly lostVolumes?: readonly StatusReason[];
+  /** From each member of the system shard, if there are any: the lag must show without a quorum too. */
+  readonly mirrors?: readonly MirrorStatus[];
   /** See conflictReasons. */
   readonly conflicts?: readonly RatedReason[];
   /** What this peer's last search found. */
@@ -280,6 +284,11 @@ function levelsHere(
   };
 }
 
+function mirrorsHere({ systemShard }: StatusParts): Pick<PeerAnswer, 'mirrors'> {
+  const mirrors = systemShard()?.state.mirrors ?? [];
+  return mirrors.length === 0 ? {} : { mirrors: mirrors.map((one) => mirrorStatus(one)) };
+}
+
 /** Schedules, backups, and restores, told in one answer. */
 const TOLD_MAX = 256;
 
@@ -315,7 +324,7 @@ export async function answerHere(
     troubledImages: source.troubledImages().slice(0, TOLD_MAX),
     reportedWorkers: source.reportedWorkers().slice(0, TOLD_MAX),
     leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),
-    ...(volumes === undefined ? {} : { volumes }),
+    ...(volumes === undefined ? {} : { volumes, ...mirrorsHere(parts) }),
     ...(space === undefined
       ? {}
       : {

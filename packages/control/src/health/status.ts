@@ -1,4 +1,5 @@
 /** The status of a cluster, and what it is made from. */
+import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import type { HostPart } from '@holdfast/api/shapes/peer';
 import type { RatedReason, StatusReason } from '@holdfast/api/status/reason';
 import type { HiddenOnHost, TroubleOnHost, WorkerOnHost } from '@holdfast/history/reports/report';
@@ -68,6 +69,8 @@ export interface ClusterStatus {
   readonly repositories: readonly RepositoryStatus[];
   /** Volumes that are being filled from a backup, failed ones first, the first of them; none while nobody leads. */
   readonly restores: readonly RestoreStatus[];
+  /** Absent if there are none. */
+  readonly mirrors?: readonly MirrorStatus[];
   /** Volumes that the last search found left incomplete; at most 256 from each peer. */
   readonly leftVolumes: readonly LeftVolume[];
   /** Volumes whose data does not have the number of copies yet that was asked for, the first of them. */
@@ -88,6 +91,7 @@ export interface StatusInput extends Silences {
   readonly restores: readonly RestoreStatus[];
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
+  readonly mirrors?: readonly MirrorStatus[] | undefined;
   readonly leftVolumes?: readonly LeftVolume[];
   readonly blockedVolumes?: readonly BlockedVolume[];
   readonly absentData?: readonly AbsentData[];

@@ -349,7 +349,7 @@ export class VolumeLifecycle {
     const opened =
       change.policy.access === 'many' ? await this.#openToMany(meant, asked) : undefined;
     const changed = await this.#registry.execute(change).catch(async (error: unknown) => {
-      if (opened !== undefined) await this.#tellAgain(opened);
+      if (opened !== undefined) await this.tellAgain(opened);
       throw error;
     });
     try {
@@ -409,19 +409,20 @@ export class VolumeLifecycle {
     await this.#registry.execute({ op: 'policy-told', volume: number, revision });
   }
 
-  /** In a new revision, which shuts out whatever is still on its way to the shard. */
-  async #tellAgain(volume: VolumeNumber): Promise<void> {
+  /** Tells the shard what the registry says of a volume, in a new revision, which shuts out whatever is still on its way there. */
+  async tellAgain(volume: VolumeNumber): Promise<void> {
     await this.#tell(await this.#registry.execute({ op: 'doubt-policy', volume }));
   }
 
   /** Tells the shard how many hosts may use the volume, as the registry said in that revision. */
   async #setAccess(
-    { shard, number, policy, attachedTo: attached, databaseHost }: VolumeRecord,
+    { shard, number, policy, attachedTo: attached, databaseHost, isStandby }: VolumeRecord,
     revision: number,
   ): Promise<void> {
     const { access = 'many' } = policy;
     const kept = databaseHost === undefined ? {} : { keptBy: databaseHost };
-    await this.#run(shard, number, { op: 'set-access', access, attached, ...kept, revision });
+    const told = { access, attached, ...kept, ...(isStandby !== undefined && { isStandby }) };
+    await this.#run(shard, number, { op: 'set-access', ...told, revision });
   }
 
   /**
@@ -505,7 +506,7 @@ export class VolumeLifecycle {
     else if (record.state === 'removing') await this.#finishRemove(record);
     else if (removal !== undefined) await this.#remove(record, removal).catch(passRefusal);
     else if (record.state === 'ready' && doubtRevision !== undefined)
-      await this.#tellAgain(record.number).catch(passRefusal);
+      await this.tellAgain(record.number).catch(passRefusal);
   }
 }
 

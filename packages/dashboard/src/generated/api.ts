@@ -3647,6 +3647,507 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/mirrors": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** All mirrors, with their lag */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            readonly mirrors: components["schemas"]["Mirror"][];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Make a mirror of volumes, and the token with which its standby joins */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        name: string;
+                        readonly volumes: string[];
+                        /** @description from one round to the next; a minute at first */
+                        intervalMs?: number;
+                        /** @description 0, as at first: no limit */
+                        bytesPerSecond?: number;
+                        /**
+                         * @description of a mirror that exists: its standby is cut off until it joins again
+                         * @default false
+                         */
+                        replace?: boolean;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            mirror: components["schemas"]["Mirror"];
+                            /** @description shown this once */
+                            token: string;
+                            /** @description ISO 8601 */
+                            expiresAt: string;
+                            /** @description host:port of peers to join through */
+                            readonly addresses: string[];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/mirrors/{name}/join": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Become a mirror's standby, with the identity that its token has got from the primary */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        terms: {
+                            name: string;
+                            id: string;
+                            readonly volumes: string[];
+                            side: {
+                                clusterId: string;
+                                /**
+                                 * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+                                 * @enum {string}
+                                 */
+                                role: "primary" | "demoted" | "standby" | "promoting";
+                                problem: string;
+                            };
+                            intervalMs: number;
+                            bytesPerSecond: number;
+                        };
+                        access: {
+                            files: {
+                                [key: string]: string;
+                            };
+                            readonly addresses: string[];
+                        };
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            mirror: components["schemas"]["Mirror"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/mirrors/{name}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** End a mirror on this cluster; its volumes stay, and can be written */
+        delete: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            /** @description on a standby: the last whole round's snapshot */
+                            kept?: string;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        options?: never;
+        head?: never;
+        /** Change a mirror's interval or limit, on its primary */
+        patch: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @description from one round to the next; a minute at first */
+                        intervalMs?: number;
+                        /** @description 0, as at first: no limit */
+                        bytesPerSecond?: number;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            mirror: components["schemas"]["Mirror"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        trace?: never;
+    };
+    "/v1/mirrors/{name}/demote": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Make the volumes read-only; the standby then fetches the rest, and becomes the primary */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            mirror: components["schemas"]["Mirror"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/mirrors/{name}/promote": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Begin to make this cluster the primary; repeat it until the role says so */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /**
+                         * @description without the primary: what it has not sent is missing here
+                         * @default false
+                         */
+                        force?: boolean;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            mirror: components["schemas"]["Mirror"];
+                            /** @description by this call */
+                            isBegun: boolean;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/mirrors/{name}/resync": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** End a split-brain: keep this cluster's version as a snapshot, and become the standby */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            mirror: components["schemas"]["Mirror"];
+                            /** @description the name of that snapshot */
+                            kept: string;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/caller": {
         parameters: {
             query?: never;
@@ -5640,6 +6141,42 @@ export interface components {
              */
             encryption?: "fscrypt" | "luks";
         };
+        MirrorInput: {
+            name: string;
+            /**
+             * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+             * @enum {string}
+             */
+            role: "primary" | "demoted" | "standby" | "promoting";
+            readonly volumes: {
+                volume: string;
+                /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
+                syncedAt?: string;
+            }[];
+            /** @description that shows this state in each of those volumes */
+            snapshot?: string;
+            /** @description the age of that state; absent until all volumes have one */
+            lagMs?: number;
+            /** @description from one round to the next */
+            intervalMs: number;
+            /** @description that the standby fetches at most; 0: no limit */
+            bytesPerSecond: number;
+            /** @description the other cluster as it was last heard; absent until it has joined */
+            partner?: {
+                clusterId: string;
+                /**
+                 * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+                 * @enum {string}
+                 */
+                role: "primary" | "demoted" | "standby" | "promoting";
+            };
+            /** @description the lag is far longer than the interval */
+            isBehind: boolean;
+            /** @description both clusters have been writable since the last round */
+            isSplitBrain: boolean;
+            /** @description why the work fails, here or on the standby */
+            problem?: string;
+        };
         /** @description what it is about */
         SubjectInput: {
             /** @enum {string} */
@@ -5807,6 +6344,8 @@ export interface components {
                 host?: string;
                 trouble?: string;
             }[];
+            /** @description absent if there are none */
+            readonly mirrors?: components["schemas"]["MirrorInput"][];
             /** @description left incomplete by an import, a restore or a receive; at most 256 from each peer */
             readonly leftVolumes: {
                 volume: string;
@@ -6432,10 +6971,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -6451,10 +6990,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -6761,6 +7300,42 @@ export interface components {
              */
             encryption?: "fscrypt" | "luks";
         };
+        Mirror: {
+            name: string;
+            /**
+             * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+             * @enum {string}
+             */
+            role: "primary" | "demoted" | "standby" | "promoting";
+            readonly volumes: {
+                volume: string;
+                /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
+                syncedAt?: string;
+            }[];
+            /** @description that shows this state in each of those volumes */
+            snapshot?: string;
+            /** @description the age of that state; absent until all volumes have one */
+            lagMs?: number;
+            /** @description from one round to the next */
+            intervalMs: number;
+            /** @description that the standby fetches at most; 0: no limit */
+            bytesPerSecond: number;
+            /** @description the other cluster as it was last heard; absent until it has joined */
+            partner?: {
+                clusterId: string;
+                /**
+                 * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+                 * @enum {string}
+                 */
+                role: "primary" | "demoted" | "standby" | "promoting";
+            };
+            /** @description the lag is far longer than the interval */
+            isBehind: boolean;
+            /** @description both clusters have been writable since the last round */
+            isSplitBrain: boolean;
+            /** @description why the work fails, here or on the standby */
+            problem?: string;
+        };
         /** @description what it is about */
         Subject: {
             /** @enum {string} */
@@ -6928,6 +7503,8 @@ export interface components {
                 host?: string;
                 trouble?: string;
             }[];
+            /** @description absent if there are none */
+            readonly mirrors?: components["schemas"]["Mirror"][];
             /** @description left incomplete by an import, a restore or a receive; at most 256 from each peer */
             readonly leftVolumes: {
                 volume: string;
@@ -7553,10 +8130,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -7572,10 +8149,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */

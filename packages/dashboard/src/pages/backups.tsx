@@ -16,6 +16,7 @@ import { DefaultSchedules } from '../parts/default-schedules.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, CommandLine, Muted, Pill, Sentence, VolumeLink } from '../parts/marks.tsx';
+import { Mirrors } from '../parts/mirrors.tsx';
 import { Restores } from '../parts/restores.tsx';
 import { commandLine, holdfast, momentText } from '../parts/texts.ts';
 import { useHeldUnderDialog } from '../parts/under-dialog.ts';
@@ -82,6 +83,7 @@ export function BackupsPage() {
         </div>
       )}
       <Restores />
+      <Mirrors />
       {Boolean(repositories.data?.repositories.length) && <DefaultSchedules />}
       <Loaded of={volumes}>{(answer) => <Jobs volumes={answer.volumes} />}</Loaded>
       <Loaded of={repositories}>

@@ -27,6 +27,7 @@ const MAKERS = {
   schedule: 'Scheduled snapshot',
   backup: 'Snapshot for a backup',
   receive: 'Snapshot of a receive',
+  mirror: 'Snapshot for a mirror',
 };
 
 function useBackupRows({ name, policy, lastBackup }: Volume) {

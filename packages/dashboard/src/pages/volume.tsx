@@ -15,6 +15,7 @@ import { RecentEvents } from '../parts/event-list.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Figure, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, Muted, Sentence } from '../parts/marks.tsx';
+import { Mirrors } from '../parts/mirrors.tsx';
 import { Restores } from '../parts/restores.tsx';
 import { numberText, rateText } from '../parts/texts.ts';
 import {
@@ -98,6 +99,7 @@ function KnownVolume({ volume }: { volume: Volume }) {
           >{`${message}; ${fix}`}</Problem>
         ))}
       <Restores of={name} />
+      <Mirrors of={name} />
       <Figures volume={volume} activity={activity} />
       <TierFigures tiers={tiers} />
       <LoadCharts

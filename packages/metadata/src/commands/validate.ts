@@ -168,6 +168,7 @@ const OPERATIONS: {
     access: oneOf('many', 'single'),
     attached: list(latin1(255), LIMITS.volumesMax),
     keptBy: optional(latin1(255)),
+    isStandby: FIELD_CHECKS.since(3, optional(flag)),
     revision: optional(quota),
   },
   'attach-volume': { host: latin1(255), revision: optional(quota) },

@@ -79,6 +79,8 @@ export interface ShardVolumeRecord extends VolumeUse {
    * The tree is a copy of a snapshot in another shard, and the base of a clone: remote-bases.ts.
    */
   readonly isRemoteBase: boolean;
+  /** Only a receive may change the volume: seal.ts. Since feature level 3. */
+  readonly isStandby: boolean;
   /** The volume is in the trash and cannot be accessed. */
   readonly isTrashed: boolean;
   /**
@@ -110,6 +112,7 @@ export const NEW_VOLUME = {
   isRemoteBase: false,
   isTrashed: false,
   trashRevision: 0,
+  isStandby: false,
   ...FOR_MANY_HOSTS,
   displaced: [],
 } as const;
@@ -143,6 +146,7 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   trashRevision: { short: 'tt', absent: 0 },
   quotaRevision: { short: 'qt', absent: 0 },
   accessRevision: { short: 'ac', absent: 0 },
+  isStandby: { short: 'sb', absent: false },
 });
 
 const KINDS: readonly FileKind[] = [

@@ -17,6 +17,7 @@ import {
   refuseBesideAlone,
   refuseBesideOthers,
 } from '../sessions/single-host.ts';
+import { setStandby } from './seal.ts';
 import { returnDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
@@ -30,13 +31,14 @@ const DETACHED_MAX = 4;
 /** See 'set-access'. The functions below are likewise documented at their operations. */
 export function setAccess(
   context: Context,
-  { access, attached, keptBy, revision = 0 }: Of<'set-access'>,
+  { access, attached, keptBy, isStandby, revision = 0 }: Of<'set-access'>,
 ): OperationAnswer {
   const isSingle = access === 'single';
   // Check this even for a late command: the caller takes success as permission to change the
   // registry.
   if (!isSingle) refuseBesideAlone(context);
   if (revision < volumeOf(context).accessRevision) return {};
+  if (isStandby !== undefined) setStandby(context, isStandby);
   // The shard may have missed a detach, or have got it before its attach.
   const still = volumeOf(context).attached.filter((host) => attached.includes(host));
   changeVolume(context, { accessRevision: revision, attached: still });

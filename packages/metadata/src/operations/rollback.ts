@@ -91,6 +91,7 @@ export function rollbackVolume(
     isRemoteBase: false,
     isTrashed: false,
     trashRevision: present.trashRevision,
+    isStandby: present.isStandby,
     ...useIn(present),
   });
   moveNames(context, tree);

@@ -180,6 +180,8 @@ export interface VolumeRecord {
   readonly restoredBackup?: string;
   /** Present if its containers had hooks at the last scheduled snapshot. Since feature level 3. */
   readonly hooks?: VolumeHooks;
+  /** It is a mirror's read-only copy. False once it has been one. Since feature level 3. */
+  readonly isStandby?: boolean;
   /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */

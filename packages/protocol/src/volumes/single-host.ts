@@ -21,6 +21,8 @@ export type UseOperation =
       readonly access: VolumeAccess;
       readonly attached: readonly string[];
       readonly keptBy?: string;
+      /** Whether only a receive may change the volume. Absent: as it is. Since feature level 3. */
+      readonly isStandby?: boolean;
       readonly revision?: number;
     }
   /**

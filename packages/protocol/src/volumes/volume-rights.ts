@@ -17,7 +17,7 @@ const RIGHTS = ['read', 'write', 'manage'] as const;
 export type VolumeRight = (typeof RIGHTS)[number];
 
 /** Grants of one token. They travel in each certificate, and so in each TLS handshake. */
-const GRANTS_MAX = 32;
+export const GRANTS_MAX = 32;
 
 const GRANT = /^([a-zA-Z0-9*][a-zA-Z0-9_.*-]*):(read|write|manage)$/;
 

@@ -226,6 +226,8 @@ function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[Reg
     }
     case 'default-schedules':
       return { defaults: state.cluster?.defaultSchedules ?? [] };
+    case 'mirrors':
+      return { mirrors: state.mirrors };
     case 'revision':
       return { revision: state.revision };
     default:

@@ -241,6 +241,18 @@ export async function withReceiveHold<T>(
   }
 }
 
+/** Whether a user has changed the volume between the snapshots of two generations, or since one. ESTALE. */
+export async function isChangedSince(
+  client: ClusterClient,
+  volume: VolumeRecord,
+  span: { readonly from: number; readonly to: number | undefined },
+  signal?: AbortSignal,
+): Promise<boolean> {
+  for await (const page of client.snapshots.changes(volume, span, signal))
+    if (page.some(isRealChange)) return true;
+  return false;
+}
+
 /**
  * Whether a user changed the inode. Reading a file does not count, nor does the cluster moving a small file out of
  * its metadata.

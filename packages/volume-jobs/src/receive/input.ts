@@ -44,18 +44,23 @@ async function* fileBytes(path: string, signal: AbortSignal): AsyncGenerator<Uin
   }
 }
 
-/** The frames of a path, or of `-`. BAD_REQUEST and CORRUPT for streams that are none or damaged. */
+/** A path, `-`, or the bytes themselves. */
+export type StreamInput = string | AsyncIterable<Uint8Array>;
+
+/** The frames of an input. BAD_REQUEST and CORRUPT for streams that are none or damaged. */
 export function framesOf(
-  input: string,
+  input: StreamInput,
   counts: StreamCounts,
   signal: AbortSignal,
 ): AsyncGenerator<Frame> {
+  if (typeof input !== 'string') return decodeStream(input, counts);
   const bytes = input === STANDARD_STREAM ? standardInput(signal) : fileBytes(input, signal);
   return decodeStream(unpacked(bytes), counts);
 }
 
 /** CONFLICT when a rollback of the volume would take the input away. */
-export async function refuseInputIn(volume: string, input: string): Promise<void> {
+export async function refuseInputIn(volume: string, input: StreamInput): Promise<void> {
+  if (typeof input !== 'string') return;
   const path = input === STANDARD_STREAM ? '/proc/self/fd/0' : input;
   const file = await locationOf(path, await ownMounts());
   const root = join(CLUSTER_ADDRESS, volume);
@@ -68,7 +73,8 @@ export async function refuseInputIn(volume: string, input: string): Promise<void
 }
 
 /** Reads a named regular file through; other inputs can be read only once. CORRUPT. */
-export async function refuseDamagedFile(input: string, signal: AbortSignal): Promise<void> {
-  if (input === STANDARD_STREAM || !(await stat(input)).isFile()) return;
+export async function refuseDamagedFile(input: StreamInput, signal: AbortSignal): Promise<void> {
+  if (typeof input !== 'string' || input === STANDARD_STREAM) return;
+  if (!(await stat(input)).isFile()) return;
   for await (const _ of framesOf(input, noCounts(), signal));
 }

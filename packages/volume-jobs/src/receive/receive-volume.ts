@@ -31,8 +31,8 @@ import { identityOf, type StreamReport } from '../send-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { policyElsewhere } from '../volume-record.ts';
 import { whyStopped } from '../why-stopped.ts';
-import { isRealChange, isReceiveMark, type ReceiveHold, withReceiveHold } from './hold.ts';
-import { framesOf, refuseDamagedFile, refuseInputIn } from './input.ts';
+import { isChangedSince, isReceiveMark, type ReceiveHold, withReceiveHold } from './hold.ts';
+import { framesOf, refuseDamagedFile, refuseInputIn, type StreamInput } from './input.ts';
 import { goesOnFrom, noteReceived, RECEIVE_STAGE, receivedSoFar } from './progress.ts';
 
 /** What a receive tells while it goes on. */
@@ -43,8 +43,7 @@ export interface ReceiveReport extends StreamReport {
 /** What is received, and into what. */
 export interface ReceiveRequest {
   readonly volume: string;
-  /** A path, or `-`. */
-  readonly input: string;
+  readonly input: StreamInput;
   /** Of the volume if it is made; in place of the sender's. */
   readonly policy: Partial<VolumePolicy>;
   /** Whether the rest of the sender's policy comes along. */
@@ -53,6 +52,8 @@ export interface ReceiveRequest {
   readonly isResumable: boolean;
   /** Goes back to the base first, whatever was changed since, and whoever uses the volume. */
   readonly force: boolean;
+  /** Is called when no other receive can be at work, before anything changes. What it throws ends the receive. */
+  readonly confirm?: () => Promise<void>;
 }
 
 /** What was received. */
@@ -89,7 +90,7 @@ interface Receiving {
 const OWN_INODES_MAX = 1_000_000;
 
 async function open(
-  input: string,
+  input: StreamInput,
   { onDone, onExpected, signal }: ReceiveReport,
 ): Promise<Incoming> {
   const counts = noCounts();
@@ -149,6 +150,7 @@ async function receiveFrom(
   try {
     const received = await withReceiveHold(client, volume, report.onWarning, async (hold) => {
       const receiving = { client, volume, incoming, request, report: { ...report, signal } };
+      await request.confirm?.();
       if (header.resume === undefined) await hold.recover();
       const there = await snapshotOf(receiving, header.snapshot.id);
       if (there !== undefined) return alreadyThere(receiving, there);
@@ -455,9 +457,7 @@ async function mustGoBack(
   mark?: Snapshot,
 ): Promise<boolean> {
   const span = { from: base.generation, to: mark?.generation };
-  let isChanged = false;
-  for await (const page of client.snapshots.changes(volume, span, report.signal))
-    isChanged ||= page.some(isRealChange);
+  const isChanged = await isChangedSince(client, volume, span, report.signal);
   const { attachedTo } = (await client.volumes.getAgain(volume)) ?? volume;
   // Who has files open there must not go on with them.
   if (!isChanged && attachedTo.length === 0) return false;

@@ -183,6 +183,12 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.restore-done', { volume: BY.volume, backupId: 'ab'.repeat(32) }),
     on('registry.restore-end', { ...BY, outcome: 'done' }),
     on('registry.restore-policy', { ...BY, policy: { quotaBytes: 1 } }),
+    on('registry.mirror-describe', {}),
+    on('registry.mirror-exchange', {
+      side: { clusterId: 'ab'.repeat(16), role: 'standby', problem: '' },
+    }),
+    on('registry.mirror-take', { worker: 'w' }),
+    on('registry.mirror-note', { name: 'm', token: 't', note: { kind: 'problem', problem: '' } }),
     on('registry.repository-access', { name: 'r' }),
     on('registry.job-take', { worker: 'w', host: 'h', running: [] }),
     on('registry.job-renew', { worker: 'w', reports }),

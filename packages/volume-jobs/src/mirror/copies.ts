@@ -1,0 +1,152 @@
+/** Brings a standby's copy of a volume to a round: the next one from the primary, or the last whole one for a promotion. */
+import type { MirrorNote } from '@holdfast/api/calls/mirrors';
+import type { ClusterClient } from '@holdfast/client';
+import {
+  HoldfastError,
+  MIRROR_SNAPSHOTS,
+  ROLLBACK_SNAPSHOTS,
+  type Snapshot,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { parseResumeToken } from '@holdfast/send-stream';
+import { isChangedSince, withReceiveHold } from '../receive/hold.ts';
+import { receivedSoFar } from '../receive/progress.ts';
+import { receiveVolume } from '../receive/receive-volume.ts';
+import { identityOf, sendVolume } from '../send-volume.ts';
+import { hasContent, isIncomplete, presentOf } from '../snapshot-hold.ts';
+import { spooled } from './spool.ts';
+
+/** What the work on a copy needs. */
+export interface CopyWork {
+  readonly local: ClusterClient;
+  /** The round's name in each volume. */
+  readonly snapshot: string;
+  /** Throws unless the mirror is as when the work began. It is asked under the volume's lock, before anything changes. */
+  readonly confirm: () => Promise<void>;
+}
+
+/** What fetching needs beside that. */
+export interface FetchWork extends CopyWork {
+  readonly primary: ClusterClient;
+  /** 0: no limit. */
+  readonly bytesPerSecond: number;
+  readonly spoolDirectory: string;
+  readonly note: (note: MirrorNote) => Promise<void>;
+  /** Ends the reading. A change that has arrived whole is still applied. */
+  readonly signal: AbortSignal;
+}
+
+const QUIET = { onExpected: () => {}, onDone: () => {}, onWarning: () => {} };
+
+/** Makes the copy if there is none. Throws outages, CONFLICT if the two have nothing in common, and what a receive throws. */
+export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
+  const { local, primary, snapshot, bytesPerSecond, signal } = work;
+  const copy = await local.volumes.get(name, signal);
+  const own = copy === undefined ? [] : await local.snapshots.list(copy, signal);
+  if (own.some((one) => one.name === snapshot)) return;
+  const source = await primary.volumes.get(name, signal);
+  if (source === undefined)
+    throw new HoldfastError('NOT_FOUND', `the primary has no volume '${name}' any more`);
+  const start = await startOf(work, { source, copy, own });
+  const { quotaBytes, quotaInodes } = source.policy;
+  if (copy && (copy.policy.quotaBytes !== quotaBytes || copy.policy.quotaInodes !== quotaInodes))
+    await work.note({ kind: 'resized', volume: name, quotaBytes, quotaInodes });
+  const receive = async (bytes: AsyncIterable<Uint8Array>): Promise<void> => {
+    const request = {
+      volume: name,
+      input: start.from === undefined ? bytes : spooled(bytes, work.spoolDirectory),
+      // This cluster may have no bucket.
+      policy: source.policy.archiveAfterMs ? { archiveAfterMs: 0 } : {},
+      takesPolicy: true,
+      isResumable: true,
+      force: true,
+      confirm: work.confirm,
+    };
+    await receiveVolume(local, request, { ...QUIET, signal: new AbortController().signal });
+  };
+  const request = {
+    ...start,
+    name: `${name}@${snapshot}`,
+    output: receive,
+    isCompressed: false,
+    ...(bytesPerSecond > 0 && { uploadLimit: bytesPerSecond }),
+  };
+  await withoutLeftovers(work, name, () => sendVolume(primary, request, { ...QUIET, signal }));
+}
+
+/** The newest snapshot that both have, or else how far an earlier whole copy has come. */
+async function startOf(
+  { local, primary, snapshot, note, signal }: FetchWork,
+  sides: { source: VolumeRecord; copy: VolumeRecord | undefined; own: readonly Snapshot[] },
+): Promise<{ readonly from?: string; readonly resume?: string }> {
+  const { source, copy, own } = sides;
+  const theirs = await primary.snapshots.list(source, signal);
+  const target = theirs.find(({ name }) => name === snapshot);
+  if (target === undefined)
+    throw new HoldfastError('NOT_FOUND', `'${source.name}@${snapshot}' is gone on the primary`);
+  const idThere = (one: Snapshot): string => identityOf(primary, source, one).id;
+  const here = new Set(copy && own.map((one) => identityOf(local, copy, one).id));
+  const base = theirs.findLast(
+    (one) => one.generation < target.generation && here.has(idThere(one)),
+  );
+  if (base !== undefined) return { from: base.name };
+  if (copy !== undefined && own.some(({ name }) => name.startsWith(MIRROR_SNAPSHOTS)))
+    throw nothingInCommon(copy.name);
+  if (copy !== undefined && !(await isIncomplete(local.fileSystem(), presentOf(copy))))
+    if (await hasContent(local.fileSystem(), presentOf(copy))) throw nothingInCommon(copy.name);
+  await note({ kind: 'lacking', volume: source.name });
+  const resume = copy && (await receivedSoFar(local, copy));
+  return resume && parseResumeToken(resume).id === idThere(target) ? { resume } : {};
+}
+
+function nothingInCommon(name: string): HoldfastError {
+  return new HoldfastError(
+    'CONFLICT',
+    `volume '${name}' has no snapshot in common with the primary's, which may have been made anew; rename or remove the standby's, and it is copied whole`,
+  );
+}
+
+/** Puts a copy back to the round, if a later one has begun to change it. Throws CONFLICT while that one is still at work. */
+export async function settleCopy(work: CopyWork, name: string): Promise<void> {
+  const { local, snapshot, confirm } = work;
+  const copy = await local.volumes.get(name);
+  if (copy === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
+  await withoutLeftovers(work, name, () =>
+    withReceiveHold(local, copy, QUIET.onWarning, async (hold) => {
+      await confirm();
+      await hold.recover();
+      const all = await local.snapshots.list(copy);
+      const base = all.find((one) => one.name === snapshot);
+      if (base === undefined)
+        throw new HoldfastError('NOT_FOUND', `volume '${name}' has no snapshot '${snapshot}'`);
+      if (await isChangedSince(local, copy, { from: base.generation, to: undefined }))
+        await hold.goBack(snapshot, true);
+      for (const one of all)
+        if (one.name.startsWith(MIRROR_SNAPSHOTS) && one.generation > base.generation)
+          await local.snapshots.remove(copy, one.name);
+    }),
+  );
+}
+
+/**
+ * Removes the snapshots in which the task's rollbacks keep what they replace. Only receives write to a copy, and a resync has kept
+ * this cluster's own version under another name, so they hold nobody's work.
+ */
+async function withoutLeftovers(
+  { local }: CopyWork,
+  name: string,
+  task: () => Promise<unknown>,
+): Promise<void> {
+  const rollbacks = async (): Promise<string[]> => {
+    const copy = await local.volumes.get(name);
+    const all = copy?.isStandby === true ? await local.snapshots.list(copy) : [];
+    return all.map((one) => one.name).filter((one) => one.startsWith(ROLLBACK_SNAPSHOTS));
+  };
+  const before = await rollbacks();
+  try {
+    await task();
+  } finally {
+    for (const kept of await rollbacks())
+      if (!before.includes(kept)) await local.snapshots.remove(name, kept);
+  }
+}

@@ -1,0 +1,82 @@
+/** A mirror's life between two clusters: pairing, a drill, a planned switch, a split-brain, and its end. */
+import { readFile, writeFile } from 'node:fs/promises';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { until } from '../demo/local-cluster.ts';
+import { Site } from './sites.ts';
+
+let east: Site;
+let west: Site;
+
+beforeAll(async () => {
+  [east, west] = await Promise.all([Site.start(), Site.start()]);
+  for (const volume of ['db', 'uploads', 'secret']) await east.holdfast('volume', 'create', volume);
+  await writeFile(east.path('db', 'rows'), 'one');
+});
+
+afterAll(() => Promise.all([east?.cluster.close(), west?.cluster.close()]));
+
+const rows = (site: Site, volume = 'db') => readFile(site.path(volume, 'rows'), 'utf8');
+const expectReadOnly = (site: Site) =>
+  expect(writeFile(site.path('db', 'more'), '')).rejects.toMatchObject({ code: 'EROFS' });
+
+test('a standby follows the chosen volumes, and nobody can write to them there', async () => {
+  await expect(east.holdfast('mirror', 'create', 'shop', 'db', 'nothing')).rejects.toThrow(
+    "there is no volume 'nothing'",
+  );
+  await east.pair(west, 'shop', 'db', 'up*', '--interval', '1s');
+  await east.untilSynced('shop');
+  expect(await rows(west)).toBe('one');
+  await writeFile(east.path('db', 'rows'), 'two');
+  await east.untilSynced('shop');
+  expect(await rows(west)).toBe('two');
+  await expectReadOnly(west);
+  expect((await west.peer.status()).volumes).toBe(2);
+  expect(await west.holdfast('status')).toMatch(/^shop +standby +\w{8} +\d+ s +1s +none +db, up/m);
+  expect((await east.snapshots('db')).length).toBeLessThanOrEqual(2);
+});
+
+test('a drill writes to clones, while the copies go on', async () => {
+  expect(await west.holdfast('mirror', 'drill', 'shop')).toContain('made db-drill, uploads-drill');
+  expect(await rows(west, 'db-drill')).toBe('two');
+  await writeFile(west.path('db-drill', 'rows'), 'drilled');
+  expect(await rows(west)).toBe('two');
+});
+
+test('a demotion hands everything over, and turns the mirror round', async () => {
+  await expect(west.holdfast('mirror', 'promote', 'shop')).rejects.toThrow('not been demoted');
+  await writeFile(east.path('db', 'rows'), 'three');
+  await east.holdfast('mirror', 'demote', 'shop');
+  expect(await rows(west)).toBe('three');
+  await expectReadOnly(east);
+  await writeFile(west.path('db', 'rows'), 'four');
+  await west.untilSynced('shop');
+  expect(await rows(east)).toBe('four');
+});
+
+test('when both sides were written, each keeps its version', async () => {
+  await east.holdfast('mirror', 'promote', 'shop', '--force');
+  await writeFile(east.path('db', 'rows'), 'east');
+  await writeFile(west.path('db', 'rows'), 'west');
+  await until('the split-brain', async () =>
+    (await west.peer.status()).reasons.some(({ code }) => code === 'mirror.split-brain'),
+  );
+  const { kept } = JSON.parse(await west.holdfast('--json', 'mirror', 'resync', 'shop')) as {
+    kept: string;
+  };
+  await west.untilSynced('shop');
+  expect(await rows(west)).toBe('east');
+  expect(await readFile(west.path('db', '.snapshots', kept, 'rows'), 'utf8')).toBe('west');
+  expect(await rows(west, 'db-drill')).toBe('drilled');
+});
+
+test('the end of a mirror leaves writable volumes, and cuts the other side off', async () => {
+  await east.holdfast('mirror', 'rm', 'shop');
+  expect(await east.snapshots('db')).toEqual([]);
+  expect(await east.holdfast('client', 'ls')).not.toContain('mirror-');
+  await west.holdfast('mirror', 'rm', 'shop');
+  await writeFile(west.path('db', 'rows'), 'free');
+  expect(await west.snapshots('db')).toEqual([
+    expect.stringMatching(/^split-brain-/),
+    expect.stringMatching(/^holdfast-mirror-/),
+  ]);
+});
