@@ -132,6 +132,18 @@ describe('a volume with archive-after', () => {
     expect((await site.run('bucket', 'rm')).stderr).toContain('only in the bucket');
   });
 
+  it('is read by a peer that starts after the authority was replaced', {
+    tags: 'long',
+  }, async () => {
+    await site.done('cluster', 'replace-authority', '--yes');
+    for (const peer of site.cluster.peers) await peer.stopNode();
+    for (const peer of site.cluster.peers) peer.startNode();
+    await Promise.all(site.cluster.peers.map((peer) => peer.ready()));
+    await site.mounted(site.cluster.peer(2), async (read) => {
+      expect((await read('v/file')).equals(now)).toBe(true);
+    });
+  });
+
   it('gets another bucket only when that has all objects', async () => {
     const copy = async (key: string): Promise<unknown> =>
       site.objects.put(key.replace(/^cold/, 'moved'), await site.objects.get(key));

@@ -17,6 +17,8 @@ import type { RunningPeer } from '../../packages/node/src/daemon.ts';
 import { initCluster, joinCluster } from '../../packages/node/src/index.ts';
 import { eventually } from '../../packages/node/src/testing/peers.ts';
 import { facts } from '../../packages/registry/src/testing/registry-bench.ts';
+import { createAuthority } from '../../packages/rpc/src/certificates.ts';
+import { sealKey } from '../../packages/rpc/src/sealed-key.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
 import { writeAddedDisks } from './added-disks.ts';
 import { writeHostState } from './host-state.ts';
@@ -27,6 +29,7 @@ import { writeTransfers } from './stored-shards.ts';
 
 /** More than goes into the log with the metadata, so it becomes a chunk. */
 const LARGE = 'a chunk of data, '.repeat(20_000);
+const PAST_MS = 3 * 365 * 86_400_000;
 const FILE = { kind: 'file', mode: 0o644, rdev: 0, target: '', exclusive: true } as const;
 const WRITE = { append: false, killPrivileges: false };
 
@@ -153,6 +156,16 @@ async function leaveUnsent(root: string): Promise<void> {
   ok(await isLeft, 'the journal has no unsent changes');
 }
 
+/** Not by the command, since the new authority is to be made in the past too: see {@link beginCluster}. */
+async function replaceAuthority({ core: { registry, identity, self, map } }: RunningPeer) {
+  const next = await createAuthority(identity.clusterId, Date.now() - PAST_MS, 2);
+  const { key = '' } = await registry.view({ view: 'peer-key', peer: self });
+  const peers = [{ number: self, key, sealedKey: sealKey(next.key, key) }];
+  const terms = { number: 2, cert: next.cert, waitMs: 60_000, peers, clients: [] };
+  await registry.execute({ op: 'begin-authority', ...terms });
+  await eventually('the authority is replaced', () => map.current?.authority?.step === 'done');
+}
+
 /** Adds a volume shard, and a witness that never starts. */
 async function grow({ core: { registry, self, map } }: RunningPeer): Promise<void> {
   await registry.execute({ op: 'add-shard', shard: 3 as ShardId, members: [self] });
@@ -164,7 +177,7 @@ async function grow({ core: { registry, self, map } }: RunningPeer): Promise<voi
 /** The cluster is made in the past, so that the samples can be read on a machine whose clock is behind. */
 async function beginCluster(dataDirectory: string, port: number): Promise<void> {
   const { now } = Date;
-  Date.now = () => now() - 3 * 365 * 86_400_000;
+  Date.now = () => now() - PAST_MS;
   await initCluster({ dataDirectory, name: 'sample', address: '127.0.0.1', port });
   Date.now = now;
 }
@@ -179,6 +192,7 @@ async function writeArchive(scratch: string): Promise<string> {
   await beginCluster(join(root, 'data'), port);
   const peer = await startSamplePeer(root, port);
   try {
+    await replaceAuthority(peer);
     await useCluster(root);
     await admitClients(root, port);
     await leaveUnsent(root);

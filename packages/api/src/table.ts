@@ -3,6 +3,7 @@
 import type { Call } from './call.ts';
 import { ACCESS_CALLS } from './calls/access.ts';
 import { ATTACHMENT_CALLS } from './calls/attachments.ts';
+import { AUTHORITY_CALLS } from './calls/authority.ts';
 import { BACKUP_CALLS } from './calls/backups.ts';
 import { BUCKET_CALLS } from './calls/bucket.ts';
 import { CLUSTER_CALLS } from './calls/cluster.ts';
@@ -37,6 +38,7 @@ export const CALLS = {
   restores: RESTORE_CALLS,
   mirrors: MIRROR_CALLS,
   tokens: ACCESS_CALLS,
+  authority: AUTHORITY_CALLS,
   history: HISTORY_CALLS,
 };
 

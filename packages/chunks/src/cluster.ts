@@ -22,6 +22,8 @@ export interface ChunkAccess {
   readonly writer: string;
   /** What lets it read the chunk of another writer. */
   ticketFor(chunk: ChunkId): string | undefined;
+  /** A replica has refused this ticket, as after a replacement of the authority. */
+  forget(chunk: ChunkId, ticket: string | undefined): void;
 }
 
 /** The cluster as those see it who write and read its chunks. */

@@ -49,13 +49,17 @@ export class ChunkReader {
     const wait = new BoundedWait(this.#cluster.operationWaitMs, signal);
     let refused = false;
     for (;;) {
-      const { map, identity } = this.#cluster;
+      const { map, identity, restriction } = this.#cluster;
+      const ticket = restriction?.ticketFor(chunk);
       const peers = readOrder(map, chunk, identity.number, this.#load, this.#lastCopies);
       const range = { chunk, offset, length };
       const outcome = await this.#readOnce(range, peers, wait, signal);
       if (outcome instanceof Uint8Array) return outcome;
       const forbidden = outcome.find(({ code }) => code === 'FORBIDDEN');
-      if (forbidden !== undefined && this.#cluster.restriction !== undefined) throw forbidden;
+      if (forbidden !== undefined && restriction !== undefined) {
+        restriction.forget(chunk, ticket);
+        throw forbidden;
+      }
       // Every replica has answered, and none has the bytes: only a newer map could know better.
       const final = outcome.every(
         (error) => error.code === 'CORRUPT' || error.code === 'CHUNK_MISSING',

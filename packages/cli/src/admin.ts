@@ -9,7 +9,7 @@ import type { RouteRequest } from '@holdfast/api/routes';
 import { DATA_NAMES, identityPath, isMember } from '@holdfast/data-directory/names';
 import { processUsing } from '@holdfast/data-directory/process-using';
 import { refuseNonMember } from '@holdfast/host/data-directory';
-import { HoldfastError, LIMITS, parseHostPort } from '@holdfast/protocol';
+import { authorityAdvice, HoldfastError, LIMITS, parseHostPort } from '@holdfast/protocol';
 import type { HttpServer } from '@holdfast/runtime/http';
 
 /** Milliseconds to wait for a peer that is starting, and for one of which nothing is seen yet. */
@@ -185,6 +185,8 @@ function unreachable(where: string, cause: NodeJS.ErrnoException): HoldfastError
 
 /** Why nobody answers, and what to do: at another host, or at the socket in our own data directory. */
 function silence(where: string, cause: NodeJS.ErrnoException): string {
+  const advice = authorityAdvice(cause);
+  if (advice !== '') return `${where} is not trusted${advice}`;
   if (where.startsWith('/')) {
     const dataDirectory = dirname(where);
     const isListening = cause.code !== 'ENOENT' && cause.code !== 'ECONNREFUSED';

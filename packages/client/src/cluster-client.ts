@@ -184,6 +184,9 @@ export class ClusterClient {
     const cluster = new Cluster({
       identity: { ...loaded, addresses },
       part: options.part,
+      onDoubt: () => {
+        if (client !== undefined && dataDirectory !== undefined) client.#watch().hurry();
+      },
       ...(saved && { saveMap: (map) => saved.offer(map) }),
       ...(options.operationWaitMs === undefined
         ? {}
@@ -200,26 +203,33 @@ export class ClusterClient {
   /**
    * For long-running processes: keeps the certificate valid until {@link close} or {@link abandon}.
    */
-  watchCertificate({ renew, report }: CertificateOptions): void {
-    const { tls, role } = this.cluster.identity;
+  watchCertificate(options: CertificateOptions): void {
+    this.#certificate?.close();
+    this.#certificate = undefined;
+    this.#watch(options).hurry();
+  }
+
+  /** Without options it only takes up what other processes have written: also a command may outlast an authority. */
+  #watch({ renew, report = () => {} }: Partial<CertificateOptions> = {}): CertificateWatch {
+    const { tls, identity } = this.cluster;
     const dataDirectory = requireDirectory(this.#options);
     const renewHere = async (): Promise<void> => {
       await this.cluster.ready();
       const up = this.cluster.map.peers.filter(({ state }) => state === 'up');
-      await renew(up.map(({ grpcAddress }) => grpcAddress));
+      await renew?.(up.map(({ grpcAddress }) => grpcAddress));
     };
     this.#certificate ??= new CertificateWatch({
       tls,
+      authority: () => this.cluster.authority,
       read: async () =>
         (await loadIdentityKeepingSpare(dataDirectory, this.#options.journalDirectory)).tls,
       use: (fresh) => this.cluster.useCertificate(fresh),
-      ...(role === 'node' ? {} : { renew: renewHere }),
+      ...(identity.role === 'node' || renew === undefined ? {} : { renew: renewHere }),
       now: () => Date.now(),
       random: () => Math.random(),
       report,
     });
-    void this.#certificate.look();
-    this.#certificate.start();
+    return this.#certificate;
   }
 
   /** The namespace; made at the first call, with a session of its own. */

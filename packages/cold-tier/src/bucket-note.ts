@@ -6,13 +6,14 @@ import { BUCKET_ACCESS } from '@holdfast/api/shapes/bucket';
 import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import type { BucketAccess } from '@holdfast/protocol';
-import { authoritySecret, type KeyPair } from '@holdfast/rpc/certificates';
+import { authoritySecret } from '@holdfast/rpc/certificates';
 import type { ChunkBucket } from './objects/chunk-bucket.ts';
 
 /** Whose chunks they are, and what seals them. */
 export interface BucketOwner {
   readonly clusterId: string;
-  readonly authority: KeyPair;
+  /** The keys of the cluster's authorities, oldest first, PEM. */
+  readonly authorityKeys: string;
 }
 
 /** Undefined if there is none. Throws for a damaged one. */
@@ -33,17 +34,17 @@ export async function writeBucketNote(
 }
 
 /**
- * Makes no request yet. The secret follows from the authority's key, which every peer has and which never changes, so no
+ * Makes no request yet. The secret follows from the key of the first authority, which every peer keeps for ever, so no
  * change of the registry can lose it. Throws BAD_CONFIG.
  */
 export async function openBucket(
   access: BucketAccess,
-  { clusterId, authority }: BucketOwner,
+  { clusterId, authorityKeys }: BucketOwner,
   signal: AbortSignal,
 ): Promise<ChunkBucket> {
   // Only a cluster that has a bucket loads this.
   const { ChunkBucket, storeOfBucket } = await import('./objects/chunk-bucket.ts');
-  const secret = authoritySecret(authority, 'archive');
+  const secret = authoritySecret({ key: authorityKeys }, 'archive');
   return new ChunkBucket({
     store: storeOfBucket(access),
     place: access.place,

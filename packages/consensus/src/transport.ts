@@ -1,4 +1,5 @@
 /** Carries Raft messages and states over gRPC. */
+import { X509Certificate } from 'node:crypto';
 import {
   type ClientDuplexStream,
   type ClientOptions,
@@ -20,7 +21,7 @@ import {
 } from '@holdfast/protocol';
 import { callerVersion, type MemberCall, PeerChannel } from '@holdfast/rpc';
 import { describeCertificate } from '@holdfast/rpc/certificates';
-import type { PeerIdentity, TlsMaterial } from '@holdfast/wire';
+import { isTrusted, type PeerIdentity, type TlsMaterial } from '@holdfast/wire';
 import { FLOW_WINDOW_BYTES, widenServerWindows } from './flow-window.ts';
 import { decodeFrame, decodeStatePart, type GroupMessage } from './raft-codec.ts';
 import { type LinkStream, PeerLink } from './raft-link.ts';
@@ -87,8 +88,26 @@ type FrameStream = ServerDuplexStream<Buffer, Buffer> | ClientDuplexStream<Buffe
 interface Dialed {
   readonly address: string;
   readonly channel: PeerChannel;
-  /** Whether the certificate that the other side showed has been revoked since. */
+  /** Whether the certificate that the other side showed has been revoked since, or its authority replaced. */
   readonly isRevoked: () => boolean;
+}
+
+/** The certificate of a peer that was dialed. Each frame asks whether it counts, so the answer is kept. */
+class ShownCertificate {
+  readonly identity: PeerIdentity;
+  readonly #certificate: X509Certificate;
+  #checked: { readonly tls: TlsMaterial; readonly isTrusted: boolean } | undefined;
+
+  constructor(der: Buffer) {
+    this.identity = describeCertificate(der).identity;
+    this.#certificate = new X509Certificate(der);
+  }
+
+  isTrustedBy(tls: TlsMaterial): boolean {
+    if (this.#checked?.tls !== tls)
+      this.#checked = { tls, isTrusted: isTrusted(tls, this.#certificate) };
+    return this.#checked.isTrusted;
+  }
 }
 
 /** Raft over gRPC as packages/protocol/proto/raft.proto describes it. */
@@ -191,23 +210,29 @@ export class GrpcRaftTransport implements RaftTransport {
   #connect(peer: PeerNumber, address: string): Dialed {
     const { ca, key, cert } = this.#options.tls();
     const [caBytes, keyBytes, certBytes] = [ca, key, cert].map((pem) => Buffer.from(pem));
-    let shown: PeerIdentity | undefined;
+    let shown: ShownCertificate | undefined;
     const tls = credentials.createSsl(caBytes, keyBytes, certBytes, {
       checkServerIdentity: (_host, certificate) => {
-        shown = describeCertificate(certificate.raw).identity;
+        shown = new ShownCertificate(certificate.raw);
         return this.#wrongPeer(peer, address, shown);
       },
     });
-    const isRevoked = () => shown !== undefined && this.#options.isRevoked(shown.serial, peer);
+    const isRevoked = () => shown !== undefined && this.#isRevoked(peer, shown);
     return { address, channel: new PeerChannel(address, tls, CHANNEL_OPTIONS), isRevoked };
   }
 
-  #wrongPeer(peer: PeerNumber, address: string, identity: PeerIdentity): Error | undefined {
-    const { clusterId, isRevoked } = this.#options;
+  #wrongPeer(peer: PeerNumber, address: string, shown: ShownCertificate): Error | undefined {
+    const { clusterId } = this.#options;
+    const { identity } = shown;
     const isPeer =
       identity.role === 'node' && identity.clusterId === clusterId && identity.number === peer;
-    if (isPeer && !isRevoked(identity.serial, peer)) return undefined;
+    if (isPeer && !this.#isRevoked(peer, shown)) return undefined;
     return new HoldfastError('UNREACHABLE', `${address} is not peer ${peer} of this cluster`);
+  }
+
+  #isRevoked(peer: PeerNumber, shown: ShownCertificate): boolean {
+    const { isRevoked, tls } = this.#options;
+    return isRevoked(shown.identity.serial, peer) || !shown.isTrustedBy(tls());
   }
 
   #serveExchange(call: ServerDuplexStream<Buffer, Buffer>): void {

@@ -12,11 +12,12 @@ import { answerErrors, LIMITED } from '@holdfast/node/http/failures';
 import { readSettings } from '@holdfast/node/identity';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { allAddressesFor, DASHBOARD_PORT_OFFSET, joinAddress, listenFailure } from '@holdfast/rpc';
-import { authoritySecret } from '@holdfast/rpc/certificates';
+import { Rounds } from '@holdfast/runtime';
 import { claimSocket } from '@holdfast/runtime/claim-socket';
 import { UnauthenticatedConnections } from '@holdfast/wire';
 import fastify from 'fastify';
 import { validatorCompiler } from 'fastify-type-provider-zod';
+import { sessionSecret } from './access/session-secret.ts';
 import type { DashboardSession } from './access/sessions.ts';
 import { LINK_REQUEST, SignIns } from './access/sign-ins.ts';
 import { ClusterWork } from './cluster-work.ts';
@@ -33,7 +34,7 @@ const UNAUTHENTICATED = { connectionsMax: 128, lifeMsMax: 60_000 };
 /** Unanswered requests of one connection. A browser sends one at a time, though the next may come before we have noted the end of the last. */
 const PIPELINED_MAX = 4;
 /** Milliseconds between two looks for a renewed certificate. */
-const RENEWAL_LOOK_MS = 3_600_000;
+const RENEWAL_LOOK_MS = 5_000;
 
 /** Options of {@link startDashboard}. */
 export interface DashboardOptions extends Pick<DashboardParts, 'fill' | 'mounts' | 'log'> {
@@ -52,9 +53,7 @@ export interface DashboardOptions extends Pick<DashboardParts, 'fill' | 'mounts'
 export async function startDashboard(options: DashboardOptions): Promise<Listening> {
   const { dataDirectory, fill, log } = options;
   const { host, port, origin } = await placeOf(options);
-  const identity = (file: 'ca' | 'caKey') => readFile(identityPath(dataDirectory, file), 'utf8');
-  const authority = { cert: await identity('ca'), key: await identity('caKey') };
-  const secret = authoritySecret(authority, 'dashboard sessions');
+  const secret = sessionSecret(dataDirectory);
   const peer = new PeerSocket(dataDirectory);
   const liveFor = (role: DashboardSession['role']): LiveState =>
     new LiveState((path, signal) => peer.adminFor(anyCaller(role))(`GET ${path}`, {}, { signal }));
@@ -80,18 +79,23 @@ export async function startDashboard(options: DashboardOptions): Promise<Listeni
     await api.close();
     throw error;
   });
-  const renew = async (): Promise<void> => {
-    if (tls === undefined) return;
-    tls = await readCertificate(options);
-    (api.server as HttpsServer).setSecureContext(tls);
-  };
-  const renewals = setInterval(() => {
-    renew().catch((error: unknown) => log.warn({ event: 'certificate.unrenewed', error }));
-  }, RENEWAL_LOOK_MS);
+  const renewals = new Rounds(async () => {
+    try {
+      const found = tls && (await readCertificate(options));
+      if (found === undefined || tls?.cert.equals(found.cert)) return RENEWAL_LOOK_MS;
+      (api.server as HttpsServer).setSecureContext(found);
+      tls = found;
+      return RENEWAL_LOOK_MS;
+    } catch (error) {
+      log.warn({ event: 'certificate.unrenewed', error });
+      return 12 * RENEWAL_LOOK_MS;
+    }
+  });
+  renewals.start(RENEWAL_LOOK_MS);
   log.info({ event: 'dashboard.ready', url: origin });
   return {
     close: async () => {
-      clearInterval(renewals);
+      void renewals.stop(); // It may wait for a disk that hangs.
       await Promise.all([control.close(), api.close()]);
     },
   };

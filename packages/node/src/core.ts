@@ -52,6 +52,7 @@ import { logBeginsOf, peerShards, SystemReplica } from './leaders/peer-shards.ts
 import { ShardGroups } from './leaders/shard-groups.ts';
 import { GenerationKeeper } from './membership/generation-keeper.ts';
 import type { PeerIdentityFiles, PeerSettings } from './membership/identity.ts';
+import { IdentityKeeper } from './membership/identity-keeper.ts';
 import { Incarnation } from './membership/incarnation.ts';
 import { type Consensus, openConsensus } from './open-consensus.ts';
 import type { Teardown } from './teardown.ts';
@@ -86,6 +87,7 @@ export interface Core extends CoreInput, Consensus {
   readonly wire: WireServer;
   readonly metrics: MetricsRegistry;
   readonly registry: Registry;
+  readonly keeper: IdentityKeeper;
   readonly groups: ShardGroups;
   readonly volumes: VolumeLifecycle;
   readonly snapshots: VolumeSnapshots;
@@ -157,10 +159,23 @@ export async function buildCore(input: CoreInput): Promise<Core> {
     ...input,
     ...shared,
     self,
+    keeper: keepIdentity({ ...input, ...shared }),
     groups,
     ...ownWork(registry, volumeShards, caller, log),
     ...statusOf(volumeShards),
   };
+}
+
+/** Has all connections between peers use the present certificate and trust. */
+function keepIdentity(
+  parts: CoreInput & Network & Pick<Core, 'registry' | 'transport'>,
+): IdentityKeeper {
+  const keeper = new IdentityKeeper(parts);
+  keeper.onChange((tls) => {
+    for (const user of [parts.rpc, parts.wire, parts.peers]) user.renew(tls);
+    parts.transport.reconnect();
+  });
+  return keeper;
 }
 
 type Network = Pick<

@@ -25,7 +25,7 @@ import { HoldfastError, type PeerNumber, type ShardId, SYSTEM_SHARD } from '@hol
 import type { Log } from '@holdfast/runtime';
 import { Workers, withDeadline } from '@holdfast/runtime';
 import { createLog } from '@holdfast/runtime/create-log';
-import { localSocketOf, type TlsMaterial } from '@holdfast/wire';
+import { localSocketOf } from '@holdfast/wire';
 import type { PeerConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { bindOf, buildCore, type Core } from './core.ts';
@@ -54,7 +54,7 @@ import {
 import { copyIdentity } from './membership/identity-copy.ts';
 import { factsOf } from './membership/join.ts';
 import { searchPeers } from './membership/peer-search.ts';
-import { extendIfEnded, renewPeer } from './membership/renewal.ts';
+import { extendIfEnded } from './membership/renewal.ts';
 import { openChunks } from './open-chunks.ts';
 import { openControl } from './open-control.ts';
 import { beginDiscovery } from './open-discovery.ts';
@@ -67,8 +67,6 @@ import { Recovery } from './recovery/recovery.ts';
 import { Survivor } from './recovery/survivor.ts';
 import { Teardown } from './teardown.ts';
 
-/** Milliseconds between looks at our own certificate. */
-const RENEWAL_LOOK_MS = 3_600_000;
 /** Milliseconds that a stop waits for leadership to be taken over. */
 const HAND_OVER_MS_MAX = 3_000;
 
@@ -129,13 +127,16 @@ export async function startPeer(
     const core = await buildCore({ ...input, outbox, meter: new LoadMeter() });
     serveTwinSearch({ rpc: core.rpc, peers: core.peers, book: core.book });
     const { survivor, recovery } = await openRecovery(core);
-    const renewAdmin = await serve(core, recovery, o.hostParts ?? (() => []));
+    const heartbeat = await serve(core, recovery, o.hostParts ?? (() => []));
     await foundCluster(core);
     await keepLevels(core);
     await keepAddress(config.dataDirectory, settings);
     await copyIdentity(config.dataDirectory);
     // Not sooner: a renewal writes the same files.
-    keepCertificate(core, renewAdmin);
+    teardown.add(
+      'identity',
+      core.keeper.start(() => heartbeat.isHeard),
+    );
     const { clusterId, name, number: peer } = identity;
     log.info({ event: 'peer.started', clusterId, peer, name, ports: core.ports });
     const mustRestart = Promise.race([survivor.mustRestart, core.generations.mustRestart]);
@@ -171,13 +172,14 @@ async function openDirectory(
   teardown.add('lock', () => lock.release());
   const identity = await readIdentity(dataDirectory);
   if (identity === undefined) throw noCluster(dataDirectory);
-  const { number, incarnation, authority, settings, role, name } = identity;
+  const { number, incarnation, authority, authorityKeys, settings, role, name } = identity;
   if (
     role !== 'node' ||
     settings === undefined ||
     number === undefined ||
     incarnation === undefined ||
-    authority === undefined
+    authority === undefined ||
+    authorityKeys === undefined
   ) {
     throw new HoldfastError(
       'BAD_CONFIG',
@@ -197,7 +199,7 @@ async function openDirectory(
       `the log of this peer (${join(dataDirectory, DATA_NAMES.log)}) is gone; export what you miss ('holdfast volume export --offline'), then empty ${dataDirectory} and join the cluster again`,
     );
   }
-  const files = { ...identity, number, incarnation, authority };
+  const files = { ...identity, number, incarnation, authority, authorityKeys };
   return {
     identity: { ...files, tls: await extendIfEnded(dataDirectory, files, Date.now()) },
     settings: { ...settings, ...config.overrides },
@@ -222,12 +224,11 @@ function newLiveness({ config, rpc, map, registry }: Core): Liveness {
   });
 }
 
-/** Answers as {@link listenAdmin}. */
 async function serve(
   core: Core,
   recovery: Recovery,
   hostParts: ConditionSource['hostParts'],
-): Promise<(tls: TlsMaterial) => void> {
+): Promise<HeartbeatSender> {
   const { self, config, map, book, peers, registry, rpc, wire, log, workers, teardown } = core;
   const { raft, groups, leadership, volumes, freezes, stopping } = core;
   const liveness = newLiveness(core);
@@ -238,17 +239,14 @@ async function serve(
   const facts = {
     hostParts,
     conflicts: () => guard.reasons(),
-    refusal: () => heartbeat.refusal,
+    refusal: () => core.keeper.refusal ?? heartbeat.refusal,
     silences: () => liveness.silences(),
   };
   const control = openControl(core, chunks, facts, recoveryHandlers(recovery));
   const { dispatcher, status, statusParts } = control;
-  const { clusterId, clusterName, authority, name: hostName } = core.identity;
   serveMembership(rpc, {
     self,
-    clusterId,
-    clusterName,
-    authority,
+    identity: core.identity,
     registry,
     map,
     wire,
@@ -286,7 +284,8 @@ async function serve(
     ...notReady(statusParts, { isHeard: heartbeat.isHeard, diskFailure: store.failure?.message }),
   ];
   const probes = { metrics: core.metrics, hostParts, notReady: whyNotReady };
-  return listenAdmin(core, { ...probes, dispatcher, hostName });
+  await listenAdmin(core, { ...probes, dispatcher, hostName: core.identity.name });
+  return heartbeat;
 }
 
 function observe(
@@ -413,45 +412,15 @@ async function listenWire(core: Core): Promise<void> {
   map.onChange(() => wire.dropRevoked());
 }
 
-/** The answer puts a renewed certificate in use. */
-async function listenAdmin(
-  core: Core,
-  operations: AdminParts,
-): Promise<(tls: TlsMaterial) => void> {
+async function listenAdmin(core: Core, operations: AdminParts): Promise<void> {
   const { config, identity, ports, incarnation, teardown } = core;
   const { tls, clusterId } = identity;
   const access = { tls, clusterId, isRevoked: incarnation.isRevoked };
   const admin = await listenTls(operations, access, { host: bindOf(core), port: ports.admin });
   teardown.add('admin', () => admin.close());
+  core.keeper.onChange(admin.renew);
   const socket = await listenSocket(operations, config.adminSocket, access.isRevoked);
   teardown.add('admin socket', () => socket.close());
   const probes = await listenProbes(operations, { host: config.probeBind, port: ports.probe });
   teardown.add('probes', () => probes.close());
-  return admin.renew;
-}
-
-function keepCertificate(core: Core, renewAdmin: (tls: TlsMaterial) => void): void {
-  const { config, identity, registry, log, rpc, wire, peers, transport } = core;
-  const look = async (): Promise<void> => {
-    const tls = await renewPeer(config.dataDirectory, identity, registry, Date.now());
-    if (tls === undefined) return;
-    await copyIdentity(config.dataDirectory);
-    Object.assign(identity, { tls });
-    rpc.renew(tls);
-    wire.renew(tls);
-    peers.renew(tls);
-    renewAdmin(tls);
-    transport.reconnect();
-    log.info({ event: 'certificate.renewed' });
-  };
-  const renewal = core.workers.add('certificate', RENEWAL_LOOK_MS, async (_, failed) => {
-    await look().catch((error: unknown) => {
-      log.warn({ event: 'certificate.unrenewed', error });
-      failed(error);
-    });
-    return RENEWAL_LOOK_MS;
-  });
-  renewal.start();
-  // A renewal may wait for a quorum, and the peer has to stop without one.
-  core.teardown.add('renewal', () => void renewal.stop());
 }

@@ -2,9 +2,11 @@
 
 import type { DiskSet } from '@holdfast/chunk-store';
 import { BucketSettings } from '@holdfast/cold-tier/bucket-settings';
+import { AuthorityReplacement } from '@holdfast/control/access/authority';
 import { tokenMaker } from '@holdfast/control/access/tokens';
 import { accessHandlers } from '@holdfast/control/calls/access';
 import { attachmentHandlers } from '@holdfast/control/calls/attachments';
+import { authorityHandlers } from '@holdfast/control/calls/authority';
 import { backupHandlers } from '@holdfast/control/calls/backups';
 import { bucketHandlers } from '@holdfast/control/calls/bucket';
 import { clusterHandlers } from '@holdfast/control/calls/cluster';
@@ -93,7 +95,8 @@ export function openControl(
   const groups = new VolumeGroups({ ...core, caller: core.shardCaller, look: queryShard });
   const { store, encryption, findAbsent } = chunks;
   const shown = statusForAdmins(core, statusParts, source);
-  const createToken = tokenMaker(certificateDigest(identity.authority.cert), registry);
+  const createToken = tokenMaker(() => certificateDigest(identity.authority.cert), registry);
+  const authority = new AuthorityReplacement(core);
   const withDisks = async () => (await clusterStatus(statusParts, source)).nodes;
   const askHistory = past.history.ask;
   const check: VolumeCallParts['fsck'] = (request, { onProgress, signal }) =>
@@ -118,6 +121,7 @@ export function openControl(
     restores: restoreHandlers({ registry, volumes }),
     mirrors: mirrorHandlers({ ...core, groups, createToken }),
     tokens: accessHandlers({ registry, createToken }),
+    authority: authorityHandlers(authority),
     history: historyHandlers(askHistory, past.webhook),
   };
   const dispatcher = new CallDispatcher(handlers, {
@@ -127,7 +131,12 @@ export function openControl(
   });
   const health = new HealthMetrics({ registry, status, space, metrics, workers });
   const { backups: _, hooks: _hooks, ...running } = jobs;
-  return { dispatcher, status, statusParts, services: { ...running, ...past, health, groups } };
+  return {
+    dispatcher,
+    status,
+    statusParts,
+    services: { ...running, ...past, health, groups, authority },
+  };
 }
 
 function statusPartsOf(core: Core): StatusParts {

@@ -20,7 +20,6 @@ export function beginDiscovery(core: Core): Discovery {
     self,
     log,
     clusterId: identity.clusterId,
-    secret: authoritySecret(identity.authority, 'discovery'),
     tls: () => identity.tls,
     isRevoked: (serial: string) => map.isRevoked(serial),
     directory: join(config.dataDirectory, DATA_NAMES.discovery),
@@ -28,10 +27,19 @@ export function beginDiscovery(core: Core): Discovery {
     port: ports.discovery,
     address: settings.address,
   };
+  let { authority } = identity;
   const discovery = new EventualDiscovery(
-    async () => (await import('./membership/kad-discovery.ts')).startKadDiscovery(options),
+    async () => {
+      const { startKadDiscovery } = await import('./membership/kad-discovery.ts');
+      return startKadDiscovery({ ...options, secret: authoritySecret(authority, 'discovery') });
+    },
     (error) => log.warn({ event: 'discovery.absent', error }),
   );
+  core.keeper.onChange(() => {
+    if (identity.authority.cert === authority.cert) return;
+    authority = identity.authority;
+    discovery.restart();
+  });
   core.teardown.add('discovery', () => discovery.close());
   const { grpcAddress, wireAddress, adminAddress } = factsOf(
     identity.name,

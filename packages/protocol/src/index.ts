@@ -3,6 +3,7 @@ export * from './backups/job-runs.ts';
 export * from './backups/repositories.ts';
 export * from './backups/restores.ts';
 export { SEND_STREAM_MAGIC } from './backups/send-stream.ts';
+export * from './cluster/authority.ts';
 export type { BucketAccess, ChunkStub } from './cluster/bucket.ts';
 export * from './cluster/builds.ts';
 export * from './cluster/clients.ts';

@@ -18,6 +18,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Drivers run the hooks of containers around scheduled snapshots.
  *    Mirrors copy volumes to a standby cluster, where they are read-only.
  *    A volume is renamed without a moment in the trash.
+ *    The members' keys are on record, and the certificate authority can be replaced.
  *    Peers pass a writer's chunks on to each other.
  *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.
  */

@@ -7,16 +7,21 @@ import { changed, done, refuse, unchanged } from './results.ts';
 /** See the change's own description; likewise all below. `time` is the command's, ISO 8601. */
 export function registerClient(
   records: RegistryRecords,
-  { name, token, serial }: ChangeOf<'register-client'>,
+  { name, token, serial, key }: ChangeOf<'register-client'>,
   time: string,
 ): RegistryResult {
   const admitting = records.tokens.get(token);
   if (admitting?.revoked !== false) return refuse('BAD_TOKEN', 'the token was revoked');
   const { volumes } = admitting;
+  const authority = records.present.authority?.number;
+  const keyed = { ...(key !== undefined && { key }), ...(authority && { authority }) };
   const known = records.clients.get(name);
   if (known !== undefined) {
     const hasSameRights = known.token === token || (known.volumes ?? volumes) === undefined;
-    return hasSameRights ? unchanged({ client: known }) : refuseTakenName(name);
+    if (!hasSameRights) return refuseTakenName(name);
+    if (key === undefined) return unchanged({ client: known });
+    records.putClient({ ...known, ...keyed });
+    return done({ client: { ...known, ...keyed } });
   }
   // All unrestricted tokens share one limit, and each restricted one has its own.
   const peers = [...records.clients.values()].filter((client) =>
@@ -31,7 +36,7 @@ export function registerClient(
     // Containers that join under a new name each time must not keep others out.
     records.deleteClient(peers.reduce((a, b) => (isOlder(b, a) ? b : a)).name);
   }
-  const client = { name, token, serial, ...(volumes && { volumes }), joinedAt: time };
+  const client = { name, token, serial, ...(volumes && { volumes }), joinedAt: time, ...keyed };
   records.putClient(client);
   return done({ client });
 }

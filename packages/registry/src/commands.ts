@@ -28,6 +28,7 @@ import type {
   VolumePolicy,
   VolumeRecord,
 } from '@holdfast/protocol';
+import type { AuthorityChange } from './authority-change.ts';
 import type { RecoveryChange } from './recovery-change.ts';
 import type { Removal } from './removal.ts';
 import type { TrashChange } from './trash-change.ts';
@@ -98,6 +99,8 @@ export type RegistryChange =
       readonly peer: PeerFacts;
       readonly serial: string;
       readonly replaces?: PeerReplacement;
+      /** Its public key: see AuthorityChange. Since feature level 3. */
+      readonly key?: string;
     }
   /** Notes a renewed certificate, so that removing the peer revokes it too. */
   | { readonly op: 'note-certificate'; readonly peer: PeerNumber; readonly serial: string }
@@ -170,6 +173,7 @@ export type RegistryChange =
       readonly since?: number;
     }
   | TrashChange
+  | AuthorityChange
   | RecoveryChange
   /** The shard refused: the volume is as before. `revision`: of the removal; without effect when that is over. */
   | { readonly op: 'cancel-remove'; readonly volume: VolumeNumber; readonly revision?: number }
@@ -354,6 +358,8 @@ export type RegistryChange =
       readonly name: string;
       readonly token: string;
       readonly serial: string;
+      /** As for a peer. */
+      readonly key?: string;
     }
   /** Revokes a client's certificate, and frees its name. NOT_FOUND. */
   | { readonly op: 'remove-client'; readonly name: string }

@@ -84,6 +84,13 @@ export function registerPeer(
   records: RegistryRecords,
   change: ChangeOf<'register-peer'>,
 ): RegistryResult {
+  const result = admitPeer(records, change);
+  const admitted = result.ok && result.answer.peer && records.peers.get(result.answer.peer.number);
+  if (admitted && change.key !== undefined) records.putPeer({ ...admitted, key: change.key });
+  return result;
+}
+
+function admitPeer(records: RegistryRecords, change: ChangeOf<'register-peer'>): RegistryResult {
   const { peer, serial, replaces } = change;
   const wrong = checkFacts(peer);
   if (wrong !== undefined) return refuse('BAD_REQUEST', wrong);

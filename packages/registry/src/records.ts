@@ -3,6 +3,7 @@ import type { DefaultSchedule } from '@holdfast/protocol';
 import {
   type BucketAccess,
   type ClientRecord,
+  type ClusterAuthority,
   type ClusterMap,
   type ClusterRecovery,
   checkStoredLevel,
@@ -46,6 +47,8 @@ export interface ClusterRecord {
   readonly answered: number;
   /** Absent if the cluster never had one. */
   readonly recovery?: ClusterRecovery;
+  /** Absent if it was never replaced. Since feature level 3. */
+  readonly authority?: ClusterAuthority;
   /** The URL to which changes of health are posted. It is a secret. */
   readonly webhook?: string;
   /** Where cold chunks are archived. Its credentials are secrets. */
@@ -68,6 +71,8 @@ export interface StoredPeer {
   readonly record: PeerRecord;
   /** Serials of the certificates it was given, newest last. */
   readonly serials: readonly string[];
+  /** Its public key: see AuthorityChange. Since feature level 3. */
+  readonly key?: string;
   /** The peer whose place it took, until its first heartbeat: so long the token for that may repeat its join. */
   readonly replaces?: PeerNumber;
   /** Present, even if empty, when others gave it up without having all its data. See lastKeeperOf. */
@@ -305,6 +310,7 @@ export class RegistryRecords {
       ),
       revoked: this.revoked,
       ...(this.cluster.recovery && { recovery: this.cluster.recovery }),
+      ...(this.cluster.authority && { authority: this.cluster.authority }),
     };
     return this.#map;
   }

@@ -14,6 +14,7 @@ import type {
   VolumeRecord,
 } from '@holdfast/protocol';
 import { release } from './attachments.ts';
+import { changeAuthority, refuseWhileReplacing } from './authority.ts';
 import { askJob, beginJob, endJob, revokeClaim } from './backup-jobs.ts';
 import { forgetBackup, noteBackup, noteVerification } from './backups.ts';
 import { removeBucket, setBucket } from './bucket.ts';
@@ -107,6 +108,15 @@ export class RegistryState {
     return this.#records.tokens.get(id);
   }
 
+  /** A peer's public key, if it is on record. */
+  peerKey(peer: PeerNumber): string | undefined {
+    return this.#records.peers.get(peer)?.key;
+  }
+
+  client(name: string): ClientRecord | undefined {
+    return this.#records.clients.get(name);
+  }
+
   /** In order of their names. */
   get clients(): readonly ClientRecord[] {
     return [...this.#records.clients.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -152,7 +162,9 @@ export class RegistryState {
     if (this.#records.cluster === undefined && command.change.op !== 'init-cluster') {
       return refuse('CONFLICT', 'the cluster is still being made; try again in a moment');
     }
-    const result = this.#change(command.change, command.time);
+    const result =
+      refuseWhileReplacing(this.#records, command.change) ??
+      this.#change(command.change, command.time);
     this.#records.keepAnswer(command.id, result);
     return result;
   }
@@ -244,7 +256,11 @@ export class RegistryState {
       case 'revoke-certificate':
         return this.#newEpoch(this.#revokeCertificate(change.serial));
       default:
-        return this.#recover(change, time) ?? changeBackups(records, change, time);
+        return (
+          changeAuthority(records, change, time) ??
+          this.#recover(change, time) ??
+          changeBackups(records, change, time)
+        );
     }
   }
 

@@ -5,6 +5,7 @@
  * What a feature level accepts never changes: add operations, fields and values with FIELD_CHECKS.since.
  */
 import {
+  AUTHORITY_STEPS,
   type BackupSource,
   type BucketAccess,
   type Check,
@@ -215,6 +216,8 @@ const job = described(
 const run = { job, due: text, worker: text };
 const ofVolume = { volume: number };
 const since = maybeNumber;
+const memberKey = FIELD_CHECKS.since(3, maybeText);
+const authorityStep = oneOf(...AUTHORITY_STEPS);
 
 const CHANGES: {
   readonly [Op in RegistryChange['op']]: ChecksOf<Omit<ChangeOf<Op>, 'op'>> & {
@@ -245,7 +248,7 @@ const CHANGES: {
   },
   'lose-volume': ofVolume,
   'finish-recovery': { incarnation: number },
-  'register-peer': { peer: peerFacts, serial: text, replaces },
+  'register-peer': { peer: peerFacts, serial: text, replaces, key: memberKey },
   'note-certificate': { peer: number, serial: text },
   'set-peer-state': { peer: number, state: peerState, from: optional(list(peerState, ITEMS_MAX)) },
   'update-peer': { peer: number, incarnation: text, changes: peerChanges },
@@ -357,8 +360,32 @@ const CHANGES: {
   'set-webhook': { url: text },
   'create-token': { token },
   'revoke-token': { id: text },
-  'register-client': { op: FIELD_CHECKS.since(2, any), name: text, token: text, serial: text },
+  'register-client': {
+    op: FIELD_CHECKS.since(2, any),
+    name: text,
+    token: text,
+    serial: text,
+    key: memberKey,
+  },
   'remove-client': { op: FIELD_CHECKS.since(2, any), name: text },
+  'note-peer-key': { op: FIELD_CHECKS.since(3, any), peer: number, key: text },
+  'note-client-key': { op: FIELD_CHECKS.since(3, any), name: text, key: text },
+  'begin-authority': {
+    op: FIELD_CHECKS.since(3, any),
+    number,
+    cert: text,
+    waitMs: number,
+    peers: list(object({ number, key: maybeText, sealedKey: maybeText }), ITEMS_MAX),
+    clients: list(text, ITEMS_MAX),
+  },
+  'note-peer-authority': {
+    op: FIELD_CHECKS.since(3, any),
+    number,
+    peer: number,
+    step: authorityStep,
+  },
+  'note-client-authority': { op: FIELD_CHECKS.since(3, any), number, name: text },
+  'advance-authority': { op: FIELD_CHECKS.since(3, any), number, from: authorityStep },
   'revoke-certificate': { serial: text },
   'set-shard-members': { shard: number, members: numbers },
   'add-shard': { op: FIELD_CHECKS.since(2, any), shard: number, members: numbers },

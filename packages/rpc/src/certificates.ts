@@ -20,7 +20,7 @@ import {
   type TokenRole,
   VolumeRights,
 } from '@holdfast/protocol';
-import type { PeerIdentity } from '@holdfast/wire';
+import { issuerOf, keyText, type PeerIdentity } from '@holdfast/wire';
 import * as x509 from '@peculiar/x509';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
@@ -50,12 +50,16 @@ export interface CertificateSubject {
   readonly hosts?: readonly string[];
 }
 
-/** Makes a cluster's authority. */
-export async function createAuthority(clusterId: string, now: number): Promise<KeyPair> {
+/** Makes a cluster's authority. `number` counts them from 1. It is part of the name, by which TLS tells two apart. */
+export async function createAuthority(
+  clusterId: string,
+  now: number,
+  number = 1,
+): Promise<KeyPair> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: newSerial(),
-    name: `CN=Holdfast cluster ${clusterId}`,
+    name: `CN=Holdfast cluster ${clusterId}${number === 1 ? '' : ` key ${number}`}`,
     notBefore: new Date(now - CLOCK_SKEW_MS),
     notAfter: new Date(now + AUTHORITY_VALID_MS),
     signingAlgorithm: ALGORITHM,
@@ -70,6 +74,11 @@ export async function createAuthority(clusterId: string, now: number): Promise<K
     ],
   });
   return { cert: `${certificate.toString('pem')}\n`, key: await exportKey(keys.privateKey) };
+}
+
+/** The number that an authority's certificate (PEM) was made with. */
+export function authorityNumber(cert: string): number {
+  return Number(/ key (\d+)$/.exec(new X509Certificate(cert).subject)?.[1] ?? 1);
 }
 
 /** Makes a key and a request for a certificate of it. What the request says of its holder is not trusted. */
@@ -132,6 +141,12 @@ export async function issue(
     ],
   });
   return `${certificate.toString('pem')}\n${authority.cert}`;
+}
+
+/** The public key whose holder has made a request, as the registry keeps it. Throws BAD_REQUEST. */
+export async function requestedKey(request: string): Promise<string> {
+  const key = Buffer.from((await verifiedKey(request)).rawData);
+  return keyText(createPublicKey({ key, type: 'spki', format: 'der' }));
 }
 
 async function verifiedKey(request: string): Promise<x509.PublicKey> {
@@ -251,9 +266,9 @@ function signedBy(
   const key = `${ca}\0${typeof certificate}\0${certificate.toString('latin1')}`;
   const known = signed.get(key);
   if (known !== undefined) return known;
-  const authority = new X509Certificate(ca);
   const own = parsed(certificate, 'FORBIDDEN');
-  if (!own.checkIssued(authority) || !own.verify(authority.publicKey)) {
+  const issuer = issuerOf(ca, own);
+  if (issuer === undefined || !own.checkIssued(new X509Certificate(issuer))) {
     throw new HoldfastError('FORBIDDEN', 'the certificate is not of this cluster');
   }
   const described = describeCertificate(Buffer.from(own.raw));
@@ -277,9 +292,9 @@ export function isDueForRenewal(pem: string, now: number): boolean {
 
 /**
  * 32 bytes that every holder of the authority's key knows and nobody else: peers, not clients.
- * `purpose` separates uses.
+ * `purpose` separates uses. Of several keys, the first counts.
  */
-export function authoritySecret(authority: KeyPair, purpose: string): Buffer {
+export function authoritySecret(authority: Pick<KeyPair, 'key'>, purpose: string): Buffer {
   const der = Buffer.from(x509.PemConverter.decodeFirst(authority.key));
   return Buffer.from(hkdfSync('sha256', der, '', `holdfast ${purpose} v1`, 32));
 }

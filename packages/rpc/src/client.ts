@@ -1,4 +1,5 @@
 /** Control calls to one peer, by gRPC. */
+import { X509Certificate } from 'node:crypto';
 import { type ClientOptions, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import {
   decode,
@@ -9,7 +10,7 @@ import {
   type PeerNumber,
   type WireError,
 } from '@holdfast/protocol';
-import type { TlsMaterial } from '@holdfast/wire';
+import { isTrusted, type TlsMaterial } from '@holdfast/wire';
 import { callerVersion } from './caller-version.ts';
 import { describeCertificate } from './certificates.ts';
 import { PeerChannel } from './peer-channel.ts';
@@ -117,6 +118,11 @@ function wrongPeer(options: RpcClientOptions, raw: Buffer): Error | undefined {
       `${options.address} is not a peer of cluster ${options.clusterId}`,
     );
   }
+  if (!isTrusted(options.tls, new X509Certificate(raw)))
+    return new HoldfastError(
+      'UNREACHABLE',
+      `${options.address} has a certificate of a replaced authority`,
+    );
   if (options.expectPeer !== undefined && identity.number !== options.expectPeer) {
     return new HoldfastError(
       'UNREACHABLE',

@@ -18,6 +18,8 @@ export {
 export { callerVersion } from './caller-version.ts';
 export { RpcClient } from './client.ts';
 export {
+  AUTHORITY_REQUEST,
+  type AuthorityRequest,
   commandOf,
   EXECUTE,
   HEARTBEAT,

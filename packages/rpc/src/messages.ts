@@ -30,6 +30,7 @@ export const RPC = {
   freeze: '/holdfast.v1.Membership/Freeze',
   group: '/holdfast.v1.Membership/Group',
   callBack: '/holdfast.v1.Membership/CallBack',
+  authority: '/holdfast.v1.Membership/Authority',
   survey: '/holdfast.v1.Recovery/Survey',
   recover: '/holdfast.v1.Recovery/Recover',
   run: '/holdfast.v1.Shards/Run',
@@ -65,6 +66,8 @@ export const JOIN_REQUEST = z.strictObject({
   name: z.string().min(1).max(253),
   /** Of a peer. */
   facts: FACTS.extend({ isWitness: z.literal(true).exactOptional() }).optional(),
+  /** The host is a member that has missed a replacement of the authority. Since feature level 3. */
+  isReturn: z.literal(true).optional(),
 });
 
 /** See {@link JOIN_REQUEST}. */
@@ -76,7 +79,7 @@ export interface JoinAnswer {
   readonly clusterName: string;
   readonly ca: string;
   readonly cert: string;
-  /** The authority's key, PEM: peers only, so that any of them can admit the next. */
+  /** The keys of all authorities so far, oldest first, PEM: peers only, so that any of them can admit the next. */
   readonly caKey?: string;
   readonly number?: PeerNumber;
   readonly map: ClusterMap;
@@ -89,6 +92,14 @@ export const RENEW = z.strictObject({ request: z.string().max(8_192) });
 export interface RenewAnswer {
   readonly cert: string;
 }
+
+/** Asks the leader of the system shard how far the authority is replaced, and perhaps to begin. Since feature level 3. */
+export const AUTHORITY_REQUEST = z.strictObject({
+  begin: z.strictObject({ replaces: z.int().min(1), waitMs: z.int().min(0) }).optional(),
+});
+
+/** See {@link AUTHORITY_REQUEST}. */
+export type AuthorityRequest = z.infer<typeof AUTHORITY_REQUEST>;
 
 /** A heartbeat. */
 export const HEARTBEAT = FACTS.omit({ name: true }).extend({
@@ -140,6 +151,7 @@ export const REGISTRY_VIEW = z.discriminatedUnion('view', [
   z.strictObject({ view: z.literal('revision') }),
   z.strictObject({ view: z.literal('webhook') }),
   z.strictObject({ view: z.literal('bucket') }),
+  z.strictObject({ view: z.literal('peer-key'), peer: z.int() }),
   z.strictObject({ view: z.literal('default-schedules') }),
   z.strictObject({ view: z.literal('mirrors') }),
 ]);
@@ -164,6 +176,8 @@ export interface RegistryViewAnswers {
   'default-schedules': { readonly defaults: readonly DefaultSchedule[] };
   /** Since feature level 3. With their secrets. */
   mirrors: { readonly mirrors: readonly MirrorRecord[] };
+  /** The public key on record. Since feature level 3. */
+  'peer-key': { readonly key?: string };
   /** A secret: only peers may ask for views. */
   webhook: { readonly url?: string };
   /** Likewise. */

@@ -20,6 +20,7 @@ import {
   toWireError,
 } from '@holdfast/protocol';
 import {
+  isTrusted,
   type PeerIdentity,
   type ShapeOf,
   type TlsMaterial,
@@ -63,6 +64,8 @@ export interface RpcServerOptions {
 export interface RpcCall<Request> {
   readonly request: Request;
   readonly peer: PeerIdentity | undefined;
+  /** The caller's, in DER, if it has shown one. */
+  readonly certificate: Buffer | undefined;
 }
 
 /** Bytes in, bytes out: values are MessagePack inside. */
@@ -90,6 +93,7 @@ export class RpcServer {
   readonly #unauthenticated = new UnauthenticatedConnections(UNAUTHENTICATED);
   /** address:port of the strangers whose certificate TLS has refused for its dates. */
   readonly #refusedByDate = new Set<string>();
+  #material: TlsMaterial;
   #dates: { readonly notBefore: Date; readonly notAfter: Date };
 
   constructor(options: RpcServerOptions) {
@@ -106,6 +110,7 @@ export class RpcServer {
       'grpc.max_concurrent_streams': UNAUTHENTICATED_CALLS_MAX,
       'grpc-node.max_session_memory': 1,
     });
+    this.#material = options.tls;
     const { ca, cert, key } = options.tls;
     this.#dates = describeCertificate(cert);
     this.#tls = createServer({
@@ -135,7 +140,8 @@ export class RpcServer {
     this.#sockets.add(socket);
     socket.once('close', () => this.#sockets.delete(socket));
     socket.on('error', () => {}); // calls under way learn of it by themselves
-    if (socket.authorized) to.members.injectConnection(socket);
+    if (this.#isReplaced(socket)) socket.destroy();
+    else if (socket.authorized) to.members.injectConnection(socket);
     else {
       this.#unauthenticated.add(socket);
       if (DATE_FAULTS.has(String(socket.authorizationError))) {
@@ -145,6 +151,13 @@ export class RpcServer {
       }
       to.joining.injectConnection(socket);
     }
+  }
+
+  /** Whether TLS has accepted a certificate that does not count any more. */
+  #isReplaced(socket: TLSSocket): boolean {
+    if (!socket.authorized) return false;
+    const certificate = socket.getPeerX509Certificate();
+    return certificate === undefined || !isTrusted(this.#material, certificate);
   }
 
   /**
@@ -160,7 +173,9 @@ export class RpcServer {
     const answer = async (call: Unary): Promise<Buffer> => {
       if (roles === 'anyone') checkCallerVersion(call, this.#level);
       const peer = roles === 'anyone' ? undefined : this.peerOf(call, roles, path);
-      return Buffer.from(encode(await handler({ request: shape(decode(call.request)), peer })));
+      const certificate = call.getAuthContext().sslPeerCertificate?.raw;
+      const request = shape(decode(call.request));
+      return Buffer.from(encode(await handler({ request, peer, certificate })));
     };
     const unary = (call: Unary, callback: sendUnaryData<Buffer>): void => {
       answer(call).then(
@@ -188,7 +203,7 @@ export class RpcServer {
         "a certificate of this cluster is needed; run 'holdfast join TOKEN'",
       );
     }
-    const peer = verifyCertificate(this.#options.tls.ca, certificate.raw, Date.now());
+    const peer = verifyCertificate(this.#material.ca, certificate.raw, Date.now());
     this.#options.admit?.(peer);
     if (peer.clusterId !== this.#options.clusterId || this.#options.isRevoked(peer.serial)) {
       throw new HoldfastError('FORBIDDEN', `the certificate of '${peer.name}' was revoked`);
@@ -214,8 +229,11 @@ export class RpcServer {
     return now < this.#dates.notBefore.getTime() || now > this.#dates.notAfter.getTime();
   }
 
-  /** Connections made from now on see this certificate. */
-  renew({ ca, cert, key }: TlsMaterial): void {
+  /** Connections made from now on see this certificate. Those whose own is no longer trusted are cut. */
+  renew(tls: TlsMaterial): void {
+    const { ca, cert, key } = tls;
+    this.#material = tls;
+    for (const socket of this.#sockets) if (this.#isReplaced(socket)) socket.destroy();
     this.#dates = describeCertificate(cert);
     this.#tls.setSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });
   }

@@ -1,5 +1,6 @@
 /** The calling side of a connection, which reconnects by itself. */
 
+import type { X509Certificate } from 'node:crypto';
 import { createConnection, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { connect, type TLSSocket } from 'node:tls';
@@ -17,6 +18,7 @@ import { peerIdentity, type TlsMaterial } from './identity.ts';
 import { WIRE_LIMITS } from './limits.ts';
 import { connectLocally, type LocalSocket } from './local-socket.ts';
 import { enterSideSocket, type Invitation } from './side-socket.ts';
+import { issuerOf, isTrusted } from './trust.ts';
 
 /** Options of {@link WireClient}. */
 export interface WireClientOptions {
@@ -66,6 +68,8 @@ export class WireClient {
   #connection: Promise<WireConnection> | undefined;
   /** The same connection, for use without waiting while the state is 'open'. */
   #open: WireConnection | undefined;
+  /** Of a connection by TLS: what it was last checked with, and the certificate of the other side. */
+  #checked: { readonly tls: TlsMaterial; readonly shown: X509Certificate } | undefined;
   #state: 'idle' | 'connecting' | 'open' | 'closed' = 'idle';
   #failedAt = Number.NEGATIVE_INFINITY;
   #lastFailure: HoldfastError | undefined;
@@ -87,6 +91,7 @@ export class WireClient {
     options: CallOptions = {},
   ): Promise<{ header: T; body: Uint8Array }> {
     const deadlineMs = options.deadlineMs ?? CALL_MS_DEFAULT;
+    this.review();
     const connection = this.#state === 'open' ? this.#open : undefined;
     const answer =
       connection?.call(method, header, { ...options, deadlineMs: Math.max(1, deadlineMs) }) ??
@@ -131,6 +136,27 @@ export class WireClient {
     }
   }
 
+  /** Ends the connection if either side has made it with the certificate of a replaced authority. The next call connects anew. */
+  review(): void {
+    if (this.#state !== 'open' || this.#checked === undefined) return;
+    const { tls } = this.#options;
+    const { tls: before, shown } = this.#checked;
+    if (tls === before) return;
+    this.#checked = { tls, shown };
+    if (isTrusted(tls, shown) && issuerOf(tls.ca, tls.cert) === issuerOf(tls.ca, before.cert))
+      return;
+    void this.#open?.close();
+    this.#forget();
+  }
+
+  #forget(): void {
+    for (const socket of this.#sideSockets) socket.destroy();
+    this.#connection = undefined;
+    this.#open = undefined;
+    this.#checked = undefined;
+    if (this.#state === 'open') this.#state = 'idle';
+  }
+
   /** See WireConnection.giveUp. Calls that still wait for the connection go on. */
   giveUp(tag: number, error: HoldfastError): void {
     this.#open?.giveUp(tag, error);
@@ -170,9 +196,7 @@ export class WireClient {
     this.#open = connection;
     this.#lastFailure = undefined;
     connection.onClose(() => {
-      for (const socket of this.#sideSockets) socket.destroy();
-      this.#connection = undefined;
-      if (this.#state === 'open') this.#state = 'idle';
+      if (this.#open === connection) this.#forget();
     });
     return connection;
   }
@@ -240,7 +264,7 @@ export class WireClient {
         clearTimeout(timer);
         this.#stopConnecting = () => {};
         try {
-          const connection = this.#verified(socket);
+          const connection = this.#verified(socket, tls);
           socket.off('error', onError);
           resolve(connection);
         } catch (error) {
@@ -250,7 +274,7 @@ export class WireClient {
     });
   }
 
-  #verified(socket: TLSSocket): WireConnection {
+  #verified(socket: TLSSocket, tls: TlsMaterial): WireConnection {
     const { clusterId, expectPeer, address, onNotice } = this.#options;
     const peer = peerIdentity(socket, clusterId);
     if (peer.role !== 'node' || (expectPeer !== undefined && peer.number !== expectPeer)) {
@@ -260,6 +284,13 @@ export class WireClient {
         `${address} is ${found}, not peer ${expectPeer ?? ''}`,
       );
     }
+    const shown = socket.getPeerX509Certificate();
+    if (shown === undefined || !isTrusted(tls, shown))
+      throw new HoldfastError(
+        'UNREACHABLE',
+        `${address} has a certificate of a replaced authority`,
+      );
+    this.#checked = { tls, shown };
     return new WireConnection({ socket, peer, ...(onNotice === undefined ? {} : { onNotice }) });
   }
 }

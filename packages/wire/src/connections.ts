@@ -81,6 +81,11 @@ export class Connections {
       if (peer !== except) client.giveUp(tag, error);
   }
 
+  /** {@link WireClient.review} for all, also for those that are not in use. */
+  review(): void {
+    for (const { client } of this.#open.values()) client.review();
+  }
+
   /** Whether {@link close} was called. */
   get isClosed(): boolean {
     return this.#isClosed;

@@ -1,7 +1,12 @@
 /** Reads from a certificate who is at the other end. */
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { HoldfastError, type PeerNumber, VolumeRights } from '@holdfast/protocol';
+import {
+  type ClusterAuthority,
+  HoldfastError,
+  type PeerNumber,
+  VolumeRights,
+} from '@holdfast/protocol';
 
 export type PeerRole = 'node' | 'client' | 'admin';
 
@@ -20,9 +25,12 @@ export interface PeerIdentity {
 
 /** PEM texts. */
 export interface TlsMaterial {
+  /** One authority, or two while it is replaced. */
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
+  /** On a peer, the authority that takes the place of the others: see isTrusted. */
+  readonly successor?: Pick<ClusterAuthority, 'cert' | 'peers'>;
 }
 
 /** Only the first name counts: the holder has chosen the others. */

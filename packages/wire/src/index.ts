@@ -18,5 +18,6 @@ export {
   type WireServerOptions,
 } from './server.ts';
 export type { Invitation } from './side-socket.ts';
-export { checkKey, checkTlsMaterial } from './tls-material.ts';
+export { checkTlsMaterial } from './tls-material.ts';
+export { clientTask, issuerOf, isTrusted, keyText, pemBlocks } from './trust.ts';
 export { UnauthenticatedConnections, type UnauthenticatedLimits } from './unauthenticated.ts';

@@ -1,4 +1,5 @@
 /** The serving side: accepts connections and hands calls to their handlers. */
+import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { createServer as createPlainServer, type Socket } from 'node:net';
@@ -18,6 +19,7 @@ import { WIRE_LIMITS } from './limits.ts';
 import type { LocalSocket } from './local-socket.ts';
 import { withHeader } from './served-request.ts';
 import { type Invitation, SIDE_SOCKET } from './side-socket.ts';
+import { isTrusted } from './trust.ts';
 import { UnauthenticatedConnections } from './unauthenticated.ts';
 
 /**
@@ -63,6 +65,7 @@ export class WireServer {
   readonly #methods = new Map<string, Method>();
   readonly #connections = new Set<WireConnection>();
   readonly #greetings = new Map<WireConnection, Greeting>();
+  readonly #certificates = new Map<WireConnection, X509Certificate>();
   /** All that was accepted, also while it shakes hands. */
   readonly #sockets = new Set<Socket>();
   readonly #unauthenticated = new UnauthenticatedConnections({
@@ -74,11 +77,13 @@ export class WireServer {
   /** It does not listen, but gets the sockets that begin with a handshake. */
   readonly #tls: Server;
   readonly #local = createPlainServer();
+  #material: TlsMaterial;
   #gate = REFUSE_ALL;
   #isClosing = false;
 
   constructor(options: WireServerOptions) {
     this.#options = options;
+    this.#material = options.tls;
     const { ca, cert, key } = options.tls;
     this.#tls = createServer(
       {
@@ -224,9 +229,18 @@ export class WireServer {
     return greeting !== undefined && 'part' in greeting ? greeting.part : undefined;
   }
 
-  /** Connections made from now on see this certificate. */
-  renew({ ca, cert, key }: TlsMaterial): void {
+  /** The certificate that was shown on each connection, other than the local ones. */
+  get certificates(): ReadonlyMap<WireConnection, X509Certificate> {
+    return this.#certificates;
+  }
+
+  /** Connections made from now on see this certificate. Those whose own is no longer trusted are ended. */
+  renew(tls: TlsMaterial): void {
+    const { ca, cert, key } = tls;
+    this.#material = tls;
     this.#tls.setSecureContext({ ca, cert, key, minVersion: 'TLSv1.3' });
+    for (const [connection, certificate] of this.#certificates)
+      if (!isTrusted(tls, certificate)) void connection.close();
   }
 
   /** Ends connections whose certificate has been revoked meanwhile. */
@@ -258,7 +272,10 @@ export class WireServer {
       const peer = peerIdentity(socket, this.#options.clusterId);
       if (this.#options.isRevoked(peer.serial, peer.number))
         throw new HoldfastError('FORBIDDEN', 'the certificate was revoked');
-      this.#add(socket, peer);
+      const certificate = socket.getPeerX509Certificate();
+      if (certificate === undefined || !isTrusted(this.#material, certificate))
+        throw new HoldfastError('FORBIDDEN', 'the certificate is of a replaced authority');
+      this.#certificates.set(this.#add(socket, peer), certificate);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       this.#options.onProblem?.('wire.refused', { from: socket.remoteAddress, why });
@@ -284,6 +301,7 @@ export class WireServer {
   #closed(connection: WireConnection): void {
     this.#connections.delete(connection);
     this.#greetings.delete(connection);
+    this.#certificates.delete(connection);
     const { failure, peer } = connection;
     if (failure?.code !== 'CORRUPT' && failure?.code !== 'OTHER_VERSION') return;
     const event = failure.code === 'CORRUPT' ? 'wire.broken' : 'wire.refused';

@@ -1,10 +1,11 @@
 /** Checks certificate and key files before they are used. */
 
-import { createPrivateKey, type KeyObject, sign, verify, X509Certificate } from 'node:crypto';
+import { createPrivateKey, sign, verify, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { IDENTITY_NAMES } from '@holdfast/data-directory/names';
 import { HoldfastError } from '@holdfast/protocol';
 import type { TlsMaterial } from './identity.ts';
+import { issuerOf, pemBlocks } from './trust.ts';
 
 /**
  * Checks what was read from ca.pem, cert.pem and key.pem of a directory: each is whole, the key is the
@@ -12,22 +13,22 @@ import type { TlsMaterial } from './identity.ts';
  * refuse every connection. Throws CORRUPT, naming the file.
  */
 export function checkTlsMaterial({ ca, cert, key }: TlsMaterial, directory: string): void {
-  const authority = whole(join(directory, IDENTITY_NAMES.ca), () => readAuthority(ca));
+  whole(join(directory, IDENTITY_NAMES.ca), () => checkAuthorities(ca));
   const own = whole(join(directory, IDENTITY_NAMES.cert), () => new X509Certificate(cert));
-  if (!own.verify(authority))
+  if (issuerOf(ca, own) === undefined)
     throw damaged(`${join(directory, IDENTITY_NAMES.cert)} was not signed by ca.pem beside it`);
   checkKey(key, { path: join(directory, IDENTITY_NAMES.key), cert, certName: IDENTITY_NAMES.cert });
 }
 
 /** An authority has signed itself, so that any change of its certificate shows. */
-function readAuthority(ca: string): KeyObject {
-  const certificate = new X509Certificate(ca);
-  if (certificate.verify(certificate.publicKey)) return certificate.publicKey;
-  throw new Error('the signature is wrong');
+function checkAuthorities(ca: string): void {
+  const all = pemBlocks(ca);
+  if (all.length === 0 || all.some((pem) => issuerOf(pem, pem) === undefined))
+    throw new Error('a signature is wrong or missing');
 }
 
 /** Throws CORRUPT when a key, read from `path`, is not that of the certificate beside it. */
-export function checkKey(
+function checkKey(
   key: string,
   {
     path,

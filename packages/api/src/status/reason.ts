@@ -3,6 +3,8 @@ import { CLUSTER, type Subject } from './subject.ts';
 
 /** Alerts and scripts go by these codes, so none is renamed. */
 export const REASON_CODES = [
+  'authority.missed',
+  'authority.replacing',
   'backup.damaged',
   'backup.failing',
   'backup.missing',

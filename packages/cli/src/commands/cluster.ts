@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { withPlace } from '../place-options.ts';
+import { addReplaceAuthority } from './cluster-authority.ts';
 import { addRecover } from './cluster-recover.ts';
 import type { ClusterRestoreOptions } from './cluster-restore.ts';
 import { addClusterUpgrade } from './cluster-upgrade.ts';
@@ -9,6 +10,7 @@ import { addClusterUpgrade } from './cluster-upgrade.ts';
 export function addCluster(program: Command): void {
   const cluster = program.command('cluster').description('look after the cluster as a whole');
   addRecover(cluster);
+  addReplaceAuthority(cluster);
   addRestore(cluster);
   addClusterUpgrade(cluster);
 }

@@ -47,7 +47,9 @@ export function addJoin(program: Command): void {
       const role = options.role ?? 'node';
       const member = `cluster ${joined.clusterId} as ${options.witness ? 'witness' : role} '${joined.name}'`;
       contextOf(command).output.result(joined, () => [
-        `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
+        joined.isReturn
+          ? `${joined.role} '${joined.name}' is back in cluster ${joined.clusterId}, with its data; Holdfast takes the new certificate up by itself`
+          : `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
       ]);
       await warnOfAddress(command);
     },

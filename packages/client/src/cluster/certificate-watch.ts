@@ -1,7 +1,7 @@
-/** Keeps the certificate of a long-running process valid. */
+/** Keeps the certificate of a long-running process valid, also through a replacement of the authority. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { HoldfastError, LIMITS } from '@holdfast/protocol';
-import type { TlsMaterial } from '@holdfast/wire';
+import { type ClusterAuthority, HoldfastError, LIMITS } from '@holdfast/protocol';
+import { clientTask, issuerOf, type TlsMaterial } from '@holdfast/wire';
 
 /** Milliseconds between checks. The last third of a certificate's life has thousands of them. */
 const LOOK_MS = 3_600_000;
@@ -10,6 +10,10 @@ const LOOK_MS = 3_600_000;
  * just after this process has read it.
  */
 const ENDING_LOOK_MS = 2_000;
+/** The interval while this host follows a replacement of the authority. */
+const FOLLOWING_LOOK_MS = 250;
+/** Milliseconds between two reports of failures in a row. */
+const REPORT_MS = 60_000;
 /** Fraction of its life after which a certificate is renewed, and the most that jitter adds. */
 const DUE_SHARE = 2 / 3;
 const JITTER_SHARE = 1 / 20;
@@ -19,11 +23,13 @@ const DAY_MS = 86_400_000;
 export interface CertificateWatchOptions {
   /** The certificate in use now. */
   readonly tls: TlsMaterial;
+  /** The cluster's newest authority, if it was ever replaced. */
+  readonly authority?: () => ClusterAuthority | undefined;
   /** Reads the certificate on disk, which another process of this host may have renewed. */
   readonly read: () => Promise<TlsMaterial>;
   /** Uses a certificate for future connections. */
   readonly use: (tls: TlsMaterial) => void;
-  /** Writes a new certificate for the same key to disk. Absent if another process does that. */
+  /** Writes a new certificate for the same key to disk, or follows the authority. Absent if another process does that. */
   readonly renew?: () => Promise<void>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
@@ -55,6 +61,10 @@ export class CertificateWatch {
   #tls: TlsMaterial;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
+  #isLooking = false;
+  #hasFailed = false;
+  #reportedAtMs = 0;
+  #lookedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CertificateWatchOptions) {
     this.#options = options;
@@ -64,11 +74,32 @@ export class CertificateWatch {
 
   /** Checks at least every hour from now on. Does not keep the process alive. */
   start(): void {
-    if (this.#isClosed) return;
-    const isEnding = this.#options.renew === undefined && this.#daysLeft() < 1;
-    const look = (): void => void this.look().then(() => this.start());
-    this.#timer = setTimeout(look, isEnding ? ENDING_LOOK_MS : LOOK_MS);
-    this.#timer.unref();
+    const { renew, authority } = this.#options;
+    const isEnding = renew === undefined && this.#daysLeft() < 1;
+    const isFollowing = (authority?.()?.cert ?? this.#tls.ca) !== this.#tls.ca;
+    this.#lookIn(isFollowing ? this.#soonMs : isEnding ? ENDING_LOOK_MS : LOOK_MS);
+  }
+
+  /** Checks soon, and then as after {@link start}. It may be called as often as one likes. */
+  hurry(): void {
+    this.#lookIn(Math.max(0, this.#lookedAtMs + this.#soonMs - performance.now()));
+  }
+
+  get #soonMs(): number {
+    return this.#hasFailed ? ENDING_LOOK_MS : FOLLOWING_LOOK_MS;
+  }
+
+  #lookIn(ms: number): void {
+    if (this.#isClosed || this.#isLooking) return;
+    const look = async (): Promise<void> => {
+      this.#isLooking = true;
+      await this.look();
+      this.#isLooking = false;
+      this.#lookedAtMs = performance.now();
+      this.start();
+    };
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => void look(), ms).unref();
   }
 
   /** Stops checking. */
@@ -80,16 +111,27 @@ export class CertificateWatch {
   /** Checks once, and never throws. A failure is reported, and the old certificate stays in use. */
   async look(): Promise<void> {
     const { renew, report } = this.#options;
+    const hadFailed = this.#hasFailed;
+    this.#hasFailed = false;
     try {
       await this.#takeUp();
-      if (renew === undefined || !this.#isDue()) return;
+      if (renew === undefined || !(this.#isDue() || this.#hasTask())) return;
       await renew();
       await this.#takeUp();
       if (this.#isDue())
         throw new HoldfastError('INTERNAL', 'the certificate was renewed, but is as old as before');
     } catch (error) {
+      this.#hasFailed = true;
+      // Looks come every few seconds while no peer answers.
+      if (hadFailed && performance.now() - this.#reportedAtMs < REPORT_MS) return;
+      this.#reportedAtMs = performance.now();
       report('certificate.unrenewed', { error, daysLeft: this.#daysLeft() });
     }
+  }
+
+  #hasTask(): boolean {
+    const authority = this.#options.authority?.();
+    return authority !== undefined && clientTask(this.#tls, authority) !== undefined;
   }
 
   #isDue(): boolean {
@@ -105,9 +147,12 @@ export class CertificateWatch {
   async #takeUp(): Promise<void> {
     const { read, use, report } = this.#options;
     const found = await read();
-    if (found.cert === this.#tls.cert) return;
+    const { ca, cert, key } = this.#tls;
+    if (found.cert === cert && found.ca === ca) return;
     const certificate = new X509Certificate(found.cert);
-    if (found.ca !== this.#tls.ca || !certificate.verify(new X509Certificate(found.ca).publicKey)) {
+    const issuer = issuerOf(found.ca, certificate);
+    // A host keeps its key through a replacement of the authority.
+    if (issuer === undefined || (found.ca !== ca && found.key !== key)) {
       const message = 'the certificate on disk is of another cluster: start this process again';
       throw new HoldfastError('WRONG_CLUSTER', message);
     }
@@ -116,9 +161,11 @@ export class CertificateWatch {
         'CORRUPT',
         'the certificate on disk does not belong to the key beside it',
       );
-    if (certificate.validToDate.getTime() <= certificateLife(this.#tls.cert).untilMs) return;
+    const isSameAuthority = found.ca === ca && issuer === issuerOf(ca, cert);
+    if (isSameAuthority && certificate.validToDate.getTime() <= certificateLife(cert).untilMs)
+      return;
     this.#tls = found;
     use(found);
-    report('certificate.renewed', { daysLeft: this.#daysLeft() });
+    if (found.cert !== cert) report('certificate.renewed', { daysLeft: this.#daysLeft() });
   }
 }

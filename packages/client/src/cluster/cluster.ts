@@ -2,6 +2,8 @@
 import type { RegistryReply } from '@holdfast/api/client';
 import { THIS_BUILD } from '@holdfast/durable/this-build';
 import {
+  authorityAdvice,
+  type ClusterAuthority,
   type ClusterMap,
   HoldfastError,
   isDead,
@@ -44,6 +46,8 @@ export interface ClusterOptions {
   /** Milliseconds that an operation waits for a quorum; 0: for ever. Default 30,000 (P4). */
   readonly operationWaitMs?: number;
   readonly onNotice?: (method: string, header: unknown) => void;
+  /** The certificate in use may be outdated: the map or a peer shows another authority. */
+  readonly onDoubt?: () => void;
   /** Gets each newer map. Only `close` waits for it. Must not reject. */
   readonly saveMap?: (map: ClusterMap) => Promise<void>;
 }
@@ -67,9 +71,12 @@ export class Cluster {
   #refreshing: Promise<void> | undefined;
   /** The refusal from the last refresh, if it was about our version. */
   #versionRefusal: HoldfastError | undefined;
+  /** From the last refresh that failed: see authorityAdvice. */
+  #advice = '';
   readonly #leaders: KnownLeaders;
   readonly #silent = new SilentPeers();
   readonly #saveMap: ClusterOptions['saveMap'];
+  readonly #onDoubt: ClusterOptions['onDoubt'];
   #saving: Promise<void> | undefined;
   #tls: TlsMaterial;
   readonly #staying: NodeJS.Timeout | undefined;
@@ -79,6 +86,7 @@ export class Cluster {
     this.restriction = Restriction.of(options.identity);
     this.#tls = options.identity.tls;
     this.#saveMap = options.saveMap;
+    this.#onDoubt = options.onDoubt;
     this.#waitMs = options.operationWaitMs ?? LIMITS.operationWaitMs;
     this.connections = new Connections({
       tls: () => this.#tls,
@@ -133,12 +141,26 @@ export class Cluster {
 
   #nobodyAnswers(): HoldfastError {
     const tried = this.identity.addresses.join(', ') || 'none known';
-    return new HoldfastError('UNREACHABLE', `no peer of the cluster answers (tried: ${tried})`);
+    return new HoldfastError(
+      'UNREACHABLE',
+      `no peer of the cluster answers (tried: ${tried})${this.#advice}`,
+    );
   }
 
-  /** Uses this certificate for future connections. Open ones stay. */
+  /** By the newest map known; undefined if the authority was never replaced. */
+  get authority(): ClusterAuthority | undefined {
+    return this.#map?.authority;
+  }
+
+  /** The certificate in use. */
+  get tls(): TlsMaterial {
+    return this.#tls;
+  }
+
+  /** Uses this certificate for future connections. Open ones stay, unless the authority has changed. */
   useCertificate(tls: TlsMaterial): void {
     this.#tls = tls;
+    this.connections.review();
   }
 
   /**
@@ -190,6 +212,8 @@ export class Cluster {
     }
     await Promise.any(asked).catch(({ errors }: AggregateError) => {
       this.#versionRefusal = errors.find(isOtherVersion);
+      this.#advice = errors.map(authorityAdvice).find(Boolean) ?? '';
+      if (this.#advice !== '') this.#onDoubt?.();
     });
   }
 
@@ -207,6 +231,7 @@ export class Cluster {
     if (newer !== undefined && newer.epoch > (this.#map?.epoch ?? 0)) {
       this.#map = newer;
       this.#saving = this.#saveMap?.(newer);
+      if (newer.authority !== undefined && newer.authority.cert !== this.#tls.ca) this.#onDoubt?.();
     }
     return true;
   }

@@ -47,12 +47,13 @@ interface IdentityFile {
 export async function loadIdentity(dataDirectory: string): Promise<ClientIdentity> {
   const directory = join(dataDirectory, DATA_NAMES.identity);
   checkDataVersion(dataDirectory, await readText(join(dataDirectory, DATA_NAMES.version)));
-  const [file, ca, cert, key] = await Promise.all([
+  const [file, cert, key] = await Promise.all([
     readText(join(directory, IDENTITY_NAMES.identity)),
-    readText(join(directory, IDENTITY_NAMES.ca)),
     readText(join(directory, IDENTITY_NAMES.cert)),
     readText(join(directory, IDENTITY_NAMES.key)),
   ]);
+  // After the certificate: a replacement of the authority writes them the other way round.
+  const ca = await readText(join(directory, IDENTITY_NAMES.ca));
   const identity = parseIdentity(file, join(directory, IDENTITY_NAMES.identity));
   checkTlsMaterial({ ca, cert, key }, directory);
   const known = addressesIn(await lastKnownMap(dataDirectory));

@@ -49,6 +49,11 @@ export class Restriction implements ChunkAccess {
     return this.#tickets.get(chunk);
   }
 
+  /** A newer ticket stays: another read may be about to use it. */
+  forget(chunk: ChunkId, ticket: string | undefined): void {
+    if (this.#tickets.peek(chunk) === ticket) this.#tickets.delete(chunk);
+  }
+
   /** Whether this host can read all chunks of the extents. */
   covers(extents: readonly Extent[]): boolean {
     return extents.every(

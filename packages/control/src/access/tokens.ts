@@ -119,10 +119,10 @@ function digestOf(secret: string): string {
   return createHash('sha256').update(secret, 'latin1').digest('hex');
 }
 
-/** Makes tokens that the registry knows. `digest` is that of the authority's certificate. */
-export function tokenMaker(digest: string, registry: Pick<Registry, 'execute'>): CreateToken {
+/** Makes tokens that the registry knows. `digest` gives that of the present authority's certificate. */
+export function tokenMaker(digest: () => string, registry: Pick<Registry, 'execute'>): CreateToken {
   return async (role, expiresAt, terms) => {
-    const { text, record } = createToken(digest, role, expiresAt, terms);
+    const { text, record } = createToken(digest(), role, expiresAt, terms);
     const { token } = await registry.execute({ op: 'create-token', token: record });
     return { token: text, record: token ?? { ...record, revoked: false, createdAt: '' } };
   };

@@ -2,6 +2,7 @@ import { type RatedReason, rated, type StatusReason, shortened } from '@holdfast
 import { levelOf } from '@holdfast/protocol';
 import { troubledMirrors } from '../mirrors/mirror-status.ts';
 import { uncheckedData, unreadableData } from './absent-data-reasons.ts';
+import { replacedAuthority } from './authority-reasons.ts';
 import { closedPortReason } from './closed-ports.ts';
 import { type KnownVolume, withShardVolumes } from './concerned-volumes.ts';
 import { changingCopies } from './copy-changes.ts';
@@ -77,6 +78,7 @@ const WARNINGS: readonly Check[] = [
   ({ unreadableReasons }) => unreadableReasons.filter(isOnlyOfTrash),
   ({ peers, halted = [] }) => haltedPeers(peers, halted),
   ({ builds = [], map }) => refusedBuilds(builds, levelOf(map)),
+  ({ map }) => replacedAuthority(map),
   silentPeers,
   (facts) => closedPortsOf(facts, { isLeader: false }),
   (facts) => absentPeers(facts, facts.unreadableReasons.length > 0),

@@ -14,6 +14,13 @@ export function refusedHost(refusal: HoldfastError): StatusReason {
     const message = `the other peers refuse this host: ${refusal.message}`;
     return { code: 'host.refused', message, fix: 'upgrade this host; its data is sound' };
   }
+  if (refusal.detail['isByAuthority'] === true) {
+    return {
+      code: 'host.refused',
+      message: `the cluster refuses this host, so all that is shown here is out of date: ${refusal.message}`,
+      fix: "make the token on another host, with 'holdfast token create'; do not run 'holdfast cluster recover' here",
+    };
+  }
   if (refusal.detail['isByDate'] === true) {
     return {
       code: 'host.refused',

@@ -43,21 +43,23 @@ function lasting(lifeMs: number): Pick<DashboardSession, 'createdAt' | 'expiresA
 
 /** The links that wait, and the sessions that came of them. */
 export class SignIns {
-  readonly #secret: Buffer;
+  readonly #readSecret: () => Buffer;
+  #secret: Buffer;
   readonly #log: Log;
-  readonly #links = new OneTimeCodes<LinkRequest & DashboardSession>(LINK_MS);
+  #links = new OneTimeCodes<LinkRequest & DashboardSession>(LINK_MS);
   readonly #save: () => Promise<void>;
   #sessions: readonly DashboardSession[];
 
-  private constructor(path: string, known: DashboardSession[], secret: Buffer, log: Log) {
-    this.#secret = secret;
+  private constructor(path: string, known: DashboardSession[], secret: () => Buffer, log: Log) {
+    this.#readSecret = secret;
+    this.#secret = secret();
     this.#log = log;
     this.#sessions = known;
     this.#save = sharingRuns(() => writeDurably(path, JSON.stringify(this.#sessions), 0o600));
   }
 
   /** The list on disk is only for people: a session is valid without it. So a damaged one begins anew. */
-  static async open(dataDirectory: string, secret: Buffer, log: Log): Promise<SignIns> {
+  static async open(dataDirectory: string, secret: () => Buffer, log: Log): Promise<SignIns> {
     const path = join(dataDirectory, DATA_NAMES.dashboardSessions);
     const known = await readIfPresent(path)
       .then((text) => z.array(SESSION).parse(JSON.parse(text ?? '[]')))
@@ -68,6 +70,22 @@ export class SignIns {
     return new SignIns(path, known, secret, log);
   }
 
+  /** The present secret. With a new one, all links and sessions have ended. */
+  #refresh(): Buffer {
+    const secret = this.#readSecret();
+    if (secret.equals(this.#secret)) return secret;
+    this.#secret = secret;
+    this.#links = new OneTimeCodes(LINK_MS);
+    this.#sessions = [];
+    this.#saveSoon();
+    return secret;
+  }
+
+  /** People need the dashboard most when the disk is full or hangs, so nothing waits for it. */
+  #saveSoon(): void {
+    this.#save().catch((error: unknown) => this.#log.warn({ event: 'sessions.unwritten', error }));
+  }
+
   /** The code of a new link. Throws BAD_REQUEST when the session would last too long. */
   makeLink(request: LinkRequest): string {
     if (request.lifeMs > SESSION_MS_MAX[request.role])
@@ -75,6 +93,7 @@ export class SignIns {
         'BAD_REQUEST',
         "a session lasts at most 12h, or 30d with '--role viewer'",
       );
+    this.#refresh();
     return this.#links.issue(
       { ...request, serial: newSerial(), ...lasting(LINK_MS) },
       performance.now(),
@@ -83,6 +102,7 @@ export class SignIns {
 
   /** Uses a link up, and answers the key of its session. Throws BAD_TOKEN. */
   signIn(code: string): string {
+    const secret = this.#refresh();
     const link = this.#links.redeem(code, performance.now());
     if (link === undefined)
       throw new HoldfastError(
@@ -93,24 +113,24 @@ export class SignIns {
     const session = { name, role, serial, ...lasting(lifeMs) };
     this.#log.info({ event: 'session.began', session });
     this.#sessions = [...this.#unexpired(), session];
-    // People need the dashboard most when the disk is full or hangs, so signing in does not wait for it.
-    this.#save().catch((error: unknown) => this.#log.warn({ event: 'sessions.unwritten', error }));
-    return signSession(this.#secret, session);
+    this.#saveSoon();
+    return signSession(secret, session);
   }
 
   /** The session of an Authorization header (RFC 6750, 2.1), wherever it began. Throws BAD_TOKEN. */
   verify(authorization: string | undefined): DashboardSession {
     const [, key = ''] = /^Bearer (.*)$/.exec(authorization ?? '') ?? [];
-    return verifySession(this.#secret, key, Date.now());
+    return verifySession(this.#refresh(), key, Date.now());
   }
 
   /** See {@link proveKey}. */
   prove(challenge: Parameters<typeof proveKey>[1]): string {
-    return proveKey(this.#secret, challenge);
+    return proveKey(this.#refresh(), challenge);
   }
 
   /** The sessions that began here and have not expired, oldest first, and then the links that wait. Revoked ones are among them. */
   list(): readonly DashboardSignIn[] {
+    this.#refresh();
     const links = this.#links.waiting(performance.now());
     return [
       ...this.#unexpired(),

@@ -52,10 +52,12 @@ export function addFiles(api: Api, parts: DashboardParts, admit: (socket: Socket
 /** A browser cannot send a header with a download, so it gets a ticket for the address. */
 function addDownloads(
   api: Api,
-  { work, log }: DashboardParts,
+  { work, log, signIns }: DashboardParts,
   admit: (socket: Socket) => void,
 ): void {
-  const tickets = new OneTimeCodes<SnapshotPlace>(TICKET_MS);
+  const tickets = new OneTimeCodes<{ place: SnapshotPlace; authorization: string | undefined }>(
+    TICKET_MS,
+  );
   const ticket = z.object({ ticket: z.string() });
   const ask = {
     summary: 'A ticket for one download of a file, within a minute',
@@ -63,20 +65,28 @@ function addDownloads(
     body: z.strictObject({ path: PATH }),
     response: answers(ticket),
   };
-  api.post(`${SNAPSHOT}/downloads`, { schema: ask }, async ({ params, body, session }, reply) => {
+  api.post(`${SNAPSHOT}/downloads`, { schema: ask }, async (request, reply) => {
+    const {
+      params,
+      body,
+      session,
+      headers: { authorization },
+    } = request;
     const place = { ...params, ...body };
     // The page does not learn why a download fails, so what can be known is said now.
     const { checkSnapshotFile } = await snapshotFiles();
     await work.run((client) => checkSnapshotFile(client, place, untilClosed(reply)));
     log.info({ event: 'file.downloaded', by: session.name, file: place });
-    return { ticket: tickets.issue(place, performance.now()) };
+    return { ticket: tickets.issue({ place, authorization }, performance.now()) };
   });
   const schema = { summary: 'The file of a ticket', params: ticket };
   const options = { schema, config: { access: 'public' } } as const;
   api.get('/ui/downloads/:ticket', options, async ({ params, socket }, reply) => {
-    const place = tickets.redeem(params.ticket, performance.now());
+    const { place, authorization } = tickets.redeem(params.ticket, performance.now()) ?? {};
     if (place === undefined)
       throw new HoldfastError('BAD_TOKEN', 'this download has ended; begin it again on the page');
+    // A ticket ends with its session.
+    signIns.verify(authorization);
     admit(socket);
     const { readSnapshotFile } = await snapshotFiles();
     const send = (size: number, bytes: AsyncIterable<Uint8Array>): Promise<void> => {

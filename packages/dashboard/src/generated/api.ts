@@ -4554,6 +4554,110 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/authority": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** The certificate authority, and which hosts have changed to it */
+        get: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Authority"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        put?: never;
+        /** Begin to replace the certificate authority; the cluster goes on with it by itself */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @description the number of the present one; with another, nothing begins */
+                        replaces: number;
+                        /**
+                         * @description how long each step waits for a host before it leaves that one out
+                         * @default 60000
+                         */
+                        waitMs?: number;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Authority"];
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/load": {
         parameters: {
             query?: never;
@@ -6638,6 +6742,31 @@ export interface components {
                 problems: number;
             };
         };
+        AuthorityInput: {
+            /** @description of the newest authority; that of 'holdfast init' is 1 */
+            number: number;
+            /**
+             * @description done: no replacement is under way
+             * @enum {string}
+             */
+            step: "keys" | "clients" | "certificates" | "closing" | "done";
+            readonly hosts: {
+                name: string;
+                /** @enum {string} */
+                role: "node" | "client";
+                /**
+                 * @description changing: it goes on by itself, when it runs; left-out: it needs 'holdfast join' with a new token
+                 * @enum {string}
+                 */
+                state: "current" | "changing" | "left-out";
+                /** @description it runs and its key is on record, so it would take part in a new replacement */
+                isPresent: boolean;
+                /** @description the present step waits for it */
+                isAwaited: boolean;
+            }[];
+            /** @description why no replacement can begin now */
+            obstacle?: string;
+        };
         VolumeFateInput: {
             name: string;
             /**
@@ -7796,6 +7925,31 @@ export interface components {
                 readShare: number;
                 problems: number;
             };
+        };
+        Authority: {
+            /** @description of the newest authority; that of 'holdfast init' is 1 */
+            number: number;
+            /**
+             * @description done: no replacement is under way
+             * @enum {string}
+             */
+            step: "keys" | "clients" | "certificates" | "closing" | "done";
+            readonly hosts: {
+                name: string;
+                /** @enum {string} */
+                role: "node" | "client";
+                /**
+                 * @description changing: it goes on by itself, when it runs; left-out: it needs 'holdfast join' with a new token
+                 * @enum {string}
+                 */
+                state: "current" | "changing" | "left-out";
+                /** @description it runs and its key is on record, so it would take part in a new replacement */
+                isPresent: boolean;
+                /** @description the present step waits for it */
+                isAwaited: boolean;
+            }[];
+            /** @description why no replacement can begin now */
+            obstacle?: string;
         };
         VolumeFate: {
             name: string;

@@ -1,10 +1,12 @@
 /** Answers the calls by which hosts join and report: admission, renewal, heartbeats. */
 
+import { X509Certificate } from 'node:crypto';
 import { checkToken, parseToken } from '@holdfast/control/access/tokens';
 import type { Liveness } from '@holdfast/control/health/liveness';
 import type { ShardStatus } from '@holdfast/control/health/peer-answer';
 import {
   HoldfastError,
+  isAtStep,
   levelOf,
   type PeerNumber,
   restrictedSerial,
@@ -32,19 +34,31 @@ import {
   type RpcServer,
   splitAddress,
 } from '@holdfast/rpc';
-import { certificateDigest, issue, type KeyPair, newSerial } from '@holdfast/rpc/certificates';
+import {
+  authorityNumber,
+  certificateDigest,
+  issue,
+  type KeyPair,
+  newSerial,
+  requestedKey,
+} from '@holdfast/rpc/certificates';
 import type { Log } from '@holdfast/runtime';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Registry } from '@holdfast/shard/system/registry';
-import type { PeerIdentity, WireServer } from '@holdfast/wire';
+import { issuerOf, keyText, type PeerIdentity, type WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
+import { withKey } from '../membership/authority-files.ts';
+import type { PeerIdentityFiles } from '../membership/identity.ts';
+import { type JoiningHost, returningClient, returningPeer } from './returning-hosts.ts';
 
 /** What the calls work on. */
 export interface MembershipServiceOptions {
   readonly self: PeerNumber;
-  readonly clusterId: string;
-  readonly clusterName: string;
-  readonly authority: KeyPair;
+  /** Its authority changes while the peer runs. */
+  readonly identity: Pick<
+    PeerIdentityFiles,
+    'clusterId' | 'clusterName' | 'authority' | 'authorityKeys'
+  >;
   readonly registry: Registry;
   readonly map: MapCache;
   readonly wire: Pick<WireServer, 'callers'>;
@@ -54,6 +68,13 @@ export interface MembershipServiceOptions {
   readonly shards: () => Promise<readonly ShardStatus[]>;
   /** Whether this peer is just telling the cluster what `init` decided, the first tokens among that. */
   readonly isFounding: () => boolean;
+}
+
+/** What the certificate of a joining host is to say. */
+interface Admitted {
+  readonly serial: string;
+  readonly number?: PeerNumber | undefined;
+  readonly volumes?: readonly string[] | undefined;
 }
 
 /** What holders of a token's role may become. */
@@ -75,8 +96,8 @@ export function serveMembership(server: RpcServer, options: MembershipServiceOpt
   const service = new MembershipService(options);
   const all = ['node', 'client', 'admin'] as const;
   server.handle(RPC.join, 'anyone', joinRequest, ({ request }) => service.join(request));
-  server.handle(RPC.renew, all, shapeOf(RENEW), ({ request, peer }) =>
-    service.renew(request.request, known(peer)),
+  server.handle(RPC.renew, all, shapeOf(RENEW), ({ request, peer, certificate }) =>
+    service.renew(request.request, known(peer), new X509Certificate(known(certificate))),
   );
   server.handle(RPC.heartbeat, ['node'], shapeOf(HEARTBEAT), ({ request, peer }) =>
     service.heartbeat(request, known(peer)),
@@ -99,9 +120,9 @@ function joinRequest(value: unknown): JoinRequest {
   );
 }
 
-function known(peer: PeerIdentity | undefined): PeerIdentity {
-  if (peer === undefined) throw new HoldfastError('FORBIDDEN');
-  return peer;
+function known<T>(ofCaller: T | undefined): T {
+  if (ofCaller === undefined) throw new HoldfastError('FORBIDDEN');
+  return ofCaller;
 }
 
 class MembershipService {
@@ -125,55 +146,80 @@ class MembershipService {
   }
 
   async #join(message: JoinRequest): Promise<JoinAnswer> {
+    // Before the token is checked: one that is good then must not get the key of a replacement that begins later.
+    const { clusterId, clusterName, authority, authorityKeys } = this.#options.identity;
     const token = await this.#admit(message);
-    const { replaces, volumes } = token;
-    const { clusterId, clusterName, authority, registry, log } = this.#options;
     const { role, name, facts } = message;
     // It goes into the certificate, and the registry sees only the names of peers.
     const wrongName = checkHostName(name);
     if (wrongName !== undefined) throw new HoldfastError('BAD_REQUEST', wrongName);
-    const old = this.#presentMap().peers.find((peer) => peer.name === name);
-    // The two would count as one host, also for volumes that only one may use.
-    if (old !== undefined && role !== 'node')
-      throw new HoldfastError('CONFLICT', `a peer is named '${name}'; choose another with --name`);
-    const serial = role === 'client' ? await this.#registerClient(name, token) : newSerial();
-    let number: PeerNumber | undefined;
-    if (role === 'node') {
-      if (facts === undefined || facts.name !== name)
-        throw new HoldfastError('BAD_REQUEST', 'a joining peer must describe itself');
-      // A replacement was checked when its token was made.
-      if (old !== undefined && old.incarnation !== facts.incarnation && replaces === undefined)
-        await Promise.all([
-          refuseJoiningOver(old, this.#options.findAbsent),
-          this.#options.shards().then((shards) => refuseLosingLogs(old, shards)),
-        ]);
-      const answer = await registry.execute({
-        op: 'register-peer',
-        peer: facts,
-        serial,
-        ...(replaces && { replaces }),
-      });
-      number = answer.peer?.number;
-    }
+    const host = { name, token, key: await requestedKey(message.request) };
+    const { serial, number, volumes } =
+      (message.isReturn && (await this.#readmit(message, host))) ??
+      (await this.#register(message, host));
     const hosts = facts === undefined ? [] : [name, splitAddress(facts.grpcAddress).host];
     const rights = volumes && new VolumeRights(volumes);
     const subject = { clusterId, role, name, hosts, rights, ...(number && { number }) };
     const cert = await issue(authority, message.request, subject, { serial, now: Date.now() });
     // A revocation needs the serial, and the registry does not keep those of all certificates.
-    log.info({ event: 'certificate.issued', name, role, serial });
+    this.#options.log.info({ event: 'certificate.issued', name, role, serial });
     return {
       clusterId,
       clusterName,
       ca: authority.cert,
       cert,
-      ...(role === 'node' ? { caKey: authority.key } : {}),
+      ...(role === 'node' ? { caKey: authorityKeys } : {}),
       ...(number === undefined ? {} : { number }),
       map: this.#presentMap(),
     };
   }
 
+  /** Undefined for a host without a peer of which the registry has no record. */
+  async #readmit({ role, facts }: JoinRequest, host: JoiningHost): Promise<Admitted | undefined> {
+    const { registry } = this.#options;
+    if (role !== 'node') return role === 'client' ? returningClient(registry, host) : undefined;
+    const { number } = await returningPeer(this.#options, host, facts?.incarnation);
+    const serial = newSerial();
+    await registry.execute({ op: 'note-certificate', peer: number, serial });
+    return { serial, number };
+  }
+
+  async #register({ role, name, facts }: JoinRequest, host: JoiningHost): Promise<Admitted> {
+    const { replaces, volumes } = host.token;
+    const old = this.#presentMap().peers.find((peer) => peer.name === name);
+    // The two would count as one host, also for volumes that only one may use.
+    if (old !== undefined && role !== 'node')
+      throw new HoldfastError('CONFLICT', `a peer is named '${name}'; choose another with --name`);
+    const serial = role === 'client' ? await this.#registerClient(host) : newSerial();
+    if (role !== 'node') return { serial, volumes };
+    if (facts === undefined || facts.name !== name)
+      throw new HoldfastError('BAD_REQUEST', 'a joining peer must describe itself');
+    // A replacement was checked when its token was made.
+    if (old !== undefined && old.incarnation !== facts.incarnation && replaces === undefined)
+      await Promise.all([
+        refuseJoiningOver(old, this.#options.findAbsent),
+        this.#options.shards().then((shards) => refuseLosingLogs(old, shards)),
+      ]);
+    const answer = await this.#options.registry.execute({
+      op: 'register-peer',
+      peer: facts,
+      serial,
+      ...(replaces && { replaces }),
+      ...this.#onRecord(host.key),
+    });
+    return { serial, number: answer.peer?.number };
+  }
+
+  #onRecord(key: string): { readonly key?: string } {
+    return levelOf(this.#presentMap()) < 3 ? {} : { key };
+  }
+
   /** Takes the name for a client, and returns the serial number of its certificate. Throws CONFLICT. */
-  async #registerClient(name: string, { id: token, volumes }: TokenRecord): Promise<string> {
+  async #registerClient({
+    name,
+    key,
+    token: { id: token, volumes },
+  }: JoiningHost): Promise<string> {
     const { registry, wire } = this.#options;
     // The registry lets a host take the place of its like, which is meant for one that was installed anew.
     if (wire.callers.some(({ peer }) => peer.role === 'client' && peer.name === name))
@@ -183,14 +229,20 @@ class MembershipService {
       );
     if (volumes === undefined && levelOf(this.#presentMap()) < 2) return newSerial();
     const serial = volumes === undefined ? newSerial() : restrictedSerial(newSerial(), token);
-    const { client } = await registry.execute({ op: 'register-client', name, token, serial });
+    const { client } = await registry.execute({
+      op: 'register-client',
+      name,
+      token,
+      serial,
+      ...this.#onRecord(key),
+    });
     return client?.serial ?? serial;
   }
 
   async #admit(message: JoinRequest): Promise<TokenRecord> {
     const presented = parseToken(message.token);
     const record = await this.#tokenRecord(presented.id);
-    const digest = certificateDigest(this.#options.authority.cert);
+    const digest = certificateDigest(this.#options.identity.authority.cert);
     const role = checkToken(presented, record, digest, Date.now());
     // It admits one host, which only a peer's joining can use up.
     if (record?.replaces !== undefined && message.role !== 'node')
@@ -217,8 +269,12 @@ class MembershipService {
     }
   }
 
-  async renew(request: string, peer: PeerIdentity): Promise<RenewAnswer> {
-    const { clusterId, authority, registry, map } = this.#options;
+  async renew(request: string, peer: PeerIdentity, shown: X509Certificate): Promise<RenewAnswer> {
+    const { identity, registry, map } = this.#options;
+    const { clusterId } = identity;
+    const authority = this.#signer();
+    if (issuerOf(authority.cert, shown) === undefined)
+      return this.#carryOver(authority, request, peer, shown);
     // Clients and administrators keep their serials, so that a revocation holds for each renewal too.
     const serial = peer.role === 'node' ? newSerial() : peer.serial;
     const record = peer.number === undefined ? undefined : map.peer(peer.number);
@@ -232,6 +288,41 @@ class MembershipService {
     const { role, name, rights } = peer;
     const subject = { clusterId, role, name, rights, hosts, ...number };
     return { cert: await issue(authority, request, subject, { serial, now: Date.now() }) };
+  }
+
+  /** The new authority as soon as all peers trust it. Throws UNREACHABLE while this one lacks its key. */
+  #signer(): KeyPair {
+    const { identity, map } = this.#options;
+    const next = map.current?.authority;
+    if (next === undefined || !isAtStep(next.step, 'clients')) return identity.authority;
+    // The map of a peer that has just come back is older than its key.
+    if (next.number <= authorityNumber(identity.authority.cert)) return identity.authority;
+    const signer = withKey(next.cert, identity.authorityKeys);
+    if (signer !== undefined) return signer;
+    throw new HoldfastError('UNREACHABLE', "this peer does not have the authority's new key");
+  }
+
+  /** A certificate of the new authority for a client. All that it says comes from the registry: the old one may be forged. */
+  async #carryOver(
+    authority: KeyPair,
+    request: string,
+    { name }: PeerIdentity,
+    shown: X509Certificate,
+  ): Promise<RenewAnswer> {
+    const { identity, registry, map } = this.#options;
+    const { clients } = await registry.view({ view: 'clients' });
+    const client = clients.find((one) => one.name === name);
+    const isProved =
+      client?.key === keyText(shown.publicKey) && client.key === (await requestedKey(request));
+    if (!isProved || map.current?.authority?.clients.includes(name) !== true)
+      throw new HoldfastError(
+        'FORBIDDEN',
+        `'${name}' has no part in the replacement of the certificate authority; when that is over, run 'holdfast join' here with a new token`,
+      );
+    const rights = client.volumes && new VolumeRights(client.volumes);
+    const subject = { clusterId: identity.clusterId, role: 'client', name, rights } as const;
+    const terms = { serial: client.serial, now: Date.now() };
+    return { cert: await issue(authority, request, subject, terms) };
   }
 
   async heartbeat(request: HeartbeatRequest, peer: PeerIdentity): Promise<HeartbeatAnswer> {

@@ -29,14 +29,29 @@ export class EventualDiscovery implements Discovery {
   #inner: Discovery = LAST_KNOWN_ADDRESSES;
   #addresses: PeerAddresses | undefined;
   #met: readonly string[] = [];
-  readonly #starting: Promise<void>;
+  #starting: Promise<void> = Promise.resolve();
+  readonly #start: () => Promise<Discovery>;
+  readonly #onFailure: (error: unknown) => void;
+  #isClosed = false;
 
   constructor(start: () => Promise<Discovery>, onFailure: (error: unknown) => void) {
-    this.#starting = start().then((inner) => {
-      this.#inner = inner;
-      if (this.#addresses !== undefined) inner.publish(this.#addresses);
-      inner.meet(this.#met);
-    }, onFailure);
+    this.#start = start;
+    this.#onFailure = onFailure;
+    this.restart();
+  }
+
+  /** Ends the other discovery with all its connections, and starts it anew. */
+  restart(): void {
+    if (this.#isClosed) return;
+    const again = async (): Promise<void> => {
+      const before = this.#inner;
+      this.#inner = { ...LAST_KNOWN_ADDRESSES, address: before.address };
+      await before.close();
+      this.#inner = await this.#start();
+      if (this.#addresses !== undefined) this.#inner.publish(this.#addresses);
+      this.#inner.meet(this.#met);
+    };
+    this.#starting = this.#starting.then(again).catch(this.#onFailure);
   }
 
   get address(): string {
@@ -58,6 +73,7 @@ export class EventualDiscovery implements Discovery {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await this.#starting;
     await this.#inner.close();
   }

@@ -1,15 +1,17 @@
 /** The first start of the first peer: it tells its new system shard what init decided. */
 
+import { createPublicKey } from 'node:crypto';
 import { FEATURE_LEVEL, HoldfastError } from '@holdfast/protocol';
 import { type PeerFacts, TABLE_VERSION } from '@holdfast/registry';
 import { describeCertificate } from '@holdfast/rpc/certificates';
 import type { Registry } from '@holdfast/shard/system/registry';
-import { forgetFounding, type Identity } from './identity.ts';
+import { keyText } from '@holdfast/wire';
+import { forgetFounding, type PeerIdentityFiles } from './identity.ts';
 
 /** May be cut short at any point and repeated. */
 export async function found(
   dataDirectory: string,
-  identity: Identity,
+  identity: PeerIdentityFiles,
   facts: PeerFacts,
   registry: Registry,
 ): Promise<void> {
@@ -27,6 +29,8 @@ export async function found(
     peer: facts,
     serial,
   });
+  const key = keyText(createPublicKey(identity.tls.key));
+  await registry.execute({ op: 'note-peer-key', peer: identity.number, key });
   for (const token of tokens) {
     try {
       await registry.execute({ op: 'create-token', token });

@@ -14,8 +14,9 @@ import {
 } from '@holdfast/durable';
 import { HoldfastError, type PeerNumber, type TokenRole } from '@holdfast/protocol';
 import { describeCertificate, type KeyPair } from '@holdfast/rpc/certificates';
-import { checkKey, checkTlsMaterial, type TlsMaterial } from '@holdfast/wire';
+import { checkTlsMaterial, pemBlocks, type TlsMaterial } from '@holdfast/wire';
 import { z } from 'zod';
+import { areKeysWhole, ownAuthority, withKey } from './authority-files.ts';
 import { forgetIdentityCopy, hasIdentityCopy, restoreIdentity } from './identity-copy.ts';
 
 const SETTINGS = z.strictObject({
@@ -67,15 +68,20 @@ export interface Identity {
   readonly addresses: readonly string[];
   readonly settings?: PeerSettings;
   readonly tls: TlsMaterial;
-  /** The cluster's authority: peers only. */
+  /** The authority that has signed its certificate: peers only. */
   readonly authority?: KeyPair;
+  /** The keys of all authorities so far, oldest first, PEM: peers only. */
+  readonly authorityKeys?: string;
   /** Only before the first start of the first peer. */
   readonly founding?: Founding;
 }
 
 /** An identity that is a peer's. */
 export type PeerIdentityFiles = Identity &
-  Required<Pick<Identity, 'number' | 'incarnation' | 'authority'>>;
+  Required<Pick<Identity, 'number' | 'incarnation' | 'authority' | 'authorityKeys'>>;
+
+/** What of a peer's identity changes while it runs. */
+export type PeerCredentials = Pick<PeerIdentityFiles, 'tls' | 'authority' | 'authorityKeys'>;
 
 /**
  * Reads it, or its second copy when it is damaged; undefined when this host is in no cluster. Throws CORRUPT when a
@@ -105,6 +111,12 @@ export async function readPeerNumber(dataDirectory: string): Promise<PeerNumber 
   }
 }
 
+/** As they are on disk now; undefined unless the host is a peer. Mends nothing. Throws CORRUPT. */
+export async function readCredentials(dataDirectory: string): Promise<PeerCredentials | undefined> {
+  const { tls, authority, authorityKeys } = (await readFiles(dataDirectory)) ?? {};
+  return tls && authority && authorityKeys ? { tls, authority, authorityKeys } : undefined;
+}
+
 /** Replaces a damaged identity by its second copy, if there is one: for those who do not read it by readIdentity. */
 export async function mendIdentity(dataDirectory: string): Promise<void> {
   if (hasIdentityCopy(dataDirectory)) await readIdentity(dataDirectory);
@@ -117,12 +129,13 @@ async function readFiles(dataDirectory: string): Promise<Identity | undefined> {
     return undefined;
   }
   const file = (name: string): Promise<string> => readRequired(join(directory, name));
-  const [json, ca, cert, key] = await Promise.all([
+  const [json, cert, key] = await Promise.all([
     file(IDENTITY_NAMES.identity),
-    file(IDENTITY_NAMES.ca),
     file(IDENTITY_NAMES.cert),
     file(IDENTITY_NAMES.key),
   ]);
+  // After the certificate, and before the authorities' keys: a replacement writes them the other way round.
+  const ca = await file(IDENTITY_NAMES.ca);
   const { number, incarnation, settings, ...rest } = parse(
     IDENTITY,
     json,
@@ -130,10 +143,7 @@ async function readFiles(dataDirectory: string): Promise<Identity | undefined> {
   );
   checkTlsMaterial({ ca, cert, key }, directory);
   checkOwner({ ...rest, number }, cert, directory);
-  const caKeyPath = join(directory, IDENTITY_NAMES.caKey);
-  const caKey = await readIfPresent(caKeyPath);
-  if (caKey !== undefined)
-    checkKey(caKey, { path: caKeyPath, cert: ca, certName: IDENTITY_NAMES.ca });
+  const authority = await readAuthority(join(directory, IDENTITY_NAMES.caKey), { ca, cert });
   const founding = await readIfPresent(join(directory, IDENTITY_NAMES.founding));
   return {
     ...rest,
@@ -141,11 +151,28 @@ async function readFiles(dataDirectory: string): Promise<Identity | undefined> {
     ...(incarnation === undefined ? {} : { incarnation }),
     ...(settings === undefined ? {} : { settings }),
     tls: { ca, cert, key },
-    ...(caKey === undefined ? {} : { authority: { cert: ca, key: caKey } }),
+    ...authority,
     ...(founding === undefined
       ? {}
       : { founding: parse(FOUNDING, founding, join(directory, IDENTITY_NAMES.founding)) }),
   };
+}
+
+/** Nothing on a host without a peer. Throws CORRUPT unless there is a whole key for each authority that is trusted. */
+async function readAuthority(
+  path: string,
+  tls: Pick<TlsMaterial, 'ca' | 'cert'>,
+): Promise<Pick<Identity, 'authority' | 'authorityKeys'>> {
+  const authorityKeys = await readIfPresent(path);
+  if (authorityKeys === undefined) return {};
+  const isWhole = areKeysWhole(authorityKeys);
+  const authority = isWhole ? withKey(ownAuthority(tls), authorityKeys) : undefined;
+  if (authority && pemBlocks(tls.ca).every((cert) => withKey(cert, authorityKeys)))
+    return { authority, authorityKeys: pemBlocks(authorityKeys).join('') };
+  throw new HoldfastError(
+    'CORRUPT',
+    `${path} is ${isWhole ? `not the key of ${IDENTITY_NAMES.ca} beside it` : 'damaged'}; restore it, or empty the data directory and join the cluster again`,
+  );
 }
 
 /** A peer's log belongs to its cluster: it must not be found under a new identity. */
@@ -198,7 +225,7 @@ function parse<T>(schema: z.ZodType<T>, text: string, path: string): T {
 
 /** Writes a new identity: all of it or, after a crash, none. */
 export async function writeIdentity(dataDirectory: string, identity: Identity): Promise<void> {
-  const { tls, authority, founding, ...rest } = identity;
+  const { tls, authority: _, authorityKeys, founding, ...rest } = identity;
   const staged = join(dataDirectory, `${DATA_NAMES.identity}.new`);
   await rm(staged, { recursive: true, force: true });
   await mkdir(staged, { mode: 0o700 });
@@ -206,8 +233,8 @@ export async function writeIdentity(dataDirectory: string, identity: Identity): 
   await writeDurably(join(staged, IDENTITY_NAMES.ca), tls.ca);
   await writeDurably(join(staged, IDENTITY_NAMES.cert), tls.cert);
   await writeDurably(join(staged, IDENTITY_NAMES.key), tls.key, 0o600);
-  if (authority !== undefined)
-    await writeDurably(join(staged, IDENTITY_NAMES.caKey), authority.key, 0o600);
+  if (authorityKeys !== undefined)
+    await writeDurably(join(staged, IDENTITY_NAMES.caKey), authorityKeys, 0o600);
   if (founding !== undefined)
     await writeDurably(join(staged, IDENTITY_NAMES.founding), sealedJson(founding));
   // That of another membership must never come back.

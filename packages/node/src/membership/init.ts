@@ -123,7 +123,7 @@ export async function initCluster(options: InitOptions): Promise<InitResult> {
       addresses: [joinAddress(settings.address, ports.wire)],
       settings,
       tls: { ca: authority.cert, cert, key },
-      authority,
+      authorityKeys: authority.key,
       founding: { volumeShards, tokens: [nodeToken.record, clientToken.record] },
     });
     const tokens = { node: nodeToken.text, client: clientToken.text };

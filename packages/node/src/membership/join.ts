@@ -1,6 +1,6 @@
 /** `holdfast join`: this host becomes a peer or a client of a cluster that gave it a token. */
 
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -29,6 +29,7 @@ import {
   splitAddress,
 } from '@holdfast/rpc';
 import {
+  authorityNumber,
   certificateDigest,
   createRequest,
   describeCertificate,
@@ -36,9 +37,17 @@ import {
 } from '@holdfast/rpc/certificates';
 import { checkSocketPath } from '@holdfast/runtime/claim-socket';
 import { readMap, saveMap } from '@holdfast/shard/system/map-cache';
+import { pemBlocks } from '@holdfast/wire';
 import { z } from 'zod';
+import { ownAuthority, storeAuthorityKeys, trustAlso, trustOnly } from './authority-files.ts';
 import { inspectDirectory } from './claim-directory.ts';
-import { type Identity, type PeerSettings, readIdentity, writeIdentity } from './identity.ts';
+import {
+  type Identity,
+  type PeerSettings,
+  readIdentity,
+  replaceCertificate,
+  writeIdentity,
+} from './identity.ts';
 import { type PeerOptions, peerSettings, withClaimed } from './init.ts';
 
 /** Milliseconds for reaching a peer, for its answer, and for all tries together. */
@@ -67,6 +76,8 @@ export interface JoinResult {
   readonly number?: PeerNumber;
   /** The host was a member already: nothing was changed. */
   readonly already: boolean;
+  /** It was a member that had missed a replacement of the authority, and has a new certificate now. */
+  readonly isReturn?: true;
 }
 
 /** What must not change when a join is repeated. */
@@ -91,19 +102,68 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   if (peers.length === 0)
     throw new HoldfastError('BAD_REQUEST', 'name at least one peer with --peer HOST:PORT');
   const { name, settings } = peerSettings(options);
-  const member = await presentMember(options, token, role);
+  const find = () => firstAnswering(peers, token, options.waitMs ?? TRIES_MS_MAX);
+  const member =
+    (await comeBack(options, token, find)) ?? (await presentMember(options, token, role));
   if (member !== undefined) return member;
   if (role === 'node') {
     checkSocketPath(join(dataDirectory, DATA_NAMES.adminSocket));
     await checkPortsFree(settings.address, Object.values(portsFrom(settings.port)));
   }
-  const found = await firstAnswering(peers, token, options.waitMs ?? TRIES_MS_MAX);
+  const found = await find();
   const joining = { dataDirectory, token, role, isWitness, name, settings, text: options.token };
   return withClaimed(
     dataDirectory,
     // Another command may have made it a member while this one waited for a peer.
     async () => (await presentMember(options, token, role)) ?? joinThrough(found, joining),
   );
+}
+
+async function memberIn(dataDirectory: string): Promise<Identity | undefined> {
+  return (await inspectDirectory(dataDirectory)) === 'ours'
+    ? readIdentity(dataDirectory)
+    : undefined;
+}
+
+/**
+ * Brings a member back whose cluster has a newer authority; undefined for any other host. Only certificates change, so Holdfast
+ * may run meanwhile, and takes them up.
+ */
+async function comeBack(
+  { dataDirectory, token: text }: JoinOptions,
+  token: Token,
+  find: () => Promise<Found>,
+): Promise<JoinResult | undefined> {
+  const identity = await memberIn(dataDirectory);
+  if (identity === undefined) return undefined;
+  const { clusterId, name, role, number, incarnation, settings, tls } = identity;
+  if (certificateDigest(ownAuthority(tls)) === token.caDigest) return undefined;
+  const found = await find();
+  if (found.clusterId !== clusterId) return undefined;
+  if (authorityNumber(found.ca) < authorityNumber(ownAuthority(tls)))
+    throw new HoldfastError(
+      'BAD_TOKEN',
+      `the token and ${found.address} have a certificate authority that was replaced; this host has the newer one, and needs no join`,
+    );
+  const answer = await ask(found, {
+    token: text.trim(),
+    request: await renewalRequest(tls.key),
+    role,
+    name,
+    ...(settings && incarnation && { facts: factsOf(name, settings, incarnation) }),
+    isReturn: true,
+  });
+  checkAnswer(answer, found);
+  if (answer.caKey !== undefined) {
+    const keys = new Set(pemBlocks(`${identity.authorityKeys ?? ''}${answer.caKey}`));
+    await storeAuthorityKeys(dataDirectory, [...keys].join(''));
+  }
+  await trustAlso(dataDirectory, tls.ca, answer.ca);
+  await replaceCertificate(dataDirectory, answer.cert);
+  await trustOnly(dataDirectory, answer.ca);
+  // The peers that a client knew may all have gone. A peer writes its map itself.
+  if (number === undefined) await saveMap(dataDirectory, answer.map);
+  return { clusterId, name, role, ...(number && { number }), already: false, isReturn: true };
 }
 
 /** The present membership when it is the one asked for. Throws WRONG_CLUSTER or CONFLICT when it is another. */
@@ -113,11 +173,10 @@ async function presentMember(
   role: TokenRole,
 ): Promise<JoinResult | undefined> {
   const { dataDirectory } = options;
-  if ((await inspectDirectory(dataDirectory)) !== 'ours') return undefined;
-  const identity = await readIdentity(dataDirectory);
+  const identity = await memberIn(dataDirectory);
   if (identity === undefined) return undefined;
   const { clusterId, name, number } = identity;
-  if (certificateDigest(identity.tls.ca) !== token.caDigest) {
+  if (certificateDigest(ownAuthority(identity.tls)) !== token.caDigest) {
     throw new HoldfastError(
       'WRONG_CLUSTER',
       `${dataDirectory} belongs to cluster ${clusterId}, the token to another. If 'holdfast init' was run here by mistake: stop Holdfast, empty that directory, which deletes all volumes of that cluster, delete /etc/holdfast, start it, and join again. To be in both, name another directory with --data`,
@@ -191,16 +250,21 @@ async function firstAnswering(
  * sent by then, so that an impostor learns nothing; what follows is checked against it by TLS.
  */
 async function pinnedAuthority(peer: { host: string; port: number }, token: Token): Promise<Found> {
-  const address = joinAddress(peer.host, peer.port);
-  const shown = await shownAuthority(peer, address);
-  const ca = `-----BEGIN CERTIFICATE-----\n${(shown.toString('base64').match(/.{1,64}/g) ?? []).join('\n')}\n-----END CERTIFICATE-----\n`;
-  if (certificateDigest(ca) !== token.caDigest) {
+  const found = await authorityAt(peer);
+  if (certificateDigest(found.ca) !== token.caDigest) {
     throw new HoldfastError(
       'BAD_TOKEN',
-      `${address} belongs to another cluster than the token; correct --peer or the token`,
+      `${found.address} belongs to another cluster than the token, or the token is from before a replacement of the certificate authority; correct --peer or the token`,
     );
   }
-  return { address, ca, clusterId: authorityCluster(shown) };
+  return found;
+}
+
+/** The authority that a peer shows. Nothing is verified. Throws UNREACHABLE and BAD_REQUEST. */
+export async function authorityAt(peer: { host: string; port: number }): Promise<Found> {
+  const address = joinAddress(peer.host, peer.port);
+  const shown = await shownAuthority(peer, address);
+  return { address, ca: new X509Certificate(shown).toString(), clusterId: authorityCluster(shown) };
 }
 
 function authorityCluster(der: Buffer): string {
@@ -281,7 +345,7 @@ async function joinThrough(found: Found, joining: Joining): Promise<JoinResult> 
   });
   checkAnswer(answer, found);
   await saveMap(dataDirectory, answer.map);
-  const identity: Identity = {
+  const identity = {
     clusterId: answer.clusterId,
     clusterName: answer.clusterName,
     name,
@@ -291,7 +355,7 @@ async function joinThrough(found: Found, joining: Joining): Promise<JoinResult> 
       ? { number: answer.number, incarnation, settings }
       : {}),
     tls: { ca: answer.ca, cert: answer.cert, key },
-    ...(answer.caKey === undefined ? {} : { authority: { cert: answer.ca, key: answer.caKey } }),
+    ...(answer.caKey === undefined ? {} : { authorityKeys: answer.caKey }),
   };
   await writeIdentity(dataDirectory, identity);
   await rm(path, { force: true });

@@ -1,7 +1,7 @@
 /** Certificates are renewed when a third of their life is left. */
 import { createHash } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
-import { type RenewAnswer, RPC, RpcClient, splitAddress } from '@holdfast/rpc';
+import { type MapAnswer, type RenewAnswer, RPC, RpcClient, splitAddress } from '@holdfast/rpc';
 import {
   describeCertificate,
   isDueForRenewal,
@@ -9,7 +9,8 @@ import {
   renewalRequest,
 } from '@holdfast/rpc/certificates';
 import type { Registry } from '@holdfast/shard/system/registry';
-import type { TlsMaterial } from '@holdfast/wire';
+import { clientTask, issuerOf, type TlsMaterial } from '@holdfast/wire';
+import { trustAlso, trustOnly } from './authority-files.ts';
 import { type PeerIdentityFiles, readIdentity, replaceCertificate } from './identity.ts';
 
 /** With fewer milliseconds left, a certificate counts as ended: a quorum may not come in time. */
@@ -49,19 +50,27 @@ export async function extendIfEnded(
 
 async function reissue(
   dataDirectory: string,
-  { authority, tls, number, clusterId, name, settings }: PeerIdentityFiles,
-  { serial, now }: { readonly serial: string; readonly now: number },
+  identity: PeerIdentityFiles,
+  terms: { readonly serial: string; readonly now: number },
 ): Promise<TlsMaterial> {
+  const cert = await ownCertificate(identity, terms);
+  await replaceCertificate(dataDirectory, cert);
+  return { ...identity.tls, cert };
+}
+
+/** A certificate that a peer signs for its own key. */
+export async function ownCertificate(
+  { authority, tls, number, clusterId, name, settings }: PeerIdentityFiles,
+  terms: { readonly serial: string; readonly now: number },
+): Promise<string> {
   const hosts = settings === undefined ? [name] : [name, settings.address];
   const subject = { clusterId, role: 'node', number, name, hosts } as const;
-  const cert = await issue(authority, await renewalRequest(tls.key), subject, { serial, now });
-  await replaceCertificate(dataDirectory, cert);
-  return { ...tls, cert };
+  return issue(authority, await renewalRequest(tls.key), subject, terms);
 }
 
 /**
  * Renews the certificate of a host that is a client, by way of any peer at `addresses` (host:port of
- * gRPC). Answers whether it was due. Throws NOT_FOUND without an identity, UNREACHABLE.
+ * gRPC), and follows a replacement of the authority. Answers whether it got a new one. Throws NOT_FOUND without an identity, UNREACHABLE.
  */
 export async function renewClient(
   dataDirectory: string,
@@ -72,16 +81,12 @@ export async function renewClient(
   if (identity === undefined)
     throw new HoldfastError('NOT_FOUND', `no cluster in ${dataDirectory}`);
   const { tls, clusterId } = identity;
-  if (!isDueForRenewal(tls.cert, now)) return false;
-  const request = await renewalRequest(tls.key);
   let failure = new HoldfastError('UNREACHABLE', 'no peer to ask for a new certificate is known');
   for (const address of addresses) {
     splitAddress(address);
     const client = new RpcClient({ address, clusterId, tls });
     try {
-      const { cert } = await client.call<RenewAnswer>(RPC.renew, { request });
-      await replaceCertificate(dataDirectory, cert);
-      return true;
+      return await renewThrough(client, { dataDirectory, tls }, now);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.kind !== 'outage') throw error;
       failure = error;
@@ -90,4 +95,23 @@ export async function renewClient(
     }
   }
   throw failure;
+}
+
+async function renewThrough(
+  peer: RpcClient,
+  { dataDirectory, tls }: { readonly dataDirectory: string; readonly tls: TlsMaterial },
+  now: number,
+): Promise<boolean> {
+  const authority = (await peer.call<MapAnswer>(RPC.map, { sinceEpoch: 0 })).map?.authority;
+  const task = authority && clientTask(tls, authority);
+  if (authority && task === 'distrust') await trustOnly(dataDirectory, authority.cert);
+  if (task !== 'certificate' && !isDueForRenewal(tls.cert, now)) return false;
+  const request = await renewalRequest(tls.key);
+  const { cert } = await peer.call<RenewAnswer>(RPC.renew, { request });
+  if (authority && issuerOf(authority.cert, cert) !== undefined)
+    await trustAlso(dataDirectory, tls.ca, authority.cert);
+  else if (task === 'certificate' || issuerOf(tls.ca, cert) === undefined)
+    throw new HoldfastError('UNREACHABLE', `${peer.address} signs with another authority just now`);
+  await replaceCertificate(dataDirectory, cert);
+  return true;
 }

@@ -48,9 +48,10 @@ export class StoppedBucket {
       Promise.all(this.#directories.map((path) => read(path).catch(() => undefined)));
     const access = (await all(readBucketNote)).find((one) => one !== undefined);
     if (access === undefined) return undefined;
-    const { clusterId, authority } = (await all(readIdentity)).find((one) => one?.authority) ?? {};
-    if (clusterId !== undefined && authority !== undefined)
-      return openBucket(access, { clusterId, authority }, this.#signal);
+    const { clusterId, authorityKeys } =
+      (await all(readIdentity)).find((one) => one?.authority) ?? {};
+    if (clusterId !== undefined && authorityKeys !== undefined)
+      return openBucket(access, { clusterId, authorityKeys }, this.#signal);
     this.#failure =
       'archived data cannot be read, because no given directory has its identity whole';
     return undefined;

@@ -12,6 +12,10 @@ export interface ClientRecord {
   readonly volumes?: readonly string[];
   /** ISO 8601. */
   readonly joinedAt: string;
+  /** Its public key: SubjectPublicKeyInfo in base64. Since feature level 3. */
+  readonly key?: string;
+  /** The number of the newest authority of which it is known to have a certificate; absent: 1. Since feature level 3. */
+  readonly authority?: number;
 }
 
 /** Hexadecimal digits of a token's id. */

@@ -8,6 +8,7 @@ import type { ScheduleKind, ScheduleOrigin } from '../volumes/default-schedules.
 import type { VolumeHooks } from '../volumes/hooks.ts';
 import type { TrashRecord } from '../volumes/trash.ts';
 import type { VolumePolicy } from '../volumes/volume-policy.ts';
+import type { ClusterAuthority } from './authority.ts';
 import type { ClusterRecovery } from './recovery.ts';
 
 /**
@@ -237,6 +238,8 @@ export interface ClusterMap {
   readonly revoked: readonly string[];
   /** Absent if the cluster never had one. */
   readonly recovery?: ClusterRecovery;
+  /** Absent if the certificate authority was never replaced. Since feature level 3. */
+  readonly authority?: ClusterAuthority;
 }
 
 /**

@@ -115,6 +115,11 @@ export class Registry {
     return this.executeHere(commandOf(change, randomBytes(12).toString('hex'), Date.now()));
   }
 
+  /** Runs `here` on the leader, and has any other peer call the leader's `path`. Throws as {@link view}. */
+  askLeader<T>(here: () => Promise<T>, path: string, request: unknown): Promise<T> {
+    return this.#withLeader(here, (leader) => this.#ask<T>(leader, path, request));
+  }
+
   #ask<T>(leader: PeerNumber, path: string, request: unknown): Promise<T> {
     const { peers, stopping } = this.#options;
     return peers.to(leader).call<T>(path, request, { deadlineMs: TRY_MS, signal: stopping });
@@ -228,6 +233,10 @@ function look(state: RegistryState, view: RegistryView): RegistryViewAnswers[Reg
       return { defaults: state.cluster?.defaultSchedules ?? [] };
     case 'mirrors':
       return { mirrors: state.mirrors };
+    case 'peer-key': {
+      const key = state.peerKey(view.peer as PeerNumber);
+      return key === undefined ? {} : { key };
+    }
     case 'revision':
       return { revision: state.revision };
     default:

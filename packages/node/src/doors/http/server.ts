@@ -9,7 +9,12 @@ import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { listenFailure } from '@holdfast/rpc';
 import { verifyCertificate } from '@holdfast/rpc/certificates';
 import { claimSocket } from '@holdfast/runtime/claim-socket';
-import { type TlsMaterial, UnauthenticatedConnections, WIRE_LIMITS } from '@holdfast/wire';
+import {
+  isTrusted,
+  type TlsMaterial,
+  UnauthenticatedConnections,
+  WIRE_LIMITS,
+} from '@holdfast/wire';
 import fastify, { type FastifyRequest } from 'fastify';
 import {
   jsonSchemaTransform,
@@ -41,7 +46,8 @@ export async function listenTls(
   access: TlsAccess,
   at: { readonly host: string; readonly port: number },
 ): Promise<Listening & { renew(tls: TlsMaterial): void }> {
-  const { ca, cert, key } = access.tls;
+  let { tls } = access;
+  const { ca, cert, key } = tls;
   const https = {
     ca,
     cert,
@@ -57,16 +63,28 @@ export async function listenTls(
     lifeMsMax: WIRE_LIMITS.handshakeMsMax,
   });
   server.server.on('connection', (socket: Socket) => unauthenticated.add(socket));
-  server.server.on('secureConnection', (socket) => unauthenticated.met(socket));
+  const sockets = new Set<TLSSocket>();
+  const cutIfReplaced = (socket: TLSSocket): void => {
+    const certificate = socket.getPeerX509Certificate();
+    if (certificate === undefined || !isTrusted(tls, certificate)) socket.destroy();
+  };
+  server.server.on('secureConnection', (socket) => {
+    unauthenticated.met(socket);
+    sockets.add(socket.once('close', () => sockets.delete(socket)));
+    cutIfReplaced(socket);
+  });
   const api = server.withTypeProvider<ZodTypeProvider>() as unknown as Api;
-  await complete(api, parts, (request) => callerByCertificate(request, access));
+  await complete(api, parts, (request) => callerByCertificate(request, { ...access, tls }));
   try {
     await api.listen(at);
   } catch (cause) {
     throw listenFailure(cause, at.host, at.port);
   }
-  const renew = (tls: TlsMaterial): void =>
+  const renew = (renewed: TlsMaterial): void => {
+    tls = renewed;
     server.server.setSecureContext({ ca: tls.ca, cert: tls.cert, key: tls.key });
+    for (const socket of sockets) cutIfReplaced(socket);
+  };
   return { close: () => api.close(), renew };
 }
 

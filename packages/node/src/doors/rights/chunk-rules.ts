@@ -21,30 +21,35 @@ import type { RestrictedCall, WireRule } from './rule.ts';
 /** Characters of a ticket in base64: 132 bits. */
 const TICKET_LENGTH = 22;
 
-/** Signs and checks tickets. A ticket is good for one chunk and one certificate, until that is revoked. */
+/** Signs and checks tickets. A ticket is good for one chunk and one certificate, until that is revoked or the authority replaced. */
 export class TicketSigner {
-  readonly #secret: Buffer;
+  readonly #secrets: () => readonly Buffer[];
 
-  /** `secret`: the same on all peers, and known to nobody else. */
-  constructor(secret: Buffer) {
-    this.#secret = secret;
+  /** `secrets` gives what only peers know. The first signs, and each is accepted. */
+  constructor(secrets: () => readonly Buffer[]) {
+    this.#secrets = secrets;
   }
 
   /** Tickets for all chunks of the extents that the client has not written itself. */
   ticketsFor(client: PeerIdentity, extents: readonly Extent[]): ChunkTickets {
     const foreign = new Set(chunksOf(extents).filter((chunk) => !isOwn(client, chunk)));
-    return Array.from(foreign, (chunk) => [chunk, this.#sign(client, chunk)]);
+    return Array.from(foreign, (chunk) => [
+      chunk,
+      sign(this.#secrets()[0] as Buffer, client, chunk),
+    ]);
   }
 
   isValid(client: PeerIdentity, chunk: ChunkId, ticket: string): boolean {
-    const [given, right] = [Buffer.from(ticket), Buffer.from(this.#sign(client, chunk))];
-    return given.length === right.length && timingSafeEqual(given, right);
+    return this.#secrets().some((secret) => {
+      const [given, right] = [Buffer.from(ticket), Buffer.from(sign(secret, client, chunk))];
+      return given.length === right.length && timingSafeEqual(given, right);
+    });
   }
+}
 
-  #sign({ serial }: PeerIdentity, chunk: ChunkId): string {
-    const mac = createHmac('sha256', this.#secret).update(`${serial}/${chunk}`);
-    return mac.digest('base64url').slice(0, TICKET_LENGTH);
-  }
+function sign(secret: Buffer, { serial }: PeerIdentity, chunk: ChunkId): string {
+  const mac = createHmac('sha256', secret).update(`${serial}/${chunk}`);
+  return mac.digest('base64url').slice(0, TICKET_LENGTH);
 }
 
 function chunksOf(extents: readonly Extent[]): ChunkId[] {

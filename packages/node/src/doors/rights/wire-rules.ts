@@ -2,15 +2,17 @@
 import { closed, visible } from '@holdfast/api/rights/right';
 import { ALL_CALLS } from '@holdfast/api/table';
 import { type HostReport, REPORT_METHOD } from '@holdfast/history/reports/report';
-import { authoritySecret, type KeyPair } from '@holdfast/rpc/certificates';
-import { type WireGate, withHeader } from '@holdfast/wire';
+import { authoritySecret } from '@holdfast/rpc/certificates';
+import { pemBlocks, type WireGate, withHeader } from '@holdfast/wire';
+import { withKey } from '../../membership/authority-files.ts';
+import type { PeerCredentials } from '../../membership/identity.ts';
 import { chunkRules, TicketSigner } from './chunk-rules.ts';
 import type { RestrictedCall, WireRule } from './rule.ts';
 import { type ShardRuleParts, shardRules } from './shard-rules.ts';
 
 /** What the rules look at. */
 export interface WireRuleParts extends ShardRuleParts {
-  readonly identity: { readonly authority: KeyPair };
+  readonly identity: PeerCredentials;
 }
 
 /** For what tells of no volume, and changes none. */
@@ -24,7 +26,7 @@ const TABLE_METHODS = ALL_CALLS.flatMap(({ wire, roles }) =>
 
 /** All rules, by method. */
 export function wireRules(parts: WireRuleParts): ReadonlyMap<string, WireRule> {
-  const signer = new TicketSigner(authoritySecret(parts.identity.authority, 'chunk tickets'));
+  const signer = new TicketSigner(ticketSecrets(parts.identity));
   return new Map(
     Object.entries({
       ...chunkRules(signer),
@@ -35,6 +37,20 @@ export function wireRules(parts: WireRuleParts): ReadonlyMap<string, WireRule> {
       [REPORT_METHOD]: reportOfOwn,
     }),
   );
+}
+
+/** Gives one secret for each authority that is trusted now, that of the peer's own first. */
+function ticketSecrets(identity: PeerCredentials): () => readonly Buffer[] {
+  let known: { readonly tls: object; readonly secrets: readonly Buffer[] } | undefined;
+  return () => {
+    const { tls, authority, authorityKeys } = identity;
+    if (known?.tls !== tls) {
+      const others = pemBlocks(tls.ca).filter((cert) => cert !== authority.cert);
+      const all = [authority, ...others.flatMap((cert) => withKey(cert, authorityKeys) ?? [])];
+      known = { tls, secrets: all.map((one) => authoritySecret(one, 'chunk tickets')) };
+    }
+    return known.secrets;
+  };
 }
 
 /** Passes each call of a restricted client through its rule. */

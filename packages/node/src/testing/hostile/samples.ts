@@ -219,6 +219,7 @@ export function controlSamples(volume: number): readonly Sample[] {
       header: { token: 't', request: 'r', role: 'node', name: 'n', facts: { name: 'n', ...FACTS } },
     },
     { method: RPC.renew, header: { request: 'r' } },
+    { method: RPC.authority, header: {} },
     { method: RPC.heartbeat, header: FACTS },
     { method: RPC.map, header: { sinceEpoch: 0 } },
     { method: RPC.twin, header: {} },
