@@ -59,7 +59,7 @@ describe('the command line', () => {
     [
       ['snapshot', 'create', 'photos', 'monday'],
       2,
-      "holdfast: too many arguments for 'create'. Expected 1 argument but got 2: photos, monday; name one snapshot as VOLUME@NAME, such as photos@monday; see 'holdfast snapshot create --help'\n",
+      "holdfast: too many arguments for 'create'. Expected 1 argument but got 2: photos, monday; name one snapshot as VOLUME@NAME, such as photos@monday or db,uploads@monday; see 'holdfast snapshot create --help'\n",
     ],
     [
       ['volume', 'rm'],

@@ -16,7 +16,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /^holdfast snapshot (create|rm|rollback): too many arguments/,
-    'name one snapshot as VOLUME@NAME, such as photos@monday',
+    'name one snapshot as VOLUME@NAME, such as photos@monday or db,uploads@monday',
   ],
 ];
 

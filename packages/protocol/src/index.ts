@@ -79,6 +79,7 @@ export {
   type ImageReport,
 } from './volumes/image-upkeep.ts';
 export * from './volumes/mirrors.ts';
+export * from './volumes/name-patterns.ts';
 export * from './volumes/single-host.ts';
 export * from './volumes/snapshot-names.ts';
 export * from './volumes/trash.ts';

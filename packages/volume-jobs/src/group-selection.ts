@@ -1,5 +1,5 @@
 /** Turns what a user says of a group of volumes into their names. */
-import { HoldfastError, matchVolumes } from '@holdfast/protocol';
+import { fitsPattern, HoldfastError, matchVolumes } from '@holdfast/protocol';
 
 /** The volumes that a user means. Both parts add up. */
 export interface GroupSelection {
@@ -16,12 +16,18 @@ export type ProjectMounts = (project: string) => Promise<readonly string[]>;
 const PROJECT_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 
 /** Throws BAD_REQUEST for what cannot be the name of a project or stack. */
-export function checkProjectName(project: string): void {
+function checkProjectName(project: string): void {
   if (PROJECT_NAME.test(project)) return;
   throw new HoldfastError(
     'BAD_REQUEST',
     "the name of a project or stack has only letters, digits, '_', '.' and '-'",
   );
+}
+
+/** Whether a selection has a volume, as far as its name tells. */
+export function isSelected({ volumes, project }: GroupSelection, name: string): boolean {
+  if (project !== undefined && name.startsWith(`${project}_`)) return true;
+  return volumes.some((pattern) => fitsPattern(pattern.split('*'), name));
 }
 
 /**
@@ -39,7 +45,9 @@ export async function selectVolumes(
   }
   checkProjectName(project);
   const mounted = new Set(await mountsOf?.(project));
-  const own = existing.filter((name) => name.startsWith(`${project}_`) || mounted.has(name));
+  const own = existing.filter(
+    (name) => isSelected({ volumes: [], project }, name) || mounted.has(name),
+  );
   if (own.length > 0) return matchVolumes([...volumes, ...own], existing);
   throw new HoldfastError(
     'NOT_FOUND',

@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto';
 import type { ClusterClient } from '@holdfast/client';
 import {
   BACKUP_SNAPSHOTS,
+  checkOneInstant,
   type FileSystem,
   HOLDS_FROM,
   HoldfastError,
@@ -276,8 +277,7 @@ export async function withBackupSnapshot<T>(
   try {
     if (name !== undefined) return await withNamed(client, { volume, name }, run);
     await removeUnused(client, volume, present, (one) => NAME.test(one.name));
-    const random = randomBytes(5).toString('hex');
-    const own = `${BACKUP_SNAPSHOTS}${repository.slice(0, 8)}-${random}`;
+    const own = keptName(repository);
     // Before the snapshot is there: nobody may find it without its lock.
     await lock(byteOf(own), 'write');
     try {
@@ -292,6 +292,59 @@ export async function withBackupSnapshot<T>(
       await setLock(fileSystem, present, { start, type: 'unlock' }).catch(() => {});
     }
   }
+}
+
+function keptName(repository: string): string {
+  return `${BACKUP_SNAPSHOTS}${repository.slice(0, 8)}-${randomBytes(5).toString('hex')}`;
+}
+
+/**
+ * Runs the backup of each volume of a group in turn, with the group's snapshots of this name or, without a name, with new ones.
+ * Of those, only the ones of good backups stay. Throws as {@link withBackupSnapshot}, and CONFLICT for snapshots of different instants.
+ */
+export async function withGroupSnapshots<T>(
+  client: ClusterClient,
+  {
+    volumes,
+    name,
+    repository,
+    take,
+  }: {
+    readonly volumes: readonly VolumeRecord[];
+    readonly name: string | undefined;
+    readonly repository: string;
+    readonly take: TakeSnapshot;
+  },
+  backUp: (volume: VolumeRecord, snapshot: Snapshot) => Promise<T>,
+): Promise<T[]> {
+  const own = name ?? keptName(repository);
+  const results: T[] = [];
+  await using ending = new AsyncDisposableStack();
+  if (name === undefined) {
+    const [fileSystem, start] = [client.fileSystem(), byteOf(own)];
+    for (const volume of volumes) {
+      // Before the snapshot is there: nobody may find it without its lock.
+      await setLock(fileSystem, presentOf(volume), { start, type: 'write' });
+      ending.defer(() =>
+        setLock(fileSystem, presentOf(volume), { start, type: 'unlock' }).catch(() => {}),
+      );
+    }
+    ending.defer(async () => {
+      for (const volume of volumes.slice(results.length))
+        await client.snapshots.remove(volume, own).catch(() => {});
+    });
+    await take(() => client.snapshots.createGroup(volumes, own));
+  }
+  const members = await Promise.all(
+    volumes.map(async (record) => {
+      const snapshot = await findNamed(client, { volume: record, name: own });
+      await rootAt(client, presentOf(record), own);
+      return { record, volume: record.name, snapshot };
+    }),
+  );
+  checkOneInstant(members);
+  for (const { record, snapshot } of members) results.push(await backUp(record, snapshot));
+  return results;
 }
 
 /** The byte that stands for a snapshot which is to stay. */

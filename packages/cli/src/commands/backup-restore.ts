@@ -32,16 +32,17 @@ import { placeSingleEntry } from '@holdfast/volume-jobs/restore/single-entry';
 import { hasContent, presentOf } from '@holdfast/volume-jobs/snapshot-hold';
 import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
-import { restoredSoFar } from '@holdfast/volume-jobs/work-done';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
+import { type GroupOptions, selectionOf, withProject } from '../group-options.ts';
 import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
 import { warningTo } from '../warnings.ts';
 import { collected } from './backup-keep.ts';
-import { ID_SHOWN, lockWait, namingDamaged, type SharedReport, working } from './backup-work.ts';
+import { restoreGroup } from './backup-restore-group.ts';
+import { ID_SHOWN, lockWait, namingDamaged, restoring, working } from './backup-work.ts';
 
-interface RestoreCommandOptions extends PlaceOptions {
+interface RestoreCommandOptions extends PlaceOptions, GroupOptions {
   readonly to: string;
   readonly volume?: string;
   readonly path?: string;
@@ -57,17 +58,24 @@ interface RestoreCommandOptions extends PlaceOptions {
 
 const OVERWRITE = ['always', 'if-changed', 'if-newer', 'never'] as const satisfies Overwrite[];
 
+const ABOUT_GROUPS = `
+A group is restored from backups of one instant: the latest that has all its volumes, or that of the backup with the id. Each
+volume keeps its name, unless --to is a pattern such as '*-restored'. Volumes that have files need --overwrite --delete.`;
+
 /** `holdfast backup restore` */
 export function addRestore(backup: Command): void {
-  withPlace(backup.command('restore <id|latest>'))
+  withPlace(withProject(backup.command('restore <id|latest>')))
     .description(
       'restore a backup into a new or empty volume, completely or not at all, or into a volume or directory that has files. If it is killed, run it again to go on; a directory then needs --overwrite',
     )
-    .requiredOption(
+    .option(
       '--to <place>',
       'a volume; a directory in one, as VOLUME:/PATH; or a directory of this host, which is a name with a / in it. For a single file it is the new path, or a directory that exists or ends with a /',
     )
-    .option('--volume <name>', 'with latest: the latest backup of this volume')
+    .option(
+      '--volume <name>',
+      "with latest: the latest backup of this volume; or a group, such as db,uploads or 'shop-*'",
+    )
     .option('--path <path>', 'only the directory, file or link at this path of the volume')
     .option(
       '--include <pattern>',
@@ -104,16 +112,20 @@ export function addRestore(backup: Command): void {
     .addOption(
       policyOption('replicas', 'copies of its data, 1 to 7, instead of the number at the backup'),
     )
-    .action(restoreHere);
+    .addHelpText('after', ABOUT_GROUPS)
+    .action(
+      (id: string, options: Partial<RestoreCommandOptions> & PlaceOptions, command: Command) => {
+        checkOverwrite(options, command);
+        const { to, volume = '' } = options;
+        const group = selectionOf(volume, options);
+        if (group !== undefined) return restoreGroup({ id, group }, options, command);
+        if (to !== undefined) return restoreHere(id, { ...options, to }, command);
+        return command.error("required option '--to <place>' not specified");
+      },
+    );
 }
 
-async function restoreHere(
-  id: string,
-  options: RestoreCommandOptions,
-  command: Command,
-): Promise<void> {
-  const { dataDirectory, output } = contextOf(command);
-  const target = parseRestoreTarget(options.to);
+function checkOverwrite(options: Partial<RestoreCommandOptions>, command: Command): void {
   if (options.delete === true && options.overwrite === undefined)
     throw new HoldfastError(
       'BAD_REQUEST',
@@ -124,6 +136,15 @@ async function restoreHere(
       'BAD_REQUEST',
       'a restore works on this host and its cluster; leave out --host, or run it there',
     );
+}
+
+async function restoreHere(
+  id: string,
+  options: RestoreCommandOptions,
+  command: Command,
+): Promise<void> {
+  const { dataDirectory, output } = contextOf(command);
+  const target = parseRestoreTarget(options.to);
   checkFilter(options);
   if (target.where === 'host')
     await refuseContainerPath(resolve(target.directory), 'restore into a volume');
@@ -289,14 +310,6 @@ async function restoreInCluster(
   const withPolicy = options.withoutPolicy !== true;
   const fill = { ...request, name: volume, policy, withPolicy, isForNew: false };
   return restoreToVolume(client, repository, fill, report);
-}
-
-/** Files and bytes as progress shows them. */
-export function restoring(report: SharedReport): WorkReport<RestoreCounts> {
-  return {
-    ...report,
-    onProgress: (counts) => report.onDone(restoredSoFar(counts)),
-  };
 }
 
 function restoreLine(

@@ -1,9 +1,9 @@
 /** What the commands that make and restore backups share. */
-import type { ReportDamaged } from '@holdfast/backup';
+import type { ReportDamaged, RestoreCounts } from '@holdfast/backup';
 import { stopReason } from '@holdfast/host/stop-signal';
 import type { WorkReport } from '@holdfast/volume-jobs/backup/backup-volume';
 import { explained, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
-import type { Done } from '@holdfast/volume-jobs/work-done';
+import { type Done, restoredSoFar } from '@holdfast/volume-jobs/work-done';
 import type { Output } from '../output.ts';
 import { ProgressLine } from '../progress.ts';
 import { Warnings } from '../warnings.ts';
@@ -60,4 +60,12 @@ export async function working<T>(
     line.end();
     warnings.end();
   }
+}
+
+/** Files and bytes as progress shows them. */
+export function restoring(report: SharedReport): WorkReport<RestoreCounts> {
+  return {
+    ...report,
+    onProgress: (counts) => report.onDone(restoredSoFar(counts)),
+  };
 }

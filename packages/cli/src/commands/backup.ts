@@ -6,33 +6,27 @@ import {
   listSnapshots,
   type Repository,
 } from '@holdfast/backup';
-import { bytesText, countText, HoldfastError, parseSnapshotName } from '@holdfast/protocol';
-import { noteBackup, noteGone, totalsOf } from '@holdfast/volume-jobs/backup/backup-reports';
-import {
-  backupVolume,
-  type VolumeBackup,
-  volumePath,
-} from '@holdfast/volume-jobs/backup/backup-volume';
+import { bytesText, HoldfastError } from '@holdfast/protocol';
+import { noteGone } from '@holdfast/volume-jobs/backup/backup-reports';
+import { volumePath } from '@holdfast/volume-jobs/backup/backup-volume';
 import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
 import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
-import type { TakeSnapshot } from '@holdfast/volume-jobs/snapshot-hold';
-import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
+import { ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
-import { backedUp } from '@holdfast/volume-jobs/work-done';
 import type { Command } from 'commander';
-import { between, type CommandOptions, withCommands } from '../command-options.ts';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
 import { withPlace } from '../place-options.ts';
-import { untold, Warnings, warningTo } from '../warnings.ts';
-import { addKeepOptions, collected, type KeepOptions, retentionOf, tagsOf } from './backup-keep.ts';
+import { Warnings, warningTo } from '../warnings.ts';
+import { addCreate } from './backup-create.ts';
+import { addKeepOptions, type KeepOptions, retentionOf, tagsOf } from './backup-keep.ts';
 import { addPeriod } from './backup-period.ts';
 import { addRepository } from './backup-repository.ts';
 import { addRestore } from './backup-restore.ts';
 import { addBackupSchedule } from './backup-schedule.ts';
 import { addPrune, addUnlock, addVerify, pruneRepository, tellCluster } from './backup-upkeep.ts';
-import { damaged, ID_SHOWN, lockWait, working } from './backup-work.ts';
+import { damaged, ID_SHOWN, lockWait } from './backup-work.ts';
 import { addWorker } from './backup-worker.ts';
 
 /** `holdfast backup …` */
@@ -53,113 +47,6 @@ export function addBackup(program: Command): void {
   addPeriod(backup);
   addBackupSchedule(backup);
   addWorker(backup);
-}
-
-interface BackupOptions {
-  readonly tag?: readonly string[];
-  readonly force?: boolean;
-}
-
-function refuseCommands({ name }: { readonly name?: string }, { pre, post }: CommandOptions): void {
-  if (name === undefined || (pre === undefined && post === undefined)) return;
-  throw new HoldfastError(
-    'BAD_REQUEST',
-    `snapshot '${name}' is taken already: --pre and --post are for a backup of now, or for 'holdfast snapshot create'`,
-  );
-}
-
-function addCreate(backup: Command): void {
-  withCommands(withPlace(backup.command('create <volume[@snapshot]>')), 'there is no backup')
-    .description(
-      'back up a volume as it is now, or as it was at a snapshot; only what changed since the last one is read and sent',
-    )
-    .option('--force', 'read all files, also those that have not changed since the last backup')
-    .option(
-      '--tag <tag>',
-      'a tag of the backup, or some as a,b; may be given several times',
-      collected,
-    )
-    .action(
-      async (
-        text: string,
-        options: PlaceOptions & CommandOptions & BackupOptions,
-        command: Command,
-      ) => {
-        const { dataDirectory, output } = contextOf(command);
-        const of = parseSnapshotName(text);
-        refuseCommands(of, options);
-        const request = {
-          ...of,
-          tags: (options.tag ?? []).flatMap(tagsOf),
-          isForced: options.force ?? false,
-          lockWaitMs: lockWait(options),
-        };
-        const opening = { ...warningTo(output), isForBackup: true };
-        const { repository, place } = await openPlace(options, dataDirectory, opening);
-        const result = await working(output, `backup of ${text}`, options, async (report) => {
-          const startedMs = performance.now();
-          const client = await connectToCluster(dataDirectory);
-          try {
-            const onProgress = report.onDone;
-            const { volume } = of;
-            const { signal } = report;
-            const take: TakeSnapshot = (step) =>
-              between(options, { volume, signal: () => signal }, step);
-            const result = await backupVolume(
-              client,
-              repository,
-              { ...request, take },
-              {
-                ...report,
-                onDamage: (problem) =>
-                  report.onNotice(
-                    `${problem}; everything is read, and what is lost is sent again; then run 'holdfast backup verify --read-data'`,
-                  ),
-                onProgress: (counts) => onProgress(backedUp(counts)),
-              },
-            );
-            const tookMs = performance.now() - startedMs;
-            await noteBackup(client, place, { result, tookMs }).catch(untold(output));
-            return result;
-          } finally {
-            await client.close();
-          }
-        });
-        output.result(backupValue(of.volume, result), () => backupLines(text, result));
-      },
-    );
-}
-
-function backupValue(volume: string, result: VolumeBackup): unknown {
-  const { snapshot, counts, written } = result;
-  return {
-    id: snapshot.id,
-    volume,
-    time: timeText(snapshot.timeNs),
-    ...totalsOf(result),
-    looked: {
-      files: counts.files - counts.unchangedFiles,
-      directories: counts.directories,
-    },
-    bytesRead: counts.bytesRead,
-    bytesAdded: written.plainBytes,
-    bytesSent: written.packedBytes,
-    ...(snapshot.parent === undefined ? {} : { parent: snapshot.parent }),
-  };
-}
-
-function backupLines(text: string, result: VolumeBackup): string[] {
-  const { snapshot, counts, written } = result;
-  const { files, unchangedFiles, bytes } = totalsOf(result);
-  // Directories that were not looked at are counted with what is in them.
-  const named = (count: number): string =>
-    counts.unchangedSubtrees === 0
-      ? countText(count, 'file')
-      : countText(count, 'file or directory', 'files and directories');
-  return [
-    `backup ${snapshot.id.slice(0, ID_SHOWN)} of ${text} is complete: ${named(files)}, ${bytesText(bytes)}`,
-    `${named(unchangedFiles)} unchanged; ${bytesText(counts.bytesRead)} read, ${bytesText(written.packedBytes)} sent`,
-  ];
 }
 
 function snapshotValue(snapshot: BackupSnapshot): unknown {

@@ -1,20 +1,21 @@
 import { stopReason } from '@holdfast/host/stop-signal';
-import {
-  askAnew,
-  countText,
-  HoldfastError,
-  parseSnapshotName,
-  parseWholeSnapshotName,
-} from '@holdfast/protocol';
+import { askAnew, countText, HoldfastError, parseWholeSnapshotName } from '@holdfast/protocol';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
 import { contextOf } from '../context.ts';
+import {
+  type GroupOptions,
+  parseSnapshotOfVolumes,
+  parseVolumes,
+  withGroup,
+} from '../group-options.ts';
 import { table } from '../output.ts';
 import { sinceGeneration } from '../since.ts';
 import { differenceLines, differenceValues } from '../snapshot-differences.ts';
 import { listSnapshots, ownText, snapshotRow } from '../snapshots.ts';
 import { addCopy } from './snapshot-copy.ts';
+import { removeOfGroup, snapshotGroup } from './snapshot-groups.ts';
 import { addRollback } from './snapshot-rollback.ts';
 import { addSchedule } from './snapshot-schedule.ts';
 
@@ -42,23 +43,32 @@ export function addSnapshot(program: Command): void {
 }
 
 function addCreate(snapshot: Command): void {
-  withCommands(snapshot.command('create <volume@name>'), 'no snapshot is taken')
-    .description('take a snapshot of a volume, at once; without @NAME, the time in UTC is its name')
-    .action(async (text: string, options: CommandOptions, command: Command) => {
-      const { admin, output } = contextOf(command);
-      const { volume, name } = parseSnapshotName(text);
-      const take = (): Promise<{ snapshot: { name: string } }> =>
-        askAnew(async () =>
-          admin('POST /v1/volumes/{volume}/snapshots', {
-            ...(await sinceGeneration(admin, volume)),
-            name,
-          }),
-        );
-      const signal = (): AbortSignal =>
-        stopReason((name) => `stopped by ${name}; no snapshot is taken`);
-      const { snapshot: made } = await between(options, { volume, signal }, take);
-      output.result(made, () => [`snapshot ${volume}@${made.name} is taken`]);
-    });
+  withCommands(withGroup(snapshot.command('create [volume@name]')), 'no snapshot is taken')
+    .description(
+      'take a snapshot of a volume, or of a group of them at one instant; without @NAME, the time in UTC is its name',
+    )
+    .action(
+      async (
+        text: string | undefined,
+        options: CommandOptions & GroupOptions,
+        command: Command,
+      ) => {
+        const { volume, group, name } = parseVolumes(text, options);
+        if (group !== undefined) return snapshotGroup(contextOf(command), { group, name }, options);
+        const { admin, output } = contextOf(command);
+        const take = (): Promise<{ snapshot: { name: string } }> =>
+          askAnew(async () =>
+            admin('POST /v1/volumes/{volume}/snapshots', {
+              ...(await sinceGeneration(admin, volume)),
+              name,
+            }),
+          );
+        const signal = (): AbortSignal =>
+          stopReason((name) => `stopped by ${name}; no snapshot is taken`);
+        const { snapshot: made } = await between(options, { volume, signal }, take);
+        output.result(made, () => [`snapshot ${volume}@${made.name} is taken`]);
+      },
+    );
 }
 
 function addList(snapshot: Command): void {
@@ -83,12 +93,12 @@ function addList(snapshot: Command): void {
 }
 
 function addRemove(snapshot: Command): void {
-  snapshot
-    .command('rm <volume@name>')
+  withGroup(snapshot.command('rm <volume@name>'))
     .description('remove a snapshot; while it has clones, its space stays with them')
-    .action(async (text: string, _options: unknown, command: Command) => {
+    .action(async (text: string, options: GroupOptions, command: Command) => {
+      const { volume, group, name } = parseSnapshotOfVolumes(text, options);
+      if (group !== undefined) return removeOfGroup(contextOf(command), { group, name }, options);
       const { admin, output } = contextOf(command);
-      const { volume, name } = parseWholeSnapshotName(text);
       const request = { ...(await sinceGeneration(admin, volume)), name };
       const { snapshot: gone } = await admin(
         'DELETE /v1/volumes/{volume}/snapshots/{name}',

@@ -8,8 +8,7 @@ import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { CommandContext } from '../context.ts';
 import { warningTo } from '../warnings.ts';
-import { restoring } from './backup-restore.ts';
-import { ID_SHOWN, namingDamaged, working } from './backup-work.ts';
+import { ID_SHOWN, namingDamaged, restoring, working } from './backup-work.ts';
 
 /** `holdfast volume create --from-backup`: a new volume with the content of a backup, all or nothing. */
 export async function createRestored(

@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import {
   HoldfastError,
+  isOneInstant,
   levelOf,
   type Snapshot,
   type UnsettledGroup,
@@ -205,11 +206,6 @@ export class GroupSnapshots {
     await Promise.all(unsettled().map(settle));
     return LOOK_MS;
   }
-}
-
-/** Whether snapshots were taken as one group. */
-export function isOneInstant(snapshots: readonly Snapshot[]): boolean {
-  return new Set(snapshots.map(({ timeNs }) => timeNs)).size === 1;
 }
 
 /** Throws CONFLICT below feature level 3, where a shard's leader may not know how to pause. */

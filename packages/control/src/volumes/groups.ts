@@ -1,5 +1,6 @@
 /** Snapshots and rolls back several volumes at one instant, from any peer. */
 import {
+  checkOneInstant,
   describeFailure,
   GROUP_VOLUMES_MAX,
   HoldfastError,
@@ -23,7 +24,6 @@ import {
   type AskedMember,
   GroupSnapshots,
   type GroupSnapshotsOptions,
-  isOneInstant,
   refuseBelowGroups,
 } from './group-snapshots.ts';
 import { type GroupMember, GroupPause, untilHeld } from './one-instant.ts';
@@ -151,8 +151,8 @@ export class VolumeGroups {
     const planned = await Promise.all(
       members.map(async ({ volume, number, since }) => {
         const record = await this.#snapshots.volume({ name: volume, number });
-        const target = await this.#snapshots.checkRollback(record, name, { force, since });
-        const { generation } = target;
+        const snapshot = await this.#snapshots.checkRollback(record, name, { force, since });
+        const { generation } = snapshot;
         const operation = {
           op: 'rollback-volume',
           snapshot: name,
@@ -160,16 +160,11 @@ export class VolumeGroups {
           keep,
           since,
         } as const;
-        return { record, operation, target };
+        return { record, operation, volume, snapshot };
       }),
     );
-    if (isOneInstant(planned.map(({ target }) => target))) return planned;
-    const instants = Map.groupBy(planned, ({ target }) => target.timeNs).values();
-    const parts = instants.map((same) => same.map(({ record }) => record.name).join(', '));
-    throw new HoldfastError(
-      'CONFLICT',
-      `the snapshots '${name}' were not taken at one instant, but separately for ${parts.toArray().join(' and for ')}; if you want them all the same, roll each back by itself`,
-    );
+    checkOneInstant(planned);
+    return planned;
   }
 
   async #members(volumes: readonly NamedMember[]): Promise<AskedMember[]> {

@@ -27,6 +27,7 @@ import {
   type TreeSource,
 } from '@holdfast/file-tree';
 import {
+  BACKUP_SNAPSHOTS,
   describeFailure,
   HoldfastError,
   levelOf,
@@ -78,6 +79,8 @@ export interface BackupRequest {
   readonly number?: VolumeNumber;
   /** A snapshot that exists; one of now is made and removed without it. */
   readonly name?: string;
+  /** Only the snapshot of this generation is meant, and no other that has the name by now. */
+  readonly generation?: number;
   readonly tags: readonly string[];
   /** Reads everything, whatever an earlier backup has. */
   readonly isForced: boolean;
@@ -124,10 +127,11 @@ function baseOf(parent: BackupSnapshot | undefined, { number }: VolumeRecord): n
 export async function backupVolume(
   client: ClusterClient,
   repository: Repository,
-  { volume, number, name, tags, isForced, lockWaitMs, take, beforeSnapshot }: BackupRequest,
+  { volume, number, name, tags, isForced, lockWaitMs, take, ...more }: BackupRequest,
   report: WorkReport<BackupCounts> & Pick<BackupOptions, 'onDamage'>,
 ): Promise<VolumeBackup> {
   const { onExpected, onDamage, onProgress, signal } = report;
+  const { generation, beforeSnapshot } = more;
   const record = await client.volumes.get(volume);
   if (record === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${volume}'`);
   if (number !== undefined && record.number !== number)
@@ -148,6 +152,8 @@ export async function backupVolume(
   };
   try {
     return await withBackupSnapshot(client, of, async ({ snapshot, root, holdBase }) => {
+      if (snapshot.generation !== (generation ?? snapshot.generation))
+        throw new HoldfastError('NOT_FOUND', `snapshot '${name}' was replaced meanwhile`);
       await using files = await openSnapshotFiles(client, { volume: record, root, signal });
       const [usedBytes, usedInodes] = [snapshot.usedBytes, files.usedInodes ?? snapshot.usedInodes];
       const source = async (parent: BackupSnapshot | undefined): Promise<TreeSource> => {
@@ -164,7 +170,7 @@ export async function backupVolume(
         hostname: backupHost(clusterId),
         tags: [
           `volume=${volume}`,
-          ...(name === undefined ? [] : [snapshotTag(name)]),
+          ...(name === undefined || name.startsWith(BACKUP_SNAPSHOTS) ? [] : [snapshotTag(name)]),
           baseTag(record, snapshot),
           ...continuationTags(record),
           ...tags,

@@ -37,8 +37,9 @@ export interface OnThisHost {
   readonly mounts?: HostMounts | undefined;
 }
 
-function requireMount(
-  { name }: VolumeRecord,
+/** The mount through which a block volume is written. Throws EPERM or CONFLICT where there is none. */
+export function requireMount(
+  { name }: Pick<VolumeRecord, 'name'>,
   { mounts }: OnThisHost,
 ): { mounts: HostMounts; mountPath: string } {
   const what = `'${name}' is a block volume, and writing files into one needs`;

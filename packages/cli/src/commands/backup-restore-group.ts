@@ -1,0 +1,230 @@
+/** What `holdfast backup restore` does with a group of volumes. */
+import { listSnapshots, noneRestored, type Repository, type RestoreCounts } from '@holdfast/backup';
+import type { ClusterClient } from '@holdfast/client';
+import { hostMounts } from '@holdfast/host/mounts/host-mounts';
+import { bytesText, countText, describeFailure, HoldfastError } from '@holdfast/protocol';
+import {
+  restoreIntoVolume,
+  restoreToVolume,
+  type WorkReport,
+} from '@holdfast/volume-jobs/backup/backup-volume';
+import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
+import { backedUpVolume, chooseGroup } from '@holdfast/volume-jobs/backup/group-backups';
+import {
+  openPlace,
+  type PlaceOptions,
+  pathsOfPlace,
+} from '@holdfast/volume-jobs/backup/repository-place';
+import { type GroupSelection, isSelected } from '@holdfast/volume-jobs/group-selection';
+import { type MemberRestore, planGroupRestore } from '@holdfast/volume-jobs/restore/group-plan';
+import { policyLines } from '@holdfast/volume-jobs/restore/policy';
+import { connectToCluster } from '@holdfast/volume-jobs/this-host';
+import { timeText } from '@holdfast/volume-jobs/time-text';
+import type { Command } from 'commander';
+import { contextOf } from '../context.ts';
+import type { Output } from '../output.ts';
+import { warningTo } from '../warnings.ts';
+import { ID_SHOWN, lockWait, namingDamaged, restoring, working } from './backup-work.ts';
+
+/** The options of `backup restore` that go with a group. */
+interface GroupRestoreOptions extends PlaceOptions {
+  readonly to?: string;
+  readonly overwrite?: string | true;
+  readonly delete?: boolean;
+  readonly force?: boolean;
+  readonly withoutPolicy?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Options that would leave a volume between two instants, or that are about one volume. */
+const OF_ONE_VOLUME = [
+  '--path',
+  '--include',
+  '--exclude',
+  '--skip-damaged',
+  '--type',
+  '--size',
+  '--replicas',
+];
+
+/** Restores the backups of one instant, one volume after the other. Nothing changes unless all can be restored. */
+export async function restoreGroup(
+  { id, group }: { readonly id: string; readonly group: GroupSelection },
+  options: GroupRestoreOptions,
+  command: Command,
+): Promise<void> {
+  const { dataDirectory, output } = contextOf(command);
+  const { to = '*', force = false, overwrite } = options;
+  checkOptions(options, command);
+  const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
+  const client = await connectToCluster(dataDirectory);
+  try {
+    const members = await chooseMembers(
+      client,
+      repository,
+      { id, group, isInPlace: to === '*' },
+      output,
+    );
+    const request = {
+      lockWaitMs: lockWait(options),
+      isExact: overwrite !== undefined,
+      mounts: hostMounts(dataDirectory),
+      ...(overwrite && ({ overwrite: overwrite === 'always' ? 'always' : 'if-changed' } as const)),
+    };
+    const asked = {
+      members,
+      to,
+      request,
+      force,
+      needed: pathsOfPlace(place, options),
+      dataDirectory,
+    };
+    const plan = await working(output, 'check of the volumes', options, (report) =>
+      planGroupRestore(client, repository, asked, restoring(report)),
+    );
+    const results: MemberResult[] = [];
+    for (const [index, member] of plan.entries()) {
+      const what = `restore to ${member.to} (${index + 1} of ${plan.length})`;
+      const restored = await working(output, what, options, (report) =>
+        restoreMember(client, repository, { member, options }, restoring(report)),
+      ).catch((error: unknown) => {
+        throw interrupted(error, plan.slice(index));
+      });
+      results.push({ member, ...restored });
+    }
+    const time = timeText(plan[0]?.request.snapshot.timeNs ?? 0n);
+    output.result({ time, volumes: results.map(memberValue) }, () => [
+      ...results.flatMap((result) => linesOf(result, options)),
+      ...(options.dryRun ? [] : [`all are as they were at ${time}`]),
+    ]);
+  } finally {
+    await client.close();
+  }
+}
+
+function checkOptions(options: GroupRestoreOptions, command: Command): void {
+  const given = command.options.find(
+    (option) =>
+      OF_ONE_VOLUME.includes(option.long ?? '') &&
+      command.getOptionValue(option.attributeName()) !== undefined,
+  );
+  if (given !== undefined)
+    throw new HoldfastError('BAD_REQUEST', `${given.long} goes with one volume, not with a group`);
+  if (options.to !== undefined && options.to.split('*').length !== 2)
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      "for a group, --to has one * for the name of each volume, such as '*-restored'",
+    );
+  const { overwrite } = options;
+  if (overwrite === undefined) return;
+  if (options.delete !== true || overwrite === 'never' || overwrite === 'if-newer')
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      'files that stay would be of another instant than the group; give --overwrite --delete',
+    );
+}
+
+/** The backups by their volumes' names. CONFLICT if a selected volume would stay as it is beside those that go back. */
+async function chooseMembers(
+  client: ClusterClient,
+  repository: Repository,
+  {
+    id,
+    group,
+    isInPlace,
+  }: { readonly id: string; readonly group: GroupSelection; readonly isInPlace: boolean },
+  output: Output,
+) {
+  const all = await namingDamaged(output, (onDamaged) =>
+    listSnapshots(repository, undefined, onDamaged),
+  );
+  const of = id === 'latest' ? undefined : (await chooseBackup(repository, id)).id;
+  const { clusterId } = client.cluster.map;
+  const { members, passedOver } = chooseGroup(all, group, { of, clusterId });
+  const { warn } = warningTo(output);
+  for (const why of passedOver) warn(`${why}, and is passed over`);
+  const leftOut = (names: readonly string[]): string =>
+    [...new Set(names)]
+      .filter((name) => name !== '' && isSelected(group, name) && !members.has(name))
+      .join(', ');
+  const staying = isInPlace ? leftOut((await client.volumes.list()).map(({ name }) => name)) : '';
+  if (staying !== '')
+    throw new HoldfastError(
+      'CONFLICT',
+      `the group has no backup of ${staying}; to restore the others all the same, name them: --volume ${[...members.keys()].join(',')}`,
+    );
+  const absent = leftOut(all.map(backedUpVolume));
+  if (absent !== '') warn(`${absent}: backed up, but not in this group, and not restored`);
+  return members;
+}
+
+interface MemberResult extends Awaited<ReturnType<typeof restoreToVolume>> {
+  readonly member: MemberRestore;
+  /** VOLUME@SNAPSHOT of what was there before. */
+  readonly kept?: string;
+}
+
+async function restoreMember(
+  client: ClusterClient,
+  repository: Repository,
+  {
+    member: { to, request, way },
+    options,
+  }: { readonly member: MemberRestore; readonly options: GroupRestoreOptions },
+  report: WorkReport<RestoreCounts>,
+): Promise<Omit<MemberResult, 'member'>> {
+  const { force = false, dryRun = false, withoutPolicy = false } = options;
+  if (way === 'done' || dryRun) return { counts: noneRestored() };
+  if (way === 'over')
+    return restoreIntoVolume(
+      client,
+      repository,
+      { ...request, volume: to, names: [], force },
+      report,
+    );
+  const { overwrite: _, ...rest } = request;
+  const fill = {
+    ...rest,
+    isExact: false,
+    name: to,
+    policy: {},
+    withPolicy: !withoutPolicy,
+    isForNew: false,
+  };
+  return restoreToVolume(client, repository, fill, report);
+}
+
+function interrupted(error: unknown, open: readonly MemberRestore[]): unknown {
+  if (!(error instanceof HoldfastError)) return error;
+  const names = open.filter(({ way }) => way !== 'done').map(({ to }) => to);
+  const message = `${describeFailure(error)}; not yet restored: ${names.join(', ')}; run the same command again before you use any volume of the group`;
+  return new HoldfastError(error.code, message, { cause: error, detail: error.detail });
+}
+
+function memberValue({
+  member: { to, request, way },
+  counts,
+  kept,
+  policy,
+}: MemberResult): unknown {
+  const { snapshot } = request;
+  return { id: snapshot.id, volume: backedUpVolume(snapshot), to, way, ...counts, kept, ...policy };
+}
+
+function linesOf(
+  { member: { to, request, way }, counts, kept, policy }: MemberResult,
+  { dryRun = false }: GroupRestoreOptions,
+): string[] {
+  const { id, timeNs } = request.snapshot;
+  const backup = `backup ${id.slice(0, ID_SHOWN)}`;
+  if (way === 'done') return [`${backup} is in ${to} already`];
+  if (dryRun)
+    return [
+      `${backup} of ${timeText(timeNs)} would ${way === 'over' ? 'replace the files of' : 'fill'} ${to}`,
+    ];
+  return [
+    `${backup} is restored to ${to}: ${countText(counts.files, 'file')}, ${bytesText(counts.bytesWritten)}`,
+    ...policyLines(policy).map((line) => `  ${line}`),
+    ...(kept === undefined ? [] : [`  what was there until now is kept as ${kept}`]),
+  ];
+}

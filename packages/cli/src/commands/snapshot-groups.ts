@@ -1,0 +1,109 @@
+/** What `holdfast snapshot create`, `rollback` and `rm` do with a group of volumes. */
+import { stopReason } from '@holdfast/host/stop-signal';
+import { askAnew, countText, HoldfastError } from '@holdfast/protocol';
+import type { GroupSelection } from '@holdfast/volume-jobs/group-selection';
+import { between, type CommandOptions } from '../command-options.ts';
+import type { CommandContext } from '../context.ts';
+import { type GroupOptions, volumeNames, volumesOf } from '../group-options.ts';
+import { sinceGeneration } from '../since.ts';
+
+/** Takes the snapshots at one instant. */
+export async function snapshotGroup(
+  context: CommandContext,
+  { group, name }: { readonly group: GroupSelection; readonly name: string | undefined },
+  options: GroupOptions & CommandOptions,
+): Promise<void> {
+  const { admin, output } = context;
+  const names = await volumesOf(group, await volumeNames(context), options, output);
+  output.progress(`taking a snapshot of ${countText(names.length, 'volume')} at one instant`);
+  const take = () =>
+    askAnew(async () =>
+      admin('POST /v1/group-snapshots', { volumes: await membersOf(context, names), name }),
+    );
+  const signal = (): AbortSignal => stopReason((by) => `stopped by ${by}; no snapshot is taken`);
+  const { snapshots } = await between(options, { volume: names.join(','), signal }, take);
+  const taken = snapshots.map((snapshot, index) => ({ volume: names[index], ...snapshot }));
+  output.result({ name: taken[0]?.name, snapshots: taken }, () =>
+    taken.map((one) => `snapshot ${one.volume}@${one.name} is taken`),
+  );
+}
+
+/** Rolls all volumes back, once it is known that each of them can be. */
+export async function rollBackGroup(
+  context: CommandContext,
+  { group, name }: { readonly group: GroupSelection; readonly name: string },
+  { force = false, ...options }: GroupOptions & { readonly force?: boolean },
+): Promise<void> {
+  const { admin, output } = context;
+  const existing = await volumeNames(context);
+  const names = await volumesOf(group, existing, options, output);
+  if (group.project !== undefined) await refuseLeftOut(context, { names, existing, name });
+  output.progress(`rolling ${countText(names.length, 'volume')} back to snapshot ${name}`);
+  const request = { volumes: await membersOf(context, names), name, force };
+  const { snapshots } = await admin('POST /v1/group-snapshots/{name}/rollback', request);
+  const kept = snapshots.map((snapshot, index) => ({ volume: names[index], ...snapshot }));
+  output.result({ rolledBackTo: names.map((volume) => `${volume}@${name}`), kept }, () => [
+    ...names.map((volume) => `volume ${volume} is what it was in ${volume}@${name}`),
+    `what they were until now is kept as ${names.join(',')}@${kept[0]?.name}`,
+  ]);
+}
+
+/**
+ * After `docker compose down`, nothing says any more that an external volume belongs to the project. Rolling back the others
+ * alone would mix two instants.
+ */
+async function refuseLeftOut(
+  context: CommandContext,
+  {
+    names,
+    existing,
+    name,
+  }: { readonly names: string[]; readonly existing: string[]; readonly name: string },
+): Promise<void> {
+  const times = await timesOf(context, existing, name);
+  const instant = times.get(names[0] ?? '');
+  const others = [...times.keys()].filter(
+    (one) => times.get(one) === instant && !names.includes(one),
+  );
+  if (others.length === 0) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `snapshot '${name}' was taken together with ${others.join(', ')}, of which nothing says now that they belong to the project; name the volumes to roll back instead, such as ${[...names, ...others].join(',')}@${name}`,
+  );
+}
+
+/** Removes the snapshot of those volumes that have it. */
+export async function removeOfGroup(
+  context: CommandContext,
+  { group, name }: { readonly group: GroupSelection; readonly name: string },
+  options: GroupOptions,
+): Promise<void> {
+  const { admin, output } = context;
+  const names = await volumesOf(group, await volumeNames(context), options, output);
+  const having = [...(await timesOf(context, names, name)).keys()];
+  if (having.length === 0)
+    throw new HoldfastError('NOT_FOUND', `none of these volumes has a snapshot '${name}'`);
+  for (const member of await membersOf(context, having))
+    await admin('DELETE /v1/volumes/{volume}/snapshots/{name}', { ...member, name });
+  const removed = having.map((volume) => `${volume}@${name}`);
+  output.result({ removed }, () => removed.map((one) => `snapshot ${one} removed`));
+}
+
+function membersOf({ admin }: CommandContext, names: readonly string[]) {
+  return Promise.all(names.map((volume) => sinceGeneration(admin, volume)));
+}
+
+/** When each of the volumes that have a snapshot of this name got it. */
+async function timesOf(
+  { admin }: CommandContext,
+  volumes: readonly string[],
+  name: string,
+): Promise<Map<string, string>> {
+  const times = new Map<string, string>();
+  for (const volume of volumes) {
+    const { snapshots } = await admin('GET /v1/volumes/{volume}/snapshots', { volume });
+    const found = snapshots.find((snapshot) => snapshot.name === name);
+    if (found !== undefined) times.set(volume, found.createdAt);
+  }
+  return times;
+}
