@@ -96,12 +96,14 @@ describe('a snapshot of a group', () => {
     const [uploads, db] = await Promise.all(SHOP.map((name) => client.volumes.byName(name)));
     expect(uploads?.shard).not.toBe(db?.shard);
     await using shop = await writing();
-    for (let round = 0; round < 6; round++) {
+    // A frozen block volume stops this writer by itself, so the file volumes are also taken alone.
+    const files = SHOP.filter((name) => name !== 'shop_db');
+    for (const [round, group] of [SHOP, files, SHOP, files, SHOP, files].entries()) {
       await shop.writer.goesOn();
       const before = shop.writer.rounds;
-      const taken = await client.snapshots.createGroup(SHOP, `round-${round}`);
+      const taken = await client.snapshots.createGroup(group, `round-${round}`);
       expect(new Set(taken.map(({ timeNs }) => timeNs)).size).toBe(1);
-      const sizes = await sizesAt(`round-${round}`);
+      const sizes = await sizesAt(`round-${round}`, group);
       expect(sizes).toSatisfy(isOfOneInstant);
       expect(Math.min(...sizes)).toBeGreaterThanOrEqual(before);
     }
@@ -115,6 +117,7 @@ describe('a snapshot of a group', () => {
     await client
       .fileSystem()
       .create(root, RECEIVING_NAME, mark, { uid: 0, gid: 0, pid: 0, requestId: 0 });
+    onTestFinished(async () => void (await client.volumes.remove('bad-c', { force: true })));
     const refusals = {
       'bad-a,nope@s': /there is no volume 'nope'/,
       'bad-a,no*@s': /there is no volume that matches 'no\*'/,

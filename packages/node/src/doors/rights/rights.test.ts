@@ -155,6 +155,13 @@ describe('each right', () => {
     );
   });
 
+  test('a group needs the right to each of its volumes', async () => {
+    const group = (...names: string[]) =>
+      wire('registry.snapshot-group', { volumes: names.map((volume) => ({ volume })) });
+    expect(await group('shop-db', 'assets')).toBe('FORBIDDEN');
+    expect(await group('shop-db')).toBe('ok');
+  });
+
   test('write creates volumes and snapshots, but removes and rolls back nothing', async () => {
     expect(await wire('registry.volume-create', { name: 'shop-new', policy: {} })).toBe('ok');
     const snapshot = { volume: 'shop-new', name: 's', timeNs: 1n, force: true };

@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest';
+import type { GroupSelection } from '../group-selection.ts';
+import { chooseGroup, groupTags } from './group-backups.ts';
+
+/** The backups that a group of `count` volumes got at a second. Their ids are VOLUME@SECOND. */
+function group(
+  second: number,
+  names: string[],
+  { count = names.length, project = '', number = 1 } = {},
+) {
+  const timeNs = BigInt(second) * 1_000_000_000n;
+  return names.map((name) => ({
+    id: `${name}@${second}`,
+    hostname: 'holdfast-cluster1',
+    timeNs,
+    tags: [
+      `volume=${name}`,
+      `holdfast-base=${number}/1`,
+      ...groupTags(timeNs, count, project || undefined),
+    ],
+  }));
+}
+
+function chosen(all: ReturnType<typeof group>, selection: GroupSelection, of?: string): string[] {
+  return [...chooseGroup(all, selection, { of }).members.values()].map(({ id }) => id);
+}
+
+it('takes the newest group that has every volume that is named', () => {
+  const all = [...group(1, ['a', 'b']), ...group(2, ['b', 'a', 'c']), ...group(3, ['a', 'c'])];
+  expect(chosen(all, { volumes: ['a', 'b'] })).toEqual(['a@2', 'b@2']);
+  expect(chosen(all, { volumes: ['a', 'b'] }, 'b@1')).toEqual(['a@1', 'b@1']);
+  expect(() => chosen(all, { volumes: ['a', 'b'] }, 'a@3')).toThrow(/has no backup of 'b'/);
+});
+
+it('passes over a group that lacks a backup, unless the volumes are named', () => {
+  const all = [...group(1, ['a', 'b', 'c']), ...group(2, ['a', 'b'], { count: 3 })];
+  expect(chosen(all, { volumes: ['*'] })).toEqual(['a@1', 'b@1', 'c@1']);
+  expect(chooseGroup(all, { volumes: ['*'] }, {}).passedOver).toEqual([
+    expect.stringContaining('has only 2 of its 3 backups'),
+  ]);
+  expect(chosen(all, { volumes: ['a', 'b'] })).toEqual(['a@2', 'b@2']);
+});
+
+it('never makes a group of backups that were made one by one', () => {
+  const all = group(1, ['a', 'b']).map((one) => ({ ...one, tags: one.tags.slice(0, 2) }));
+  expect(() => chosen(all, { volumes: ['a', 'b'] })).toThrow(/no whole group/);
+});
+
+it("finds a project's external volumes by their tag", () => {
+  const all = [...group(1, ['shop_db', 'site'], { project: 'shop' }), ...group(2, ['x', 'y'])];
+  expect(chosen(all, { volumes: [], project: 'shop' })).toEqual(['shop_db@1', 'site@1']);
+});
+
+it('asks which is meant when other volumes have had the names', () => {
+  const all = [...group(1, ['a', 'b']), ...group(2, ['a', 'b'], { number: 2 })];
+  expect(() => chosen(all, { volumes: ['*'] })).toThrow(/several volumes of this name/);
+  expect(chosen(all, { volumes: ['*'] }, 'a@1')).toEqual(['a@1', 'b@1']);
+});
