@@ -75,7 +75,9 @@ async function writing(): Promise<{ writer: AlternatingWriter } & AsyncDisposabl
     await blockHost.docker('Mount', use),
     blockHost.path('shop_log'),
   ];
-  stack.defer(async () => void (await blockHost.docker('Unmount', use)));
+  stack.defer(async () => {
+    await blockHost.docker('Unmount', use);
+  });
   const writer = stack.use(new AlternatingWriter(folders.map((folder) => join(folder, 'count'))));
   await writer.goesOn();
   return Object.assign(stack, { writer });
@@ -117,7 +119,9 @@ describe('a snapshot of a group', () => {
     await client
       .fileSystem()
       .create(root, RECEIVING_NAME, mark, { uid: 0, gid: 0, pid: 0, requestId: 0 });
-    onTestFinished(async () => void (await client.volumes.remove('bad-c', { force: true })));
+    onTestFinished(async () => {
+      await client.volumes.remove('bad-c', { force: true });
+    });
     const refusals = {
       'bad-a,nope@s': /there is no volume 'nope'/,
       'bad-a,no*@s': /there is no volume that matches 'no\*'/,
@@ -128,7 +132,7 @@ describe('a snapshot of a group', () => {
     };
     for (const [text, refusal] of Object.entries(refusals))
       await expect(holdfast('snapshot', 'create', text)).rejects.toThrow(refusal);
-    await expect(client.snapshots.createGroup(['bad-a', 'bad-a'])).rejects.toThrow(
+    await expect(client.snapshots.createGroup(['bad-a', 'bad-a'], 's')).rejects.toThrow(
       /each volume once/,
     );
     expect(await Promise.all(['bad-a', 'bad-b', 'bad-c'].map(snapshotsOf))).toEqual([

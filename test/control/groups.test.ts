@@ -1,7 +1,9 @@
 /** Group snapshots whose steps come late, or that a leader of the system shard has left to its successor. */
+
 import { ClusterClient } from '@holdfast/client';
 import { ROOT_INODE, SYSTEM_SHARD } from '@holdfast/protocol';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { adminAt } from '../../packages/cli/src/admin.ts';
 import { eventually, TestCluster } from '../../packages/node/src/testing/peers.ts';
 
 let cluster: TestCluster;
@@ -22,7 +24,9 @@ let files = 0;
 async function write(name: string): Promise<void> {
   const root = { volume: (await client.volumes.byName(name)).number, ino: ROOT_INODE };
   const file = { kind: 'file', mode: 0o644, rdev: 0, target: '', exclusive: true } as const;
-  await client.fileSystem().create(root, String(files++), file, { uid: 0, gid: 0, pid: 0, requestId: 0 });
+  await client
+    .fileSystem()
+    .create(root, String(files++), file, { uid: 0, gid: 0, pid: 0, requestId: 0 });
 }
 
 /** Has each try of a group take the snapshot of 'a', then wait for `between`, and then take that of 'b'. */
@@ -56,17 +60,23 @@ it('keeps a write out of the later snapshot if it follows one that the earlier l
   const before = await client.snapshots.create('b', 'before');
   const [, b] = await client.snapshots.createGroup(['a', 'b'], 'slow');
   await Promise.all(writes);
-  // Each try but the last has lost its pause, and so let its write through.
+  // On a slow machine, tries before the last lose their pause, and so let their write through.
   expect(b?.usedInodes).toBe(before.usedInodes + writes.length - 1);
 });
 
-it('fails whole when a pause runs out each time, and leaves no snapshot', async () => {
+it('fails whole when a pause runs out each time, and leaves no snapshot', {
+  tags: 'long',
+}, async () => {
   await delaySecond(() => write('b'));
-  await expect(client.snapshots.createGroup(['a', 'b'], 'lapsed')).rejects.toThrow(
+  const admin = adminAt({ dataDirectory: cluster.data('n1') });
+  const volumes = [{ volume: 'a' }, { volume: 'b' }];
+  await expect(admin('POST /v1/group-snapshots', { volumes, name: 'lapsed' })).rejects.toThrow(
     /could not be held at one instant .*a pause has run out.*; no snapshot is taken/,
   );
   for (const volume of ['a', 'b'])
-    expect(await client.snapshots.list(volume)).not.toContainEqual(expect.objectContaining({ name: 'lapsed' }));
+    expect(await client.snapshots.list(volume)).not.toContainEqual(
+      expect.objectContaining({ name: 'lapsed' }),
+    );
 });
 
 /** Leaves a group of time 5 unsettled, whose volumes have snapshots of these times. Resolves to the times that are left. */

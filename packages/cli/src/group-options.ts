@@ -13,7 +13,7 @@ import type { CommandContext } from './context.ts';
 import type { Output } from './output.ts';
 
 /** See {@link withProject} and {@link withGroup}. */
-export interface GroupOptions {
+export interface ProjectOptions {
   readonly project?: string;
   readonly stack?: string;
   readonly engine?: string;
@@ -49,7 +49,7 @@ is enough. These mean the volumes named PROJECT_…, and those that the engine s
 /** The group that a list of volumes and the options name. Undefined if they name one volume, or none. BAD_REQUEST. */
 export function selectionOf(
   list: string,
-  { project, stack }: GroupOptions,
+  { project, stack }: ProjectOptions,
 ): GroupSelection | undefined {
   if ((project ?? stack) === undefined && !/[,*]/.test(list)) return undefined;
   const volumes = list === '' ? [] : list.split(',');
@@ -68,7 +68,7 @@ export interface NamedVolumes {
 }
 
 /** Reads VOLUMES or VOLUMES@NAME. Beside a project or stack, VOLUMES may be absent. BAD_REQUEST. */
-export function parseVolumes(text: string | undefined, options: GroupOptions): NamedVolumes {
+export function parseVolumes(text: string | undefined, options: ProjectOptions): NamedVolumes {
   const hasProject = (options.project ?? options.stack) !== undefined;
   if (text === undefined && !hasProject)
     throw new HoldfastError('BAD_REQUEST', 'name a volume, or a group of them; see --help');
@@ -83,7 +83,7 @@ export function parseVolumes(text: string | undefined, options: GroupOptions): N
 /** As {@link parseVolumes}, where a snapshot must be named. */
 export function parseSnapshotOfVolumes(
   text: string,
-  options: GroupOptions,
+  options: ProjectOptions,
 ): NamedVolumes & { readonly name: string } {
   const named = parseVolumes(text, options);
   return { ...named, name: named.name ?? parseWholeSnapshotName(text).name };
@@ -103,7 +103,7 @@ export async function volumeNames({ admin }: CommandContext): Promise<string[]> 
 export function volumesOf(
   group: GroupSelection,
   existing: readonly string[],
-  { stack, engine = '' }: GroupOptions,
+  { stack, engine = '' }: ProjectOptions,
   output: Output,
 ): Promise<string[]> {
   const kind = stack === undefined ? 'project' : 'stack';

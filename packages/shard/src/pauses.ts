@@ -11,7 +11,7 @@ import {
 } from '@holdfast/protocol';
 
 /** Milliseconds for which changes are held back at most. */
-export const PAUSE_MS_MAX = 2_000;
+const PAUSE_MS_MAX = 2_000;
 /** Milliseconds for which a prepared pause waits to begin. Other volumes may have to be recalled and frozen meanwhile. */
 const PREPARED_MS_MAX = 30_000;
 

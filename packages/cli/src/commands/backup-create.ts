@@ -18,14 +18,14 @@ import { backedUp } from '@holdfast/volume-jobs/work-done';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
 import { contextOf } from '../context.ts';
-import { type GroupOptions, parseVolumes, volumesOf, withGroup } from '../group-options.ts';
+import { type ProjectOptions, parseVolumes, volumesOf, withGroup } from '../group-options.ts';
 import type { Output } from '../output.ts';
 import { withPlace } from '../place-options.ts';
 import { untold, warningTo } from '../warnings.ts';
 import { collected, tagsOf } from './backup-keep.ts';
 import { ID_SHOWN, lockWait, working } from './backup-work.ts';
 
-interface BackupOptions extends PlaceOptions, CommandOptions, GroupOptions {
+interface BackupOptions extends PlaceOptions, CommandOptions, ProjectOptions {
   readonly tag?: readonly string[];
   readonly force?: boolean;
 }

@@ -34,7 +34,7 @@ import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host'
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
-import { type GroupOptions, selectionOf, withProject } from '../group-options.ts';
+import { type ProjectOptions, selectionOf, withProject } from '../group-options.ts';
 import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
 import { warningTo } from '../warnings.ts';
@@ -42,7 +42,7 @@ import { collected } from './backup-keep.ts';
 import { restoreGroup } from './backup-restore-group.ts';
 import { ID_SHOWN, lockWait, namingDamaged, restoring, working } from './backup-work.ts';
 
-interface RestoreCommandOptions extends PlaceOptions, GroupOptions {
+interface RestoreCommandOptions extends PlaceOptions, ProjectOptions {
   readonly to: string;
   readonly volume?: string;
   readonly path?: string;

@@ -4,14 +4,14 @@ import { askAnew, countText, HoldfastError } from '@holdfast/protocol';
 import type { GroupSelection } from '@holdfast/volume-jobs/group-selection';
 import { between, type CommandOptions } from '../command-options.ts';
 import type { CommandContext } from '../context.ts';
-import { type GroupOptions, volumeNames, volumesOf } from '../group-options.ts';
+import { type ProjectOptions, volumeNames, volumesOf } from '../group-options.ts';
 import { sinceGeneration } from '../since.ts';
 
 /** Takes the snapshots at one instant. */
 export async function snapshotGroup(
   context: CommandContext,
   { group, name }: { readonly group: GroupSelection; readonly name: string | undefined },
-  options: GroupOptions & CommandOptions,
+  options: ProjectOptions & CommandOptions,
 ): Promise<void> {
   const { admin, output } = context;
   const names = await volumesOf(group, await volumeNames(context), options, output);
@@ -32,7 +32,7 @@ export async function snapshotGroup(
 export async function rollBackGroup(
   context: CommandContext,
   { group, name }: { readonly group: GroupSelection; readonly name: string },
-  { force = false, ...options }: GroupOptions & { readonly force?: boolean },
+  { force = false, ...options }: ProjectOptions & { readonly force?: boolean },
 ): Promise<void> {
   const { admin, output } = context;
   const existing = await volumeNames(context);
@@ -76,7 +76,7 @@ async function refuseLeftOut(
 export async function removeOfGroup(
   context: CommandContext,
   { group, name }: { readonly group: GroupSelection; readonly name: string },
-  options: GroupOptions,
+  options: ProjectOptions,
 ): Promise<void> {
   const { admin, output } = context;
   const names = await volumesOf(group, await volumeNames(context), options, output);

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { type GroupOptions, parseSnapshotOfVolumes, withGroup } from '../group-options.ts';
+import { type ProjectOptions, parseSnapshotOfVolumes, withGroup } from '../group-options.ts';
 import { sinceGeneration } from '../since.ts';
 import { rollBackGroup } from './snapshot-groups.ts';
 
@@ -17,7 +17,7 @@ export function addRollback(snapshot: Command): void {
     .action(
       async (
         text: string,
-        options: GroupOptions & { readonly force?: boolean },
+        options: ProjectOptions & { readonly force?: boolean },
         command: Command,
       ) => {
         const { volume, group, name } = parseSnapshotOfVolumes(text, options);

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
 import { contextOf } from '../context.ts';
 import {
-  type GroupOptions,
+  type ProjectOptions,
   parseSnapshotOfVolumes,
   parseVolumes,
   withGroup,
@@ -50,7 +50,7 @@ function addCreate(snapshot: Command): void {
     .action(
       async (
         text: string | undefined,
-        options: CommandOptions & GroupOptions,
+        options: CommandOptions & ProjectOptions,
         command: Command,
       ) => {
         const { volume, group, name } = parseVolumes(text, options);
@@ -95,7 +95,7 @@ function addList(snapshot: Command): void {
 function addRemove(snapshot: Command): void {
   withGroup(snapshot.command('rm <volume@name>'))
     .description('remove a snapshot; while it has clones, its space stays with them')
-    .action(async (text: string, options: GroupOptions, command: Command) => {
+    .action(async (text: string, options: ProjectOptions, command: Command) => {
       const { volume, group, name } = parseSnapshotOfVolumes(text, options);
       if (group !== undefined) return removeOfGroup(contextOf(command), { group, name }, options);
       const { admin, output } = contextOf(command);

@@ -11,7 +11,6 @@ import {
   nameAndNumber,
   ROOT_INODE,
   type Snapshot,
-  snapshotNameAt,
   type View,
   type ViewAnswers,
   type VolumeNumber,
@@ -97,7 +96,7 @@ export class Snapshots {
    */
   async createGroup(
     volumes: readonly MeantVolume[],
-    name: string = snapshotNameAt(BigInt(Date.now()) * 1_000_000n),
+    name: string,
     { signal }: { readonly signal?: AbortSignal } = {},
   ): Promise<readonly Snapshot[]> {
     let meant = volumes;

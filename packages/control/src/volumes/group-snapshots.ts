@@ -41,6 +41,15 @@ export interface AskedMember {
   readonly since: number;
 }
 
+/** A member from one try to the next. */
+type PendingMember = Omit<AskedMember, 'since'> & { since: number };
+
+/** What the members of a settled group had of it. Unless it is whole, that is removed. */
+interface SettledGroup {
+  readonly isWhole: boolean;
+  readonly taken: readonly { readonly record: VolumeRecord; readonly snapshot: Snapshot }[];
+}
+
 /** Runs on every peer, and acts only where the system shard is led. */
 export class GroupSnapshots {
   readonly #options: GroupSnapshotsOptions;
@@ -74,9 +83,10 @@ export class GroupSnapshots {
       for (const left of cluster?.unsettledGroups ?? [])
         if (left.name === name && left.volumes.some((one) => numbers.includes(one)))
           await this.#settle(left);
+      const pending = members.map((member) => ({ ...member }));
       return untilHeld('no snapshot is taken', () => {
         if (signal.aborted) throw new HoldfastError('EINTR');
-        return this.#try(members, name);
+        return this.#try(pending, name);
       });
     });
   }
@@ -91,7 +101,7 @@ export class GroupSnapshots {
     }
   }
 
-  async #try(asked: readonly AskedMember[], name: string): Promise<Snapshot[]> {
+  async #try(asked: readonly PendingMember[], name: string): Promise<Snapshot[]> {
     const { snapshots, registry } = this.#options;
     const members = await Promise.all(
       asked.map(async ({ volume, number, since }) => {
@@ -122,10 +132,14 @@ export class GroupSnapshots {
       throw error;
     }
     const [outcome] = await Promise.allSettled([this.#take(volumes, pause)]);
-    const whole = await this.#settle(group).catch((cause: unknown) => {
+    const settled = await this.#settle(group).catch((cause: unknown) => {
       throw inDoubt(cause, name);
     });
-    if (whole !== undefined) return whole;
+    if (settled.isWhole) return settled.taken.map(({ snapshot }) => snapshot);
+    // A shard takes a removed snapshot for a sign that the request is late, but these were this try's own.
+    for (const { record, snapshot } of settled.taken)
+      for (const member of asked)
+        if (member.number === record.number) member.since = snapshot.generation + 1;
     allOf([outcome]);
     const message = 'a volume of the group was filled or removed at this moment; try again';
     throw incompleteError({ message, isUnderWay: true });
@@ -169,10 +183,10 @@ export class GroupSnapshots {
   }
 
   /**
-   * Ends a group's pauses, after which it gets no more snapshots. If all members have theirs, they are returned, and otherwise
+   * Ends a group's pauses, after which it gets no more snapshots. Unless all members have theirs, they are
    * removed. So whoever does this, and however often, the outcome is the same. Throws an outage.
    */
-  async #settle({ id, name, volumes }: UnsettledGroup): Promise<Snapshot[] | undefined> {
+  async #settle({ id, name, volumes }: UnsettledGroup): Promise<SettledGroup> {
     const { snapshots, registry, pause, look } = this.#options;
     const records = (await this.#records(volumes)).filter(({ state }) => state === 'ready');
     const found = await Promise.all(
@@ -191,7 +205,7 @@ export class GroupSnapshots {
         taken.map(({ record, snapshot }) => snapshots.removeListed(record, snapshot)),
       );
     await registry.executeAsLeader({ op: 'end-group', id });
-    return isWhole ? taken.map(({ snapshot }) => snapshot) : undefined;
+    return { isWhole, taken };
   }
 
   async #settleLeft(failed: OnFailure): Promise<number> {

@@ -8,7 +8,6 @@ import {
   ROLLBACK_SNAPSHOTS,
   type Snapshot,
   SYSTEM_SHARD,
-  snapshotNameAt,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { RPC, type RpcServer } from '@holdfast/rpc';
@@ -27,7 +26,7 @@ import {
   refuseBelowGroups,
 } from './group-snapshots.ts';
 import { type GroupMember, GroupPause, untilHeld } from './one-instant.ts';
-import { nowNs, type VolumeSnapshots } from './snapshots.ts';
+import { nowNs, snapshotNameAt, type VolumeSnapshots } from './snapshots.ts';
 
 /** Milliseconds until the leader is asked again, and for all tries. A later try waits for the one before, and gets its snapshots. */
 const TRY_MS = 10_000;

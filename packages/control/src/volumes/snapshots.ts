@@ -18,7 +18,6 @@ import {
   replacedText,
   SNAPSHOT_HOLDS_AT,
   type Snapshot,
-  snapshotNameAt,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeOrigin,
@@ -484,4 +483,9 @@ function inDoubt(
 /** Nanoseconds since the epoch, of which the clock does not tell the last six digits: they are drawn. */
 export function nowNs(): bigint {
   return BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
+}
+
+/** The default name of a snapshot: its time in UTC, in letters that a name may have: 2026-11-23T15-52-59.123Z. */
+export function snapshotNameAt(timeNs: bigint): string {
+  return new Date(Number(timeNs / 1_000_000n)).toISOString().replaceAll(':', '-');
 }

@@ -64,8 +64,3 @@ export function stageAdvice(stage: string): string {
 
 /** How many of a root's oldest entries are searched for a staging directory. */
 export const STAGE_AMONG = 16;
-
-/** The default name of a snapshot: its time in UTC, in letters that a name may have: 2026-11-23T15-52-59.123Z. */
-export function snapshotNameAt(timeNs: bigint): string {
-  return new Date(Number(timeNs / 1_000_000n)).toISOString().replaceAll(':', '-');
-}

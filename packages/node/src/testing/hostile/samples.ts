@@ -119,6 +119,19 @@ const OF_HOOKS: readonly Sample[] = [
   { method: 'registry.hooks-poll', header: { host: 'h1', driver: TOKEN, runs: [HOOK_RUN] } },
 ];
 
+const OF_SNAPSHOTS: readonly Sample[] = [
+  { method: 'registry.snapshot-create', header: { volume: VOLUME, name: 's', timeNs: 1n } },
+  { method: 'registry.snapshot-group', header: { volumes: [{ volume: VOLUME }], name: 'g' } },
+  { method: 'registry.snapshot-since', header: { volume: VOLUME } },
+  { method: 'registry.snapshots', header: { volume: VOLUME } },
+  { method: 'registry.snapshot-measure', header: { volume: VOLUME, name: 's' } },
+  {
+    method: 'registry.snapshot-rollback',
+    header: { volume: VOLUME, name: 's', force: true, timeNs: 1n },
+  },
+  { method: 'registry.snapshot-remove', header: { volume: VOLUME, name: 's' } },
+];
+
 /** Samples of the framed protocol; a method has one or more. */
 export function wireSamples(volume: number): readonly Sample[] {
   const command = { v: 1, session: SESSION, sequence: 1, answeredBelow: 0, timeNs: 1n, volume };
@@ -155,13 +168,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.volume-attach', { name: VOLUME, host: 'h' }),
     on('registry.volume-detach', { name: VOLUME, host: 'h', use: 1 }),
     on('registry.status', {}),
-    on('registry.snapshot-create', { volume: VOLUME, name: 's', timeNs: 1n }),
-    on('registry.snapshot-group', { volumes: [{ volume: VOLUME }], name: 'g' }),
-    on('registry.snapshot-since', { volume: VOLUME }),
-    on('registry.snapshots', { volume: VOLUME }),
-    on('registry.snapshot-measure', { volume: VOLUME, name: 's' }),
-    on('registry.snapshot-rollback', { volume: VOLUME, name: 's', force: true, timeNs: 1n }),
-    on('registry.snapshot-remove', { volume: VOLUME, name: 's' }),
+    ...OF_SNAPSHOTS,
     on('registry.backup-note', {
       volume: 1,
       backup: { ...BACKUP, bytesRead: 1, bytesSent: 1, tookMs: 1 },
