@@ -79,6 +79,8 @@ export class HookRequests {
     const request =
       this.#requests.get(id) ?? (step === 'begin' ? this.#add(id, volume) : undefined);
     if (request === undefined || request.ended === 'lapsed') {
+      // Its outcome may still be to come, and must not end the warning.
+      if (request !== undefined) request.isEarly = true;
       if (step !== 'hold') await this.#note(volume, { failure: TOO_EARLY });
       return { state: 'none' };
     }
