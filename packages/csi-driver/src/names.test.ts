@@ -1,8 +1,8 @@
 import { checkVolumeName, LIMITS, type VolumeNumber } from '@holdfast/protocol';
+import { keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
 import { expect, it } from 'vitest';
 import {
   finishedNameOf,
-  keptNameOf,
   parseSnapshotId,
   parseVolumeId,
   snapshotIdOf,

@@ -1,6 +1,7 @@
 /** The names that volumes and snapshots get in Holdfast, and the ids by which an orchestrator knows them. */
 import { createHash } from 'node:crypto';
 import { checkVolumeName, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
+import { isKept } from '@holdfast/volume-jobs/rebuild/claims';
 import type { CsiParameters } from './protocol/messages.ts';
 
 /** Characters of a name. The id of a snapshot has two names, and at most 128 bytes. */
@@ -47,11 +48,17 @@ export function parseSnapshotId(id: string): { volume: VolumeId; name: string } 
  * claim is called NAMESPACE.CLAIM-UUID, with the first eight digits of that.
  */
 export function volumeNameFor(asked: string, parameters: CsiParameters): string {
-  const namespace = parameters['csi.storage.k8s.io/pvc/namespace'];
-  const claim = parameters['csi.storage.k8s.io/pvc/name'];
+  const claim = claimIn(parameters);
   const digits = /^pvc-([0-9a-f]{8})-/.exec(asked)?.[1];
-  const name = namespace && claim && digits ? `${namespace}.${claim}-${digits}` : asked;
+  const name = claim && digits ? `${claim.replace('/', '.')}-${digits}` : asked;
   return finishedNameOf(name) === undefined ? fitted(name) : shortened(name);
+}
+
+/** NAMESPACE/NAME of the claim for which Kubernetes asks; undefined for other callers. */
+export function claimIn(parameters: CsiParameters): string | undefined {
+  const namespace = parameters['csi.storage.k8s.io/pvc/namespace'];
+  const name = parameters['csi.storage.k8s.io/pvc/name'];
+  return namespace && name ? `${namespace}/${name}` : undefined;
 }
 
 /** The name of the snapshot for a CreateSnapshot. */
@@ -62,16 +69,6 @@ export function snapshotNameFor(asked: string): string {
 /** Whether {@link snapshotNameFor} gives such names. */
 export function isCsiSnapshot({ name }: { readonly name: string }): boolean {
   return name.startsWith(SNAPSHOT_PREFIX);
-}
-
-/** The name of a volume that was deleted, and is kept for its snapshots. */
-export function keptNameOf({ name, number }: Required<VolumeId>): string {
-  return `${name}.deleted-${number}`;
-}
-
-/** Whether the volume has its {@link keptNameOf}. */
-export function isKept({ name, number }: Required<VolumeId>): boolean {
-  return name.endsWith(keptNameOf({ name: '', number }));
 }
 
 /** The name of a volume while it is being copied. With the digest, nobody chooses such a name by chance. */

@@ -15,8 +15,8 @@ import { HoldfastError } from './errors/errors.ts';
  *    Volume drivers report the local volumes that hide those of the cluster.
  *    Patterns give volumes default schedules, and a volume notes which backup it was restored from.
  *    Several volumes are snapshotted or rolled back at one instant.
- *    Drivers run the hooks of containers around scheduled snapshots.
  *    Mirrors copy volumes to a standby cluster, where they are read-only.
+ *    Drivers run the hooks of containers around scheduled snapshots, and a volume notes its claim of Kubernetes.
  *    A volume is renamed without a moment in the trash.
  *    The members' keys are on record, and the certificate authority can be replaced.
  *    Peers pass a writer's chunks on to each other.

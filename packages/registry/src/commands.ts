@@ -8,6 +8,7 @@ import type {
   Epoch,
   ErrorCode,
   JobName,
+  KubernetesClaim,
   LastBackup,
   LastVerification,
   MirrorRecord,
@@ -393,6 +394,8 @@ export type RegistryChange =
   | { readonly op: 'put-mirror'; readonly mirror: MirrorRecord }
   /** Its volumes become writable. NOT_FOUND. */
   | { readonly op: 'remove-mirror'; readonly name: string }
+  /** A volume that is bound stays so. NOT_FOUND, and CONFLICT when it is another claim's. */
+  | ({ readonly op: 'note-kubernetes-claim'; readonly volume: VolumeNumber } & KubernetesClaim)
   /** '' removes it. */
   | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */

@@ -30,6 +30,7 @@ import { noteDatabase } from './databases.ts';
 import { removeDefaultSchedule, resetSchedule, setDefaultSchedule } from './default-schedules.ts';
 import { activatePeer, drainPeer } from './drains.ts';
 import { noteHooks } from './hooks.ts';
+import { noteKubernetesClaim } from './kubernetes-claims.ts';
 import { awaitLastKeepers } from './last-keeper.ts';
 import { markIfStandby, putMirror, removeMirror } from './mirrors.ts';
 import { moveTo } from './partition-moves.ts';
@@ -446,6 +447,8 @@ function changeBackups(
       return putMirror(records, change);
     case 'remove-mirror':
       return removeMirror(records, change);
+    case 'note-kubernetes-claim':
+      return noteKubernetesClaim(records, change);
     case 'set-webhook':
       return setWebhook(records, change);
     case 'put-repository':

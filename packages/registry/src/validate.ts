@@ -357,6 +357,12 @@ const CHANGES: {
   },
   'put-mirror': { op: FIELD_CHECKS.since(3, any), mirror },
   'remove-mirror': { op: FIELD_CHECKS.since(3, any), name: text },
+  'note-kubernetes-claim': {
+    op: FIELD_CHECKS.since(3, any),
+    ...ofVolume,
+    name: text,
+    boundAs: maybeText,
+  },
   'set-webhook': { url: text },
   'create-token': { token },
   'revoke-token': { id: text },

@@ -155,6 +155,7 @@ function describe(volume: VolumeRecord): VolumeInfo {
       }),
     },
     ...(isComplete ? {} : { incomplete: incompleteBy(restore) }),
+    ...(/^[0-9a-f]{64}$/.test(restore?.source.backup ?? '') && { isRebuilt: true }),
     ...(policy.access === undefined && { isAccessUnset: true }),
     ...(populating !== undefined && { populating }),
     inUseBy: volume.attachedTo,

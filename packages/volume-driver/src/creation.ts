@@ -72,6 +72,7 @@ export class VolumeCreation {
       const known = await backend.get(name, signal);
       // Creating a volume again changes nothing, unless it could not be filled.
       if (known === undefined || known.incomplete?.hasFailed === true) return undefined;
+      if (known.isRebuilt === true) return undefined;
       try {
         const policy = parseVolumeOptions(options);
         const [from, backup, local] = [volumeSource, backupOf, importOf].map((of) => of(options));

@@ -1,7 +1,7 @@
 /** Calls of the processes that fill volumes from backups. */
 import type { VolumeRecord } from '@holdfast/protocol';
 import { z } from 'zod';
-import { call, MEMBERS, trusted } from '../call.ts';
+import { ADMINS, call, MEMBERS, trusted } from '../call.ts';
 import { byWriter, closed } from '../rights/right.ts';
 import { NOTHING, VOLUME_NUMBER } from '../shapes/fields.ts';
 import { ASKED_POLICY } from '../shapes/policy.ts';
@@ -61,6 +61,17 @@ export const RESTORE_CALLS = {
     roles: MEMBERS,
     right: byWriter,
     wire: { method: 'registry.restore-done', by: 'confirmed-leader' },
+  }),
+  noteKubernetesClaim: call({
+    summary: 'Note which claim of Kubernetes a volume is bound to, or waits for after a rebuild',
+    request: {
+      volume: VOLUME_NUMBER,
+      name: z.string().max(320),
+      boundAs: z.string().max(256).optional(),
+    },
+    answer: NOTHING,
+    roles: ADMINS,
+    wire: { method: 'registry.kubernetes-claim', by: 'confirmed-leader' },
   }),
   end: call({
     summary: 'End the claim: the volume is usable, never will be, or is left to another process',

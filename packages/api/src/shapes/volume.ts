@@ -65,6 +65,10 @@ export const VOLUME = z
       })
       .optional()
       .describe('how far the snapshot schedule is; times in ISO 8601'),
+    kubernetesClaim: z
+      .object({ name: z.string(), boundAs: z.string().optional() })
+      .optional()
+      .describe('NAMESPACE/NAME, and its PersistentVolume unless it waits for the claim'),
     hooks: z
       .object({
         hosts: z.array(z.string()).readonly(),

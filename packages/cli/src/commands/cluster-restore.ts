@@ -70,7 +70,9 @@ export async function restoreCluster(
       onProgress: progressTo(output),
       signal: stopReason((signal) => `stopped by ${signal}; run it again to go on`),
     });
-    const left = plan.volumes.filter(({ step }) => step === 'taken' || step === 'unreachable');
+    const left = plan.volumes.filter(({ step }) =>
+      ['taken', 'claimed', 'unreachable'].includes(step),
+    );
     const failures = [...left.map((one) => `volume '${one.name}': ${stepText(one)}`), ...failed];
     if (failures.length > 0)
       throw new HoldfastError(
@@ -143,12 +145,13 @@ function planLines(plan: RebuildPlan): string[] {
   ];
 }
 
-function stepText({ name, step, backup }: PlannedVolume): string {
+function stepText({ name, step, backup, claim }: PlannedVolume): string {
   return {
-    restore: 'restore it',
+    restore: `restore it${claim === undefined ? '' : ` for claim ${claim}`}`,
     create: 'it has NO BACKUP: make it empty',
     done: backup === undefined ? 'it has NO BACKUP, and is there' : 'it is back',
     taken: `this cluster has another volume of that name, which 'holdfast volume rm --force ${name}' moves to the trash`,
+    claimed: `claim ${claim} has got a new volume in this cluster: delete that claim and its PersistentVolume`,
     unreachable: 'the repository of its backups cannot be opened',
   }[step];
 }

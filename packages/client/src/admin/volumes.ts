@@ -10,6 +10,7 @@ import {
   HoldfastError,
   type ImageNews,
   type ImageReport,
+  type KubernetesClaim,
   type LastBackup,
   type LastVerification,
   LIMITS,
@@ -186,6 +187,15 @@ export class Volumes {
   /** Notes that all of a volume was restored from a backup, so that its own backups continue that one. Needs feature level 3. */
   async noteRestored(volume: VolumeNumber, backupId: string, signal?: AbortSignal): Promise<void> {
     await this.#call('registry.restore-done', { volume, backupId }, signal);
+  }
+
+  /** Needs feature level 3. CONFLICT when the volume is another claim's, and FORBIDDEN except for peers and administrators. */
+  async noteKubernetesClaim(
+    volume: VolumeNumber,
+    claim: KubernetesClaim,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#call('registry.kubernetes-claim', { volume, ...claim }, signal);
   }
 
   async #make(

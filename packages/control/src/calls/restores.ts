@@ -39,6 +39,10 @@ export function restoreHandlers({ registry, volumes }: RestoreCallParts): Handle
       await registry.execute({ op: 'note-restored', ...note });
       return {};
     },
+    noteKubernetesClaim: async (note) => {
+      await registry.execute({ op: 'note-kubernetes-claim', ...present(note) });
+      return {};
+    },
     end: async (end) => {
       // A claim ends once. A second try must get the first answer, and not hear that the claim is another's.
       const id = `restore-end-${end.volume}-${end.by}`;

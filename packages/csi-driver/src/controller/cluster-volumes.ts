@@ -3,8 +3,9 @@ import type { Admin } from '@holdfast/api/client';
 import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { ClusterClient } from '@holdfast/client';
 import { levelOf, type Snapshot, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
+import { keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
 import { findVolume, requireVolume } from '../find-volume.ts';
-import { keptNameOf, parseSnapshotId, type VolumeId } from '../names.ts';
+import { parseSnapshotId, type VolumeId } from '../names.ts';
 import { TRASH_MS_MIN } from './wanted-volume.ts';
 
 /** A snapshot with the volume that has it. */

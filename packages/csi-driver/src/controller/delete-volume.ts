@@ -3,8 +3,9 @@
  * another name. It goes to the trash with the last of them.
  */
 import { codeOf, POLICY_FIELDS, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
+import { isKept, keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
 import { findVolume } from '../find-volume.ts';
-import { isCsiSnapshot, isKept, keptNameOf, type VolumeId } from '../names.ts';
+import { isCsiSnapshot, type VolumeId } from '../names.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
 import { TRASH_MS_MIN } from './wanted-volume.ts';
 

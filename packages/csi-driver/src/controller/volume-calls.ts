@@ -3,9 +3,10 @@
 import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { type VolumeRecord, valueText } from '@holdfast/protocol';
+import { isKept } from '@holdfast/volume-jobs/rebuild/claims';
 import { whyUnsupported } from '../capabilities.ts';
 import { requireVolume } from '../find-volume.ts';
-import { finishedNameOf, isKept, parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
+import { finishedNameOf, parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
 import type {
   CapacityRange,
   CreateVolumeRequest,
@@ -15,8 +16,8 @@ import type {
   VolumeCapability,
 } from '../protocol/messages.ts';
 import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
+import { claimVolume } from './claim-volume.ts';
 import type { CopyingParts } from './copy-volume.ts';
-import { createVolume } from './create-volume.ts';
 import { deleteVolume } from './delete-volume.ts';
 import { conditionOf } from './health.ts';
 import { pageOf } from './pages.ts';
@@ -44,7 +45,7 @@ export class VolumeCalls {
   async createVolume(request: CreateVolumeRequest): Promise<{ volume: CsiVolume }> {
     requireFields({ name: request.name, volume_capabilities: request.volumeCapabilities });
     const name = volumeNameFor(request.name, request.parameters);
-    const volume = await this.#queue.run(name, () => createVolume(this.#parts, name, request));
+    const volume = await this.#queue.run(name, () => claimVolume(this.#parts, name, request));
     return { volume: { ...described(volume), contentSource: request.volumeContentSource } };
   }
 

@@ -6592,6 +6592,11 @@ export interface components {
                 /** @description name of the last snapshot made */
                 made?: string;
             };
+            /** @description NAMESPACE/NAME, and its PersistentVolume unless it waits for the claim */
+            kubernetesClaim?: {
+                name: string;
+                boundAs?: string;
+            };
             /** @description where containers had hooks at the last scheduled snapshot, and what failed */
             hooks?: {
                 readonly hosts: string[];
@@ -7775,6 +7780,11 @@ export interface components {
                 madeAt?: string;
                 /** @description name of the last snapshot made */
                 made?: string;
+            };
+            /** @description NAMESPACE/NAME, and its PersistentVolume unless it waits for the claim */
+            kubernetesClaim?: {
+                name: string;
+                boundAs?: string;
             };
             /** @description where containers had hooks at the last scheduled snapshot, and what failed */
             hooks?: {

@@ -161,6 +161,14 @@ export interface PopulateClaim {
   readonly heartbeats: number;
 }
 
+/** The PersistentVolumeClaim that a volume is for. */
+export interface KubernetesClaim {
+  /** NAMESPACE/NAME. */
+  readonly name: string;
+  /** The name of its PersistentVolume. Absent: a rebuild has brought the volume back, and the next claim of that name gets it. */
+  readonly boundAs?: string;
+}
+
 export interface VolumeRecord {
   readonly number: VolumeNumber;
   readonly name: string;
@@ -183,6 +191,8 @@ export interface VolumeRecord {
   readonly hooks?: VolumeHooks;
   /** It is a mirror's read-only copy. False once it has been one. Since feature level 3. */
   readonly isStandby?: boolean;
+  /** Since feature level 3. */
+  readonly kubernetesClaim?: KubernetesClaim;
   /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */

@@ -1,5 +1,5 @@
 import type { BackupSnapshot } from '@holdfast/backup';
-import type { VolumeRestore } from '@holdfast/protocol';
+import type { VolumeNumber, VolumeRestore } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { backupHost } from '../backup/lineage.ts';
 import { planVolumes } from './plan.ts';
@@ -8,6 +8,7 @@ import type { SavedSettings } from './saved-settings.ts';
 type Saved = SavedSettings['volumes'][number];
 
 const DB: Saved = { name: 'db', number: 2, policy: { backupRepository: 'r' }, scheduleOrigins: {} };
+const PRESENT = { name: 'db', number: 1 as VolumeNumber };
 
 function backup(id: string, day: number, cluster: string, volume: number) {
   const tags = [`holdfast-base=${volume}/1`];
@@ -37,7 +38,7 @@ function planOf(volume: Saved, present: Parameters<typeof planVolumes>[2] = []) 
 
 function restoredFrom(id: string, state: VolumeRestore['state']) {
   const source = { repository: 'r', volume: 'db', backup: id };
-  return [{ name: 'db', restore: { source, state, since: '', withPolicy: false, asked: {} } }];
+  return [{ ...PRESENT, restore: { source, state, since: '', withPolicy: false, asked: {} } }];
 }
 
 describe('a volume of the lost cluster', () => {
@@ -75,8 +76,20 @@ describe('a volume of the lost cluster', () => {
   });
 
   it('never replaces another volume of its name', () => {
-    for (const present of [[{ name: 'db' }], restoredFrom('earlier-volume', 'done')])
+    for (const present of [[PRESENT], restoredFrom('earlier-volume', 'done')])
       expect(planOf(DB, present)?.step).toBe('taken');
+  });
+
+  it('is for the claim that was noted or that its name tells, unless a later volume had that claim', () => {
+    const volumes = [
+      { ...DB, name: 'shop.db.a-0123abcd', number: 7 },
+      { ...DB, name: 'shop.db.a-4567abcd', number: 2 },
+      { ...DB, name: 'shop.long-0123456789ab', number: 8, claim: 'shop/longer' },
+      { ...DB, name: 'shop.gone-0123abcd.deleted-9', number: 9 },
+    ];
+    const lost = { clusterId: 'old', volumes, savedAt: '2027-01-01T00:00:00Z' };
+    const claims = planVolumes(lost, new Map([['r', BACKUPS]]), []).map(({ claim }) => claim);
+    expect(claims).toEqual(['shop/db.a', undefined, 'shop/longer', undefined]);
   });
 
   it('follows its patterns again, stays opted out, and keeps its other options', () => {

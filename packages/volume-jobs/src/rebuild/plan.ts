@@ -9,6 +9,7 @@ import {
 } from '@holdfast/protocol';
 import { readablePolicy } from '@holdfast/volume-options';
 import { backupHost, volumeNumberOf } from '../backup/lineage.ts';
+import { claimInName, notedClaim } from './claims.ts';
 import type { SavedSettings } from './saved-settings.ts';
 
 type SavedVolume = SavedSettings['volumes'][number] & Pick<PlannedVolume, 'isUnlisted'>;
@@ -26,8 +27,9 @@ export interface FoundBackup {
 /**
  * `restore`: it is filled from `backup`, or that goes on. `create`: it has no backup, and is made empty. `done`: an earlier run has
  * done either. `taken`: another volume has its name, and stays as it is. `unreachable`: the repository of its schedule cannot be opened.
+ * `claimed`: its claim of Kubernetes came too early, and has another volume.
  */
-export type RebuildStep = 'restore' | 'create' | 'done' | 'taken' | 'unreachable';
+export type RebuildStep = 'restore' | 'create' | 'done' | 'taken' | 'claimed' | 'unreachable';
 
 /** One volume of the plan. */
 export interface PlannedVolume {
@@ -38,7 +40,14 @@ export interface PlannedVolume {
   readonly backup?: FoundBackup;
   /** It is younger than the settings, so its options are those in its backup. */
   readonly isUnlisted?: true;
+  /** NAMESPACE/NAME of the claim of Kubernetes that is to get it. */
+  readonly claim?: string;
 }
+
+type PresentVolume = Pick<
+  VolumeRecord,
+  'name' | 'number' | 'restore' | 'restoredBackup' | 'kubernetesClaim'
+>;
 
 /** What the plan needs of the settings. `savedAt`: ISO 8601. */
 type LostCluster = Pick<SavedSettings, 'clusterId' | 'volumes'> & { readonly savedAt: string };
@@ -50,7 +59,7 @@ type LostCluster = Pick<SavedSettings, 'clusterId' | 'volumes'> & { readonly sav
 export function planVolumes(
   lost: LostCluster,
   backups: ReadonlyMap<string, readonly Backup[]>,
-  present: readonly Pick<VolumeRecord, 'name' | 'restore' | 'restoredBackup'>[],
+  present: readonly PresentVolume[],
 ): PlannedVolume[] {
   const all = [...backups]
     .flatMap(([repository, some]) =>
@@ -62,7 +71,9 @@ export function planVolumes(
   const newest = new Map(ofCluster.map((one) => [volumeNumberOf(one), one]));
   const byId = new Map<string | undefined, FoundBackup>(all.map((one) => [one.id, one]));
   const existing = new Map(present.map((volume) => [volume.name, volume]));
-  return allVolumes(lost, newest).map((volume) => {
+  const volumes = allVolumes(lost, newest);
+  const claims = claimsOf(volumes);
+  const plans = volumes.map((volume): PlannedVolume => {
     const { name, number, continues, isUnlisted } = volume;
     const there = existing.get(name);
     // What an earlier run has begun with goes on, even if the old cluster still makes backups.
@@ -87,6 +98,29 @@ export function planVolumes(
     if (found === undefined) return { ...planned, step: there ? 'done' : 'create' };
     return { ...planned, step: there ? 'taken' : 'restore' };
   });
+  return plans.map((plan) => withClaim(plan, claims.get(plan.name), present));
+}
+
+/** By the name of the volume. Of the volumes that a claim has had, and that a storage class has retained, it gets the last. */
+function claimsOf(volumes: readonly SavedVolume[]): Map<string, string> {
+  const last = new Map<string, string>();
+  for (const { name, claim = claimInName(name) } of volumes.toSorted((a, b) => a.number - b.number))
+    if (claim !== undefined) last.set(claim, name);
+  return new Map(Array.from(last, ([claim, name]) => [name, claim]));
+}
+
+function withClaim(
+  plan: PlannedVolume,
+  claim: string | undefined,
+  present: readonly PresentVolume[],
+): PlannedVolume {
+  if (claim === undefined || plan.step === 'taken' || plan.step === 'unreachable') return plan;
+  const holders = present.filter((one) => notedClaim(one) === claim).map(({ name }) => name);
+  if (holders.length === 0 || holders.includes(plan.name)) return { ...plan, claim };
+  // Without a backup, the claim's new volume is as good.
+  return plan.backup === undefined
+    ? { ...plan, step: 'done' }
+    : { ...plan, claim, step: 'claimed' };
 }
 
 /**

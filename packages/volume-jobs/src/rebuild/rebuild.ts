@@ -1,7 +1,12 @@
 /** Carries out the plan of a rebuild. Each step leaves alone what is there already, so it can be interrupted and repeated. */
 import type { Admin } from '@holdfast/api/client';
 import type { ClusterClient } from '@holdfast/client';
-import { describeFailure, HoldfastError, type RestoreProgress } from '@holdfast/protocol';
+import {
+  describeFailure,
+  HoldfastError,
+  type RestoreProgress,
+  valueText,
+} from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
 import type { OnThisHost } from '../block/image-files.ts';
 import { restoreClaimed } from '../restore/volume-restorer.ts';
@@ -46,9 +51,23 @@ export async function rebuild(plan: RebuildPlan, parts: RebuildParts): Promise<s
     await attempt('the webhook', () => admin('POST /v1/webhook', { url: webhook }));
   // All volumes are made before any is filled. From then on a container waits for its data, and gets no empty volume.
   const begun: string[] = [];
-  for (const volume of plan.volumes.filter(({ step }) => step === 'restore' || step === 'create')) {
-    const isMade = await attempt(`volume '${volume.name}'`, () => make(client, volume, signal));
-    if (isMade && volume.backup !== undefined) begun.push(volume.name);
+  const hasBucket = (await admin('GET /v1/bucket')).bucket !== undefined;
+  for (const volume of plan.volumes) {
+    const { name, step, policy } = volume;
+    if (step !== 'restore' && step !== 'create' && step !== 'done') continue;
+    // The data must come back also while the bucket does not.
+    const { archiveAfterMs = 0, ...unarchived } = policy;
+    const isLeftOut = !hasBucket && archiveAfterMs > 0 && step !== 'done';
+    const isMade = await attempt(`volume '${name}'`, async () => {
+      if (step !== 'done')
+        await make(client, isLeftOut ? { ...volume, policy: unarchived } : volume, signal);
+      await awaitClaim(client, volume, signal);
+    });
+    if (isMade && step === 'restore') begun.push(name);
+    if (isMade && isLeftOut)
+      failures.push(
+        `volume '${name}' archives nothing: with the bucket back, run 'holdfast volume set ${name} archive-after=${valueText('archiveAfterMs', archiveAfterMs)}'`,
+      );
   }
   for (const [at, name] of begun.entries())
     await attempt(`volume '${name}'`, () =>
@@ -111,6 +130,20 @@ async function make(
   const isNew = (await volumes.get(name, signal)) === undefined;
   const withPolicy = isUnlisted === true;
   await volumes.createRestored(name, { source, withPolicy }, isNew ? policy : {}, signal);
+}
+
+/** Has the next claim of that name get the volume, unless one has got it already. */
+async function awaitClaim(
+  { volumes }: ClusterClient,
+  { name, claim }: PlannedVolume,
+  signal: AbortSignal,
+): Promise<void> {
+  if (claim === undefined) return;
+  await volumes.noteKubernetesClaim(
+    (await volumes.byName(name, signal)).number,
+    { name: claim },
+    signal,
+  );
 }
 
 /** Waits while another process fills the volume, as the volume driver does for a container that needs it. */

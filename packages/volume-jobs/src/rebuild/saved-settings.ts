@@ -13,6 +13,7 @@ import {
 } from '@holdfast/protocol';
 import { z } from 'zod';
 import { continuedBackup } from '../backup/lineage.ts';
+import { notedClaim } from './claims.ts';
 
 const FOLDER = 'holdfast';
 const VERSION = 1;
@@ -34,6 +35,8 @@ const SETTINGS = z.object({
       scheduleOrigins: z.partialRecord(z.enum(SCHEDULE_KINDS), ORIGIN),
       /** The id of the backup that it was restored from. */
       continues: z.string().optional(),
+      /** Of Kubernetes: NAMESPACE/NAME. */
+      claim: z.string().optional(),
     }),
   ),
   defaultSchedules: z.array(
@@ -97,6 +100,7 @@ async function presentSettings(client: ClusterClient, signal: AbortSignal): Prom
       scheduleOrigins: {},
       ...one,
       continues: continuedBackup(one),
+      claim: notedClaim(one),
     })),
     repositories: repositories.map(savedRepository),
   });

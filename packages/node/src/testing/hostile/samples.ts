@@ -114,7 +114,8 @@ const OF_STORES: readonly Sample[] = [
 ];
 
 const HOOK_RUN = { id: TOKEN, volume: VOLUME, state: 'done', failure: 'f' };
-const OF_HOOKS: readonly Sample[] = [
+const OF_DRIVERS: readonly Sample[] = [
+  { method: 'registry.kubernetes-claim', header: { volume: 1, name: 'a/b', boundAs: 'pvc-1' } },
   { method: 'registry.hooks-ask', header: { id: TOKEN, volume: 1, step: 'hold' } },
   { method: 'registry.hooks-poll', header: { host: 'h1', driver: TOKEN, runs: [HOOK_RUN] } },
 ];
@@ -178,7 +179,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.populate-claim', { name: 'v', host: 'h1', token: TOKEN }),
     on('registry.populate-release', { name: 'v', token: TOKEN }),
     on('registry.images-poll', { host: 'h1', volumes: [1], known: [TOKEN], met: [TOKEN] }),
-    ...OF_HOOKS,
+    ...OF_DRIVERS,
     on('registry.repositories', {}),
     on('registry.verification-note', {
       repository: 'r',
