@@ -54,17 +54,28 @@ async function surroundings() {
   const credentials = ['--credentials-file', keys];
   const place = `s3:${await at(backups.port)}/backups/one`;
   return {
-    ...{ lab, backups, cold, heard },
+    lab,
+    backups,
+    cold,
+    heard,
     repository: ['--repo', place, '--password-file', password, ...credentials],
     bucket: [`s3:${await at(cold.port)}/cold/one`, ...credentials],
     webhook: `${await at((receiver.address() as AddressInfo).port)}/hidden`,
   };
 }
 
-const run = (volume: string, script: string): string[] => [
-  ...['run', '--rm', '--network=none', `--volume=${volume}:/data`],
-  ...[BUSYBOX, 'sh', '-ec', script],
-];
+function run(volume: string, script: string): string[] {
+  return [
+    'run',
+    '--rm',
+    '--network=none',
+    `--volume=${volume}:/data`,
+    BUSYBOX,
+    'sh',
+    '-ec',
+    script,
+  ];
+}
 
 it('rebuilds from S3 with bucket and webhook, and an early container waits for its data', async () => {
   const { lab, backups, cold, heard, repository, bucket, webhook } = await surroundings();
