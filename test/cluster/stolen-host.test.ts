@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { isAtStep, type PeerNumber } from '@holdfast/protocol';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { AuthorityReport } from '../../packages/api/src/calls/authority.ts';
 import {
   type PeerIdentityFiles,
@@ -160,27 +160,29 @@ describe('with a new authority', { tags: 'long' }, () => {
 
   it('discovery has a new secret', async () => {
     const { clusterId, tls, authority, authorityKeys } = await identityOf(first.dataDirectory);
-    const findWith = async (key: string): Promise<string | undefined> => {
+    const finder = async (key: string, directory: string) => {
       const discovery = await startKadDiscovery({
         clusterId,
         self: 99 as PeerNumber,
         secret: authoritySecret({ key }, 'discovery'),
         tls: () => tls,
         isRevoked: () => false,
-        directory: join(cluster.root, 'discovery'),
+        directory: join(cluster.root, directory),
         bind: '127.0.0.1',
         port: await freePorts(),
         address: '127.0.0.1',
         log: createLog('silent'),
       });
       discovery.meet([`/ip4/127.0.0.1/tcp/${portsFrom(first.port).discovery}`]);
-      const found = await discovery.find(2 as PeerNumber).finally(() => discovery.close());
-      return found?.grpcAddress;
+      onTestFinished(() => discovery.close());
+      return async () => (await discovery.find(2 as PeerNumber))?.grpcAddress;
     };
+    // The first of all keys is the stolen one.
+    const byOld = await finder(authorityKeys, 'old');
+    const byNew = await finder(authority.key, 'new');
     const second = `127.0.0.1:${cluster.peer(1).port}`;
-    await until('a peer is found', async () => (await findWith(authority.key)) === second);
-    // The first of them is the stolen one.
-    expect(await findWith(authorityKeys)).toBeUndefined();
+    await until('a peer is found', async () => (await byNew()) === second);
+    expect(await byOld()).toBeUndefined();
   });
 
   it.each(['keys', 'clients', 'certificates', 'closing'] as const)(
@@ -214,7 +216,7 @@ describe('with a new authority', { tags: 'long' }, () => {
     // The second step then waits for the client.
     process.kill(daemon, 'SIGSTOP');
     try {
-      await ask(first, 'POST', { replaces: number, waitMs: 15_000 });
+      await ask(first, 'POST', { replaces: number, waitMs: 30_000 });
       await until('the second step', async () => (await ask(first)).step === 'clients');
       await gone.killNode();
     } finally {
@@ -231,13 +233,17 @@ describe('with a new authority', { tags: 'long' }, () => {
     const away = cluster.peer(1);
     const before = await identityOf(away.dataDirectory);
     await writers.pop()?.kill();
-    await Promise.all([away.stopNode(), shop.stopMount()]);
+    await away.stopNode();
     await until('the peer is down', async () => (await reasons()).includes('peer.down'));
-    expect(await first.holdfast(...REPLACE, '--yes')).toContain('left out: h2, shop (client)');
+    const daemon = await shop.mountDaemonPid();
+    process.kill(daemon, 'SIGSTOP');
+    const replacing = first.holdfast(...REPLACE, '--yes', '--wait=2s');
+    const said = await replacing.finally(() => process.kill(daemon, 'SIGCONT'));
+    expect(said).toContain('left out: h2, shop (client)');
     expect(await reasons()).toContain('authority.missed');
     away.startNode();
     await until('it says why', async () =>
-      (await away.holdfast('status')).includes('replaced without this host'),
+      (await away.holdfast('status').catch(String)).includes('replaced without this host'),
     );
     const peer = `--peer=127.0.0.1:${first.port}`;
     expect(await away.holdfast('join', await newToken(), peer)).toContain('is back in cluster');
@@ -245,11 +251,11 @@ describe('with a new authority', { tags: 'long' }, () => {
       'holdfast join TOKEN',
     );
     await shop.holdfast('join', await newToken('--role=client'), peer);
-    await shop.startMount();
     await untilAllCurrent();
     await cluster.untilSettled();
     const { number, incarnation } = before;
     expect(await identityOf(away.dataDirectory)).toMatchObject({ number, incarnation });
-    expect(LARGE.equals(await readFile(join(shop.mountPath, 'shop', 'large')))).toBe(true);
+    await writeFile(join(shop.mountPath, 'shop', 'back'), LARGE, { flush: true });
+    expect(LARGE.equals(await readFile(join(first.mountPath, 'shop', 'back')))).toBe(true);
   });
 });

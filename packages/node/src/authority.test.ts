@@ -1,5 +1,6 @@
 /** One replacement of the authority, held at its second step. Each test goes on from the one before. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AuthorityReport } from '@holdfast/api/calls/authority';
 import { type RenewAnswer, RPC, splitAddress } from '@holdfast/rpc';
@@ -8,7 +9,8 @@ import { unsealKey } from '@holdfast/rpc/sealed-key';
 import { identityIn, pemBlocks, type TlsMaterial } from '@holdfast/wire';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { tokenFor } from './doors/rights/test-caller.ts';
-import { type Identity, readIdentity } from './membership/identity.ts';
+import { markDirectory } from './membership/claim-directory.ts';
+import { type Identity, readIdentity, writeIdentity } from './membership/identity.ts';
 import { renewClient } from './membership/renewal.ts';
 import { DoorChecks, lookalike, openDoors } from './testing/door-checks.ts';
 import { HostileApiCaller } from './testing/hostile/api-caller.ts';
@@ -41,6 +43,7 @@ beforeAll(async () => {
     role: 'client',
     token: (await tokenFor(cluster, ['shop:write'])).text,
   });
+  await cluster.join('gone');
   await cluster.join('away', { role: 'client', token: cluster.made.tokens.client });
   shop = new DoorChecks(port, (await identityOf('shop')).tls);
   await shop.open();
@@ -70,6 +73,7 @@ describe('while the authority is replaced', () => {
       number: 2,
       hosts: [
         { name: 'n1', state: 'changing' },
+        { name: 'gone', state: 'left-out', isAwaited: false },
         { name: 'away', state: 'left-out', isAwaited: false },
         { name: 'shop', state: 'changing', isAwaited: true },
       ],
@@ -87,13 +91,16 @@ describe('while the authority is replaced', () => {
     const [, key = ''] = pemBlocks(authorityKeys);
     const [, line = ''] = key.split('\n').slice(1);
     const files = readdirSync(cluster.data('n1'), { recursive: true, withFileTypes: true });
-    const holders = files.filter((file) => {
-      const bytes = file.isFile()
-        ? readFileSync(join(file.parentPath, file.name))
-        : Buffer.alloc(0);
-      return bytes.includes(line) || bytes.includes(Buffer.from(line, 'base64'));
-    });
-    expect(holders.map(({ name }) => name)).toEqual(['ca-key.pem', 'ca-key.pem']);
+    const texts = [line, Buffer.from(line, 'base64').toString('latin1')];
+    const holders: string[] = [];
+    for (const { name, parentPath } of files.filter((file) => file.isFile())) {
+      // The running peer may have removed a temporary file meanwhile.
+      const text = await readFile(join(parentPath, name), 'latin1').catch((error: unknown) =>
+        (error as NodeJS.ErrnoException).code === 'ENOENT' ? '' : Promise.reject(error),
+      );
+      if (texts.some((one) => text.includes(one))) holders.push(name);
+    }
+    expect(holders).toEqual(['ca-key.pem', 'ca-key.pem']);
     const sealed = core().map.current?.authority?.peers[0]?.sealedKey ?? '';
     expect(unsealKey(sealed, tls.key)).toBe(key);
     expect(() => unsealKey(sealed, old.key)).toThrow('not encrypted for');
@@ -156,6 +163,19 @@ describe('after the authority was replaced', () => {
     expect(identityIn(tls.cert)).toEqual(identityIn(before.tls.cert));
     expect(await openDoors(port, tls)).toEqual(ALL_DOORS);
     expect(await cluster.join('away', { token, role: 'client' })).toMatchObject({ already: true });
+  });
+
+  it('a peer that was away gets no key for a certificate that was forged, or once it is removed', async () => {
+    const { token } = (await api('post /v1/tokens', {})) as unknown as { token: string };
+    const gone = await identityOf('gone');
+    const forged = cluster.data('forged');
+    mkdirSync(forged);
+    await markDirectory(forged);
+    await writeIdentity(forged, { ...gone, tls: await lookalike(old, gone.tls) });
+    await expect(cluster.join('forged', { token })).rejects.toThrow('another key on record');
+    await core().registry.execute({ op: 'remove-peer', peer: gone.number!, force: true });
+    await expect(cluster.join('gone', { token })).rejects.toThrow('was removed');
+    expect(await identityOf('gone')).toEqual(gone);
   });
 
   it('the peer starts again, and can replace it once more', async () => {

@@ -25,7 +25,7 @@ export function addCertificate(program: Command): void {
   certificate
     .command('renew')
     .description(
-      "renew this host's certificate when two thirds of its time are over; peers do so by themselves",
+      "renew this host's certificate when two thirds of its time are over, or the authority is being replaced; peers do so by themselves",
     )
     .action(async (_options: unknown, command: Command) => {
       const { output, dataDirectory } = contextOf(command);
