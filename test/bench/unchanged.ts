@@ -16,7 +16,11 @@ export async function measureUnchanged(
 ): Promise<Figures> {
   const holdfast = (...words: string[]) => cluster.peer(0).holdfast(...words);
   const time = async (...words: string[]) =>
-    latency(await timed(async () => void (await holdfast(...words))));
+    latency(
+      await timed(async () => {
+        await holdfast(...words);
+      }),
+    );
   const password = join(cluster.root, 'password');
   fs.writeFileSync(password, 'benchmark', { mode: 0o600 });
   const repository = [

@@ -55,8 +55,10 @@ export type ShownForecast = Received<z.output<typeof FORECAST>>;
 const RECOVERY_POINT = z
   .object({
     at: z.string().describe('the moment whose content it has, in ISO 8601'),
-    kind: z.enum(['backup', 'standby']),
-    where: z.string().describe('the name of the repository or the other site, or else its place'),
+    kind: z
+      .enum(['backup', 'standby', 'primary'])
+      .describe('primary: this cluster is its standby, so nothing is lost'),
+    where: z.string().describe('the name of the mirror or the repository, or else its place'),
     doubt: z.string().optional().describe('why it may not help'),
   })
   .describe('the newest copy outside the cluster. Absent: the whole volume would be lost');

@@ -77,7 +77,8 @@ function fireLines({ volumes }: ShownFire, nowMs: number): string[] {
     if (point === undefined)
       return [name, size, 'everything', isOptedOut ? 'nowhere, by choice' : 'nowhere'];
     const age = durationText(Math.max(0, nowMs - Date.parse(point.at)));
-    return [name, size, `the last ${age}`, `${point.kind} ${point.where}`];
+    const lost = point.kind === 'primary' ? 'nothing' : `the last ${age}`;
+    return [name, size, lost, `${point.kind} ${point.where}`];
   });
   const doubts = volumes.flatMap(({ recoveryPoint: point }) =>
     point?.doubt === undefined ? [] : `${point.where}: ${point.doubt}`,

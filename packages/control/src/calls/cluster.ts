@@ -58,7 +58,7 @@ export function clusterHandlers(parts: ClusterCallParts): HandlersOf<'cluster'> 
     fire: async () => {
       const [known, found] = await Promise.all([space.knownVolumes(), status()]);
       const volumes = await space.withUsage(known.filter(({ state }) => state === 'ready'));
-      return { volumes: fireLosses(volumes, found) };
+      return { volumes: fireLosses(volumes, found, new Date().toISOString()) };
     },
     raiseLevel: () => raiseLevel(parts),
   };

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { type ExposedVolume, fireLosses } from './fire.ts';
 
 const BUCKET = 's3:https://s3.example.com/backups';
+const NOW = '2026-01-09T00:00:00.000Z';
 const OUTSIDE = { repositories: [{ name: 'offsite', place: BUCKET }] };
 
 function volume(name: string, more: Partial<ExposedVolume> = {}): ExposedVolume {
@@ -23,7 +24,7 @@ it('puts the volumes without a copy first, and those that need none last', () =>
     backedUp('old', 1),
     volume('large', { usedBytes: 2 }),
   ];
-  const names = fireLosses(volumes, OUTSIDE).map(({ name }) => name);
+  const names = fireLosses(volumes, OUTSIDE, NOW).map(({ name }) => name);
   expect(names).toEqual(['large', 'small', 'old', 'fresh', 'cache']);
 });
 
@@ -34,10 +35,34 @@ it('doubts a backup in a directory, or in a damaged repository', () => {
     backedUp('near', 2, '/srv/backups'),
     { ...backedUp('damaged', 3), lastVerification },
   ];
-  const points = fireLosses(volumes, OUTSIDE).map(({ recoveryPoint }) => recoveryPoint);
+  const points = fireLosses(volumes, OUTSIDE, NOW).map(({ recoveryPoint }) => recoveryPoint);
   expect(points.map((point) => ({ where: point?.where, doubt: point?.doubt }))).toEqual([
     { where: 'offsite', doubt: undefined },
     { where: '/srv/backups', doubt: expect.stringContaining('directory') },
     { where: 'offsite', doubt: expect.stringContaining('2 problems') },
+  ]);
+});
+
+it('counts a mirror where it has more than a backup that can be trusted', () => {
+  const syncedAt = '2026-01-02T00:00:00.000Z';
+  const sent = ['older', 'newer', 'near'].map((name) => ({ volume: name, syncedAt }));
+  const mirrors = [
+    { name: 'out', role: 'primary', volumes: [...sent, { volume: 'unsent' }] },
+    { name: 'in', role: 'standby', volumes: [{ volume: 'theirs', syncedAt }] },
+  ] as const;
+  const volumes = [
+    backedUp('older', 1),
+    backedUp('newer', 3),
+    backedUp('near', 3, '/srv/backups'),
+    volume('unsent'),
+    volume('theirs'),
+  ];
+  const losses = fireLosses(volumes, { ...OUTSIDE, mirrors }, NOW);
+  expect(losses.map(({ name, recoveryPoint }) => [name, recoveryPoint?.kind])).toEqual([
+    ['unsent', undefined],
+    ['older', 'standby'],
+    ['near', 'standby'],
+    ['newer', 'backup'],
+    ['theirs', 'primary'],
   ]);
 });

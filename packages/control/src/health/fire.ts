@@ -1,5 +1,7 @@
 /** Works out what each volume would lose with all hosts of the cluster. No I/O. */
+
 import type { ShownFire } from '@holdfast/api/shapes/forecast';
+import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import { countText, type VolumeRecord } from '@holdfast/protocol';
 
 type FireLoss = ShownFire['volumes'][number];
@@ -14,14 +16,25 @@ export type ExposedVolume = Pick<
 /** What lies outside the cluster. */
 interface Outside {
   readonly repositories: readonly { readonly name: string; readonly place: string }[];
+  readonly mirrors?: readonly Pick<MirrorStatus, 'name' | 'role' | 'volumes'>[];
 }
 
-/** The worst first: volumes without a copy outside, then the others by the age of theirs, and last those that need none. */
-export function fireLosses(volumes: readonly ExposedVolume[], outside: Outside): FireLoss[] {
+/** The worst first: volumes without a copy outside, then the others by the age of theirs, and last those that need none. `now`: ISO 8601. */
+export function fireLosses(
+  volumes: readonly ExposedVolume[],
+  outside: Outside,
+  now: string,
+): FireLoss[] {
+  const mirrored = mirrorPoints(outside, now);
   const losses = volumes.map((volume): FireLoss => {
     const { name, usedBytes, policy, scheduleOrigins } = volume;
     const isOptedOut = policy.backupSchedule === undefined && scheduleOrigins?.backup !== undefined;
-    const recoveryPoint = backupPoint(volume, outside) ?? sourcePoint(volume);
+    const [backup, copy] = [
+      backupPoint(volume, outside) ?? sourcePoint(volume),
+      mirrored.get(name),
+    ];
+    const recoveryPoint =
+      backup && !backup.doubt && backup.at > (copy?.at ?? '') ? backup : (copy ?? backup);
     return {
       name,
       isOptedOut,
@@ -36,6 +49,17 @@ export function fireLosses(volumes: readonly ExposedVolume[], outside: Outside):
       atOf(one) - atOf(other) ||
       (other.usedBytes ?? 0) - (one.usedBytes ?? 0),
   );
+}
+
+/** By the name of the volume. */
+function mirrorPoints({ mirrors = [] }: Outside, now: string): Map<string, RecoveryPoint> {
+  const points = new Map<string, RecoveryPoint>();
+  for (const { name: where, role, volumes } of mirrors)
+    for (const { volume, syncedAt } of volumes) {
+      if (role === 'standby') points.set(volume, { at: now, kind: 'primary', where });
+      else if (syncedAt !== undefined) points.set(volume, { at: syncedAt, kind: 'standby', where });
+    }
+  return points;
 }
 
 function backupPoint(volume: ExposedVolume, { repositories }: Outside): RecoveryPoint | undefined {

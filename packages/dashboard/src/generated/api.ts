@@ -6831,9 +6831,12 @@ export interface components {
             recoveryPoint?: {
                 /** @description the moment whose content it has, in ISO 8601 */
                 at: string;
-                /** @enum {string} */
-                kind: "backup" | "standby";
-                /** @description the name of the repository or the other site, or else its place */
+                /**
+                 * @description primary: this cluster is its standby, so nothing is lost
+                 * @enum {string}
+                 */
+                kind: "backup" | "standby" | "primary";
+                /** @description the name of the mirror or the repository, or else its place */
                 where: string;
                 /** @description why it may not help */
                 doubt?: string;
@@ -8020,9 +8023,12 @@ export interface components {
             recoveryPoint?: {
                 /** @description the moment whose content it has, in ISO 8601 */
                 at: string;
-                /** @enum {string} */
-                kind: "backup" | "standby";
-                /** @description the name of the repository or the other site, or else its place */
+                /**
+                 * @description primary: this cluster is its standby, so nothing is lost
+                 * @enum {string}
+                 */
+                kind: "backup" | "standby" | "primary";
+                /** @description the name of the mirror or the repository, or else its place */
                 where: string;
                 /** @description why it may not help */
                 doubt?: string;

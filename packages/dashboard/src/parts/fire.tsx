@@ -21,6 +21,7 @@ function lostMs({ recoveryPoint }: Loss, nowMs: number): number {
 function Lost({ loss, nowMs }: { loss: Loss; nowMs: number }) {
   const { recoveryPoint: point, isOptedOut } = loss;
   if (point === undefined) return <Pill tone={isOptedOut ? 'neutral' : 'error'}>everything</Pill>;
+  if (point.kind === 'primary') return <Pill tone="ok">nothing</Pill>;
   return (
     <span title={`What was written after ${momentText(point.at)}`}>
       <Pill tone={point.doubt ? 'warning' : 'ok'}>
@@ -69,7 +70,7 @@ function Verdict({ volumes, nowMs }: { volumes: readonly Loss[]; nowMs: number }
                 Schedule backups for all volumes
               </Link>
             ) : (
-              "To get them back you need each repository's address, credentials and password. Keep these outside the cluster."
+              "To get a backup back you need its repository's address, credentials and password. Keep these outside the cluster."
             )}
           </Text>
           {[...doubts].map((doubt) => (
