@@ -3,10 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** No slice gets more than one of the files that start a lab, which take longest. */
-export const SLICES = 16;
-
 const ROOT = join(import.meta.dirname, '..');
+
+/** One for each of the files that start a lab, which take longest. */
+export const SLICES = longFiles().filter(startsLab).length;
+
+function startsLab(file: string): boolean {
+  return /^test\/(docker|kubernetes)\//.test(file);
+}
 
 function git(...args: string[]): string {
   return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim();
@@ -19,7 +23,8 @@ export function hasLongTests(text: string): boolean {
 
 /** The files of a slice, which is counted from 1. Files of one folder go into different slices. */
 export function filesOfSlice(slice: number, files: readonly string[]): string[] {
-  return files.toSorted().filter((_, index) => index % SLICES === slice - 1);
+  const labsFirst = files.toSorted().sort((a, b) => Number(startsLab(b)) - Number(startsLab(a)));
+  return labsFirst.filter((_, index) => index % SLICES === slice - 1);
 }
 
 /** The test files that have long tests, from the root of the tree. */
