@@ -25,6 +25,8 @@ const ASKED_PACE = {
 /** What a worker has found or done. */
 const NOTE = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('heard'), news: MIRROR_NEWS, isInvited: z.boolean() }),
+  /** It only wants the record as it is now. */
+  z.object({ kind: z.literal('nothing') }),
   z.object({ kind: z.literal('access'), access: ACCESS }),
   z.object({ kind: z.literal('problem'), problem: z.string() }),
   /** The primary's volume has other quotas than its copy. */
@@ -140,7 +142,7 @@ export const MIRROR_CALLS = {
   }),
   take: call({
     summary: 'The mirrors that a worker is to keep going, with their secrets',
-    request: { worker: z.string().min(1).max(64) },
+    request: { worker: z.string().min(1).max(64), holding: NAMES },
     answer: trusted<{ readonly mirrors: readonly MirrorRecord[] }>(),
     roles: ADMINS,
     wire: { method: 'registry.mirror-take', by: 'leader' },

@@ -131,6 +131,8 @@ function partnerHandlers({ records, rounds, identity }: Parts): Handlers<'descri
         ...(invitation && one.access === undefined && { invitation }),
       }));
       if (told.synced?.snapshot !== before.synced?.snapshot) await rounds.prune(told);
+      // A demoted partner tells its operator at once that the volumes can be written here.
+      if (told.role === 'primary' && said.side.role === 'demoted') await records.enforce(told);
       const isAsked = said.side.role === 'standby';
       const mirror = isAsked ? await rounds.next(told.name, signal) : told;
       const { synced, taken: round, intervalMs, bytesPerSecond } = mirror;
@@ -144,8 +146,8 @@ function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
   const { records, rounds, volumes } = parts;
   const leases = new MirrorLeases();
   return {
-    take: async ({ worker }) => ({
-      mirrors: leases.take(await records.all(), worker, performance.now()),
+    take: async (asker) => ({
+      mirrors: leases.take(await records.all(), asker, performance.now()),
     }),
     note: async ({ name, token, note }) => {
       const mirror = await records.change(name, (one, now) => {
@@ -197,6 +199,7 @@ function noted(mirror: MirrorRecord, note: MirrorNote, now: string): MirrorRecor
       return roles.fetched(mirror, note.round, now);
     case 'settled':
       return roles.settled(mirror, now);
+    case 'nothing':
     case 'resized':
       return mirror;
   }

@@ -25,13 +25,10 @@ export function mirrorStatus(mirror: MirrorRecord, nowMs = Date.now()): MirrorSt
   const isWhole = synced?.volumes.length === volumes.length;
   const ageMs = Math.max(0, nowMs - Date.parse(synced?.at ?? since));
   const ofStandby = partner?.role === 'standby' && role !== 'standby' ? partner.problem : '';
-  // A first copy may take days, and is in no trouble while it goes on.
-  const isCopying =
-    synced === undefined &&
-    partner !== undefined &&
-    (role === 'standby' ? mirror.problem : ofStandby) === '';
   const isLong = ageMs > Math.max(BEHIND.ms, BEHIND.intervals * intervalMs);
   const problem = ofStandby === '' ? mirror.problem : `on the standby: ${ofStandby}`;
+  // A first copy may take days, and is in no trouble while it goes on.
+  const isCopying = synced === undefined && partner !== undefined && problem === '';
   return {
     name,
     role,

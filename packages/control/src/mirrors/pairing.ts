@@ -99,6 +99,7 @@ export class MirrorPairing {
       offered: { token, addresses: this.#addresses() },
     }));
     const left = known?.volumes.filter((volume) => !terms.volumes.includes(volume)) ?? [];
+    await records.enforce({ volumes: left });
     await rounds.clear(left, known?.synced?.snapshot);
     return mirror;
   }

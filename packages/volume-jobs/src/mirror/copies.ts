@@ -32,7 +32,7 @@ export interface FetchWork extends CopyWork {
   readonly bytesPerSecond: number;
   readonly spoolDirectory: string;
   readonly note: (note: MirrorNote) => Promise<void>;
-  /** Ends the reading. A change that has arrived whole is still applied. */
+  /** Ends the reading. A change that is being applied from the disk goes on. */
   readonly signal: AbortSignal;
 }
 
@@ -71,7 +71,7 @@ export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
     isCompressed: false,
     ...(bytesPerSecond > 0 && { uploadLimit: bytesPerSecond }),
   };
-  await withoutLeftovers(work, name, () => sendVolume(primary, request, { ...QUIET, signal }));
+  await withoutLeftovers(work, copy, () => sendVolume(primary, request, { ...QUIET, signal }));
 }
 
 /** The newest snapshot that both have, or else how far an earlier whole copy has come. */
@@ -111,7 +111,7 @@ export async function settleCopy(work: CopyWork, name: string): Promise<void> {
   const { local, snapshot, confirm } = work;
   const copy = await local.volumes.get(name);
   if (copy === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
-  await withoutLeftovers(work, name, () =>
+  await withoutLeftovers(work, copy, () =>
     withReceiveHold(local, copy, QUIET.onWarning, async (hold) => {
       await confirm();
       await hold.recover();
@@ -134,19 +134,17 @@ export async function settleCopy(work: CopyWork, name: string): Promise<void> {
  */
 async function withoutLeftovers(
   { local }: CopyWork,
-  name: string,
+  copy: VolumeRecord | undefined,
   task: () => Promise<unknown>,
 ): Promise<void> {
-  const rollbacks = async (): Promise<string[]> => {
-    const copy = await local.volumes.get(name);
-    const all = copy?.isStandby === true ? await local.snapshots.list(copy) : [];
-    return all.map((one) => one.name).filter((one) => one.startsWith(ROLLBACK_SNAPSHOTS));
-  };
-  const before = await rollbacks();
+  const newest = copy && (await local.snapshots.list(copy)).at(-1);
   try {
     await task();
   } finally {
-    for (const kept of await rollbacks())
-      if (!before.includes(kept)) await local.snapshots.remove(name, kept);
+    const now = copy && (await local.volumes.getAgain(copy));
+    if (now?.isStandby === true)
+      for (const { name, generation } of await local.snapshots.list(now))
+        if (name.startsWith(ROLLBACK_SNAPSHOTS) && generation > (newest?.generation ?? 0))
+          await local.snapshots.remove(now, name);
   }
 }

@@ -1,14 +1,15 @@
 /** Keeps one mirror going on this cluster's side. */
+import { addAbortListener } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import type { MirrorNote } from '@holdfast/api/calls/mirrors';
 import { MIRROR_NEWS } from '@holdfast/api/shapes/mirror';
 import { type CallRegistry, ClusterClient, registryCaller } from '@holdfast/client';
 import {
+  codeOf,
   describeFailure,
   HoldfastError,
-  LIMITS,
+  type MirrorAccess,
   type MirrorRecord,
-  type MirrorRole,
   type MirrorRound,
   sideOf,
 } from '@holdfast/protocol';
@@ -28,137 +29,159 @@ export interface MirrorLinkOptions {
   readonly dataDirectory: string;
   readonly membership: ClientMembership;
   readonly workers: Workers;
+  /** Is called when the link has found that it is not current any more. */
+  readonly onOutdated: () => void;
   readonly report: (event: string, fields: Readonly<Record<string, unknown>>) => void;
 }
 
-/** Both sides call each other to say how they stand. The standby also fetches the rounds. */
+type Loop = 'talk' | 'copy';
+
+/**
+ * One loop tells the partner how this side stands, and hears the same. The other fetches a standby's rounds, which may take days,
+ * or ends a promotion. A link serves one pairing, role and limit: when those change, another link takes its place.
+ */
 export class MirrorLink {
   readonly #options: MirrorLinkOptions;
+  readonly #first: MirrorRecord;
+  readonly #loops: Readonly<Record<Loop, Rounds>>;
+  readonly #problems: Record<Loop, string> = { talk: '', copy: '' };
+  /** The identities that this link has had. Any other in the registry is newer: another host has renewed it. */
+  readonly #identities = new Set<string>();
+  readonly #closing = new AbortController();
   #mirror: MirrorRecord;
-  /** That of the round under way. */
-  #role: MirrorRole;
-  readonly #rounds: Rounds;
   #partner: MirrorPartner | undefined;
+  /** The primary's newest. */
+  #round: MirrorRound | undefined;
 
   constructor(mirror: MirrorRecord, options: MirrorLinkOptions) {
     this.#options = options;
+    this.#first = mirror;
     this.#mirror = mirror;
-    this.#role = mirror.role;
-    this.#rounds = options.workers.add('mirror', RETRY_MS, (signal) => this.#round(signal));
-    this.#rounds.start();
+    this.#identities.add(identityText(mirror.access)).add(identityText(undefined));
+    this.#loops = {
+      talk: this.#start('talk', (signal) => this.#talk(signal)),
+      copy: this.#start('copy', (signal) => this.#copy(signal)),
+    };
   }
 
-  /**
-   * Takes a record that the registry has answered. Returns false if the link has to be replaced, because what it may be in the
-   * middle of is not wanted any more.
-   */
-  update(mirror: MirrorRecord): boolean {
-    const known = this.#mirror;
-    if (mirror.token !== known.token) return false;
-    if (mirror.revision > known.revision) this.#mirror = mirror;
-    return this.#mirror.role === this.#role;
+  get isCurrent(): boolean {
+    const keys = ['token', 'role', 'since', 'bytesPerSecond'] as const;
+    const isSame = keys.every((key) => this.#mirror[key] === this.#first[key]);
+    return isSame && this.#identities.has(identityText(this.#mirror.access));
   }
 
-  /** Resolves when a change that has arrived whole is applied. */
+  /** Takes a record that the registry has answered. */
+  update(mirror: MirrorRecord): void {
+    // A mirror that was made anew counts its revisions from the start.
+    if (mirror.token !== this.#first.token || mirror.revision > this.#mirror.revision)
+      this.#mirror = mirror;
+  }
+
+  /** A change that is being applied is finished first. */
   async close(): Promise<void> {
-    await this.#rounds.stop();
+    this.#closing.abort();
+    await Promise.all(Object.values(this.#loops).map((loop) => loop.stop()));
     await this.#partner?.[Symbol.asyncDispose]();
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
-    this.#role = this.#mirror.role;
-    try {
-      const pauseMs = await this.#work(signal);
-      await this.#noteProblem('');
-      return pauseMs;
-    } catch (error) {
-      if (!signal.aborted) await this.#noteProblem(problemOf(error));
-      throw error;
-    }
+  #start(loop: Loop, step: (signal: AbortSignal) => Promise<void>): Rounds {
+    const rounds = this.#options.workers.add(`mirror-${loop}`, RETRY_MS, async (signal) => {
+      try {
+        if (this.isCurrent) await step(signal);
+      } catch (error) {
+        if (!signal.aborted) await this.#noteProblem(loop, problemOf(error));
+        throw error;
+      }
+      await this.#noteProblem(loop, '');
+      return Math.min(ASK_MS, this.#mirror.intervalMs);
+    });
+    rounds.start();
+    return rounds;
   }
 
-  async #noteProblem(problem: string): Promise<void> {
-    if (problem === this.#mirror.problem) return;
-    const { name: mirror } = this.#mirror;
-    this.#options.report(problem ? 'mirror.failing' : 'mirror.recovered', { mirror, problem });
+  async #noteProblem(loop: Loop, text: string): Promise<void> {
+    const isNew = this.#problems[loop] !== text;
+    this.#problems[loop] = text;
+    const problem = this.#problems.talk || this.#problems.copy;
+    // What an earlier link has noted is over once this one has reached the partner.
+    const isOver = loop === 'talk' && problem === '' && this.#mirror.problem !== '';
+    if (!this.isCurrent || !(isNew || isOver)) return;
+    const event = problem === '' ? 'mirror.recovered' : 'mirror.failing';
+    this.#options.report(event, { mirror: this.#mirror.name, problem });
     await this.#note({ kind: 'problem', problem });
   }
 
   async #note(note: MirrorNote): Promise<void> {
-    const { name, token } = this.#mirror;
-    const { mirror } = await this.#options.call('registry.mirror-note', { name, token, note });
-    if (mirror.revision > this.#mirror.revision) this.#mirror = mirror;
+    const { call, onOutdated } = this.#options;
+    const { name, token } = this.#first;
+    // The next link says that the volumes can be written, which they can once this is answered.
+    const signal = note.kind === 'settled' ? undefined : this.#closing.signal;
+    this.update((await call('registry.mirror-note', { name, token, note }, signal)).mirror);
+    if (!this.isCurrent) onOutdated();
   }
 
-  async #work(signal: AbortSignal): Promise<number> {
-    if (this.#mirror.role === 'promoting') return this.#settle();
-    const partner = await this.#openPartner(signal);
-    if (partner === undefined) return ASK_MS;
-    const round = await this.#exchange(partner, signal);
-    const { role, synced, intervalMs } = this.#mirror;
-    if (role !== 'standby' || round === undefined || round.snapshot === synced?.snapshot)
-      return Math.min(ASK_MS, intervalMs);
-    await this.#fetch(partner, round, signal);
-    return 0;
-  }
-
-  /** Undefined until the standby has joined and called. */
-  async #openPartner(signal: AbortSignal): Promise<MirrorPartner | undefined> {
-    const { dataDirectory, membership } = this.#options;
+  async #talk(signal: AbortSignal): Promise<void> {
+    const { clusterId, dataDirectory, membership } = this.#options;
     const by = this.#mirror.access ?? this.#mirror.invitation;
-    if (by === undefined || signal.aborted) return undefined;
+    // A primary has neither until its standby has called.
+    if (by === undefined || this.#first.role === 'promoting') return;
     this.#partner ??= await MirrorPartner.open(dataDirectory, by, membership).catch(unreached);
-    return this.#partner;
-  }
-
-  /** Returns the primary's newest round. */
-  async #exchange(partner: MirrorPartner, signal: AbortSignal): Promise<MirrorRound | undefined> {
-    const { clusterId, membership, report } = this.#options;
-    // Stored at once: a round may take days, and the old certificate may not last so long.
-    const renew = async (addresses: readonly string[]): Promise<void> => {
-      await membership.renew(partner.directory, addresses);
-      await this.#storeAccess(partner);
-    };
-    const client = await partner.client({ renew, report });
-    await interruptible(client.cluster.ready(signal), signal).catch(unreached);
-    await this.#storeAccess(partner);
-    const { synced, offered } = this.#mirror;
+    const client = await this.#reach(this.#partner, signal);
+    if (!this.isCurrent) return;
+    const { role, synced, offered } = this.#mirror;
     const said = {
       side: sideOf(clusterId, this.#mirror),
       ...(synced && { synced }),
       ...(offered && { invitation: offered }),
     };
     const call = registryCaller(client.cluster);
-    const answer = await call('registry.mirror-exchange', said, signal).catch(unreached);
-    const news = MIRROR_NEWS.parse(answer);
+    const news = MIRROR_NEWS.parse(
+      await call('registry.mirror-exchange', said, signal).catch(unreached),
+    );
     await this.#note({ kind: 'heard', news, isInvited: offered !== undefined });
-    if (news.side.role === 'standby' && this.#mirror.role === 'standby')
+    if (news.round?.snapshot !== this.#round?.snapshot) this.#loops.copy.wake();
+    this.#round = news.round;
+    if (news.side.role === 'standby' && role === 'standby')
       throw new HoldfastError(
         'CONFLICT',
         "both clusters are the standby; run 'holdfast mirror promote --force' on one",
       );
-    return news.round;
   }
 
-  async #storeAccess(partner: MirrorPartner): Promise<void> {
-    const access = await partner.access();
-    if (!isDeepStrictEqual(access, this.#mirror.access))
-      await this.#note({ kind: 'access', access });
+  /** Also stores what has changed of the identity: its certificate, and where the partner's peers are. */
+  async #reach(partner: MirrorPartner, signal: AbortSignal): Promise<ClusterClient> {
+    const { membership, report } = this.#options;
+    const store = async (): Promise<void> => {
+      const access = await partner.access();
+      this.#identities.add(identityText(access));
+      if (this.isCurrent && !isDeepStrictEqual(access, this.#mirror.access))
+        await this.#note({ kind: 'access', access });
+    };
+    // At once: a replaced authority's certificate ends within seconds.
+    const renew = (addresses: readonly string[]) =>
+      membership.renew(partner.directory, addresses).then(store);
+    const client = await partner.client({ renew, report });
+    await interruptible(client.cluster.ready(signal), signal).catch(unreached);
+    await store();
+    return client;
+  }
+
+  async #copy(signal: AbortSignal): Promise<void> {
+    const [{ role, synced }, partner, round] = [this.#mirror, this.#partner, this.#round];
+    if (role === 'promoting') return this.#settle();
+    if (role !== 'standby' || !partner || !round || round.snapshot === synced?.snapshot) return;
+    await this.#fetch(partner, round, signal);
+    this.#loops.talk.wake();
   }
 
   async #fetch(partner: MirrorPartner, round: MirrorRound, signal: AbortSignal): Promise<void> {
     const { volumes, bytesPerSecond } = this.#mirror;
     const confirm = this.#confirmation();
+    const primary = await partner.newClient();
     await using clients = new AsyncDisposableStack();
-    // The end of a session with a cluster that is gone would hold up a promotion.
-    const primary = clients.adopt(await partner.newClient(), (client) =>
-      signal.aborted ? client.abandon() : client.close(),
-    );
-    signal.addEventListener('abort', cutOff);
-    clients.defer(() => signal.removeEventListener('abort', cutOff));
-    function cutOff(): void {
-      void primary.cluster.close();
-    }
+    // To wait for a cluster that is gone, even for the end of the session, would hold up a promotion.
+    clients.use(addAbortListener(signal, () => void primary.cluster.close()));
+    clients.defer(() => (signal.aborted ? primary.abandon() : primary.close()));
     const work = {
       local: clients.adopt(await this.#connect(), (client) => client.close()),
       primary,
@@ -171,31 +194,32 @@ export class MirrorLink {
     };
     // A round from before the mirror was paired anew lacks the volumes that were added.
     const inRound = volumes.filter((volume) => round.volumes.includes(volume));
-    for (const volume of inRound) await fetchCopy(work, volume);
+    for (const volume of inRound) await fetchCopy(work, volume).catch(naming(volume));
     await this.#note({ kind: 'synced', round: { ...round, volumes: inRound } });
   }
 
-  async #settle(): Promise<number> {
+  async #settle(): Promise<void> {
     const { name, synced } = this.#mirror;
     if (synced === undefined) throw new HoldfastError('INTERNAL', 'a promotion without a round');
     const confirm = this.#confirmation();
     const local = await this.#connect();
     try {
       for (const volume of synced.volumes)
-        await settleCopy({ local, snapshot: synced.snapshot, confirm }, volume);
+        await settleCopy({ local, snapshot: synced.snapshot, confirm }, volume).catch(
+          naming(volume),
+        );
     } finally {
       await local.close();
     }
     await this.#note({ kind: 'settled' });
     this.#options.report('mirror.promoted', { mirror: name, at: synced.at });
-    return 0;
   }
 
   /** A worker that stood still must not touch volumes that another one has promoted, or brought further, since. */
   #confirmation(): () => Promise<void> {
-    const { name, since, synced, problem } = this.#mirror;
+    const { name, since, synced } = this.#mirror;
     return async () => {
-      await this.#note({ kind: 'problem', problem });
+      await this.#note({ kind: 'nothing' });
       const now = this.#mirror;
       if (now.since !== since || now.synced?.snapshot !== synced?.snapshot)
         throw new HoldfastError('CONFLICT', `mirror '${name}' has changed meanwhile`);
@@ -207,18 +231,35 @@ export class MirrorLink {
   }
 }
 
+function identityText(access: MirrorAccess | undefined): string {
+  return Object.values(access?.files ?? {})
+    .sort()
+    .join();
+}
+
 /** An outage of the partner must not read as one of this cluster. */
 function unreached(error: unknown): never {
   if (!(error instanceof HoldfastError) || error.kind !== 'outage') throw error;
-  const message = `the other cluster cannot be reached, or has cut this one off: ${error.message}`;
+  // What a host is told that has missed a new authority does not help a mirror.
+  const why = error.message.replace(
+    /: [^:]*'holdfast join .*/s,
+    "; pair the mirror anew with 'holdfast mirror create --replace'",
+  );
+  const message = `the other cluster cannot be reached, or has cut this one off: ${why}`;
   throw new HoldfastError(error.code, message, { cause: error });
 }
 
+/** The errors of a file system do not say which volume they are about. */
+function naming(volume: string): (error: unknown) => never {
+  return (cause) => {
+    if (!(cause instanceof HoldfastError) || cause.message.includes(`'${volume}'`)) throw cause;
+    throw new HoldfastError(cause.code, `volume '${volume}': ${cause.message}`, { cause });
+  };
+}
+
+/** Too many rollbacks upon each other, and too many changed files, do not go away with another try. */
 function problemOf(error: unknown): string {
-  const text = describeFailure(error);
-  const isTooDeep =
-    error instanceof HoldfastError && error.message.includes(`${LIMITS.cloneDepthMax} deep`);
-  return isTooDeep
-    ? `${text}; rename or remove the standby's volume, and it is copied whole`
-    : text;
+  const isForGood = codeOf(error) === 'EINVAL' || codeOf(error) === 'TOO_LARGE';
+  const advice = "; rename or remove the standby's volume, and it is copied whole";
+  return `${describeFailure(error)}${isForGood ? advice : ''}`;
 }

@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ClusterClient, registryCaller } from '@holdfast/client';
 import { DATA_NAMES } from '@holdfast/data-directory/names';
-import { Workers } from '@holdfast/runtime';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import type { MirrorLink, MirrorLinkOptions } from './link.ts';
 
 /** Milliseconds between two questions. Each renews the leases. */
@@ -37,19 +37,22 @@ export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
       closed.finally(() => ending.delete(name)),
     );
   };
-  const asking = workers.add('mirrors', ASK_MS, async (signal) => {
+  const asking: Rounds = workers.add('mirrors', ASK_MS, async (signal) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 3) return ASK_MS;
-    const { mirrors } = await call('registry.mirror-take', { worker }, signal);
+    const holding = [...links.keys(), ...ending.keys()];
+    const { mirrors } = await call('registry.mirror-take', { worker, holding }, signal);
     for (const [name, link] of links) {
       const mirror = mirrors.find((one) => one.name === name);
-      if (mirror === undefined || !link.update(mirror)) end(name, link);
+      if (mirror !== undefined) link.update(mirror);
+      if (mirror === undefined || !link.isCurrent) end(name, link);
     }
     for (const mirror of mirrors) {
       if (links.has(mirror.name) || ending.has(mirror.name)) continue;
       // A worker that has nothing to do needs no memory for it.
       const { MirrorLink } = await import('./link.ts');
-      links.set(mirror.name, new MirrorLink(mirror, { ...given, call, clusterId, workers }));
+      const parts = { ...given, call, clusterId, workers, onOutdated: () => asking.wake() };
+      links.set(mirror.name, new MirrorLink(mirror, parts));
     }
     return ending.size > 0 ? ASK_MS / 10 : ASK_MS;
   });

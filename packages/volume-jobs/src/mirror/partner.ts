@@ -68,7 +68,8 @@ export class MirrorPartner {
     const identity = join(this.directory, DATA_NAMES.identity);
     const version = await readFile(join(this.directory, DATA_NAMES.version), 'utf8');
     const files: Record<string, string> = { [DATA_NAMES.version]: version };
-    for (const name of await readdir(identity))
+    // The authority last: a replacement writes it before the certificate.
+    for (const name of (await readdir(identity)).sort().reverse())
       if (/\.(pem|json)$/.test(name)) files[name] = await readFile(join(identity, name), 'utf8');
     const peers = this.#client?.cluster.map.peers.slice(0, ADDRESSES_MAX);
     return { files, addresses: peers?.map(({ wireAddress }) => wireAddress) ?? this.#addresses };

@@ -195,7 +195,7 @@ export function wireSamples(volume: number): readonly Sample[] {
     on('registry.mirror-exchange', {
       side: { clusterId: 'ab'.repeat(16), role: 'standby', problem: '' },
     }),
-    on('registry.mirror-take', { worker: 'w' }),
+    on('registry.mirror-take', { worker: 'w', holding: ['m'] }),
     on('registry.mirror-note', { name: 'm', token: 't', note: { kind: 'problem', problem: '' } }),
     on('registry.repository-access', { name: 'r' }),
     on('registry.job-take', { worker: 'w', host: 'h', running: [] }),
