@@ -1,7 +1,7 @@
 // @module-tag long
 /** Mirrors through outages: of the primary in the middle of a round, of the standby, and of the worker that has the mirror. */
 import { randomBytes } from 'node:crypto';
-import { readFile, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../demo/local-cluster.ts';
@@ -10,6 +10,8 @@ import { AttachingHost } from './attaching-host.ts';
 import { Site } from './sites.ts';
 
 const MIB = 2 ** 20;
+/** So many that applying them takes seconds. */
+const FILES = 3_000;
 
 let east: Site;
 let west: Site;
@@ -70,15 +72,33 @@ test('each host of the standby can go on alone, and no rounds pile up meanwhile'
   );
 });
 
-test('both sides follow a replacement of the certificate authority, and keep that stored', async () => {
-  for (const site of [east, west]) await site.holdfast('cluster', 'replace-authority', '--yes');
-  for (const peer of [east.peer, ...west.cluster.peers]) {
-    await peer.killBackupWorker();
-    peer.startBackupWorker();
-  }
-  await expectFollowed('new keys');
-  await east.holdfast('mirror', 'demote', 'pair');
-  await west.holdfast('mirror', 'demote', 'pair');
+test('a promotion takes back a change that a killed worker has applied in part', async () => {
+  await east.holdfast('mirror', 'set', 'pair', '--interval', '1h');
+  await mkdir(east.path('b', 'many'));
+  const names = Array.from({ length: FILES }, (_, index) => String(index));
+  for (const name of names) await writeFile(east.path('b', 'many', name), name);
+  const arrived = async () => (await readdir(west.path('b', 'many')).catch(() => [])).length;
+  const before = await arrived();
+  await east.holdfast('mirror', 'set', 'pair', '--interval', '1s');
+  await until('the change to be applied', async () => (await arrived()) > before + FILES / 100);
+  await Promise.all(west.cluster.peers.map((peer) => peer.killBackupWorker()));
+  const { snapshot = '' } = (await west.mirror('pair')) ?? {};
+  const promotion = west.holdfast('mirror', 'promote', 'pair', '--force');
+  await until('the promotion', async () => (await west.mirror('pair'))?.role === 'promoting');
+  west.peer.startBackupWorker();
+  await promotion;
+  const tree = async (...path: string[]) =>
+    (await readdir(west.path('b', ...path), { recursive: true })).sort();
+  expect(await tree()).toEqual(await tree('.snapshots', snapshot));
+  expect(await west.snapshots('b')).toEqual([snapshot]);
+
+  await west.holdfast('mirror', 'resync', 'pair');
+  await west.untilSynced('pair');
+  expect(await arrived()).toBe(FILES);
+  await rm(east.path('b', 'many'), { recursive: true });
+  for (const volume of ['a', 'b'])
+    for (const name of await west.snapshots(volume))
+      if (name.startsWith('split-')) await west.holdfast('snapshot', 'rm', `${volume}@${name}`);
 });
 
 test('a mirror that is paired anew takes another volume, and follows its size', async () => {

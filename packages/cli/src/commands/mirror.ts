@@ -1,6 +1,8 @@
 import { HoldfastError, parseDuration } from '@holdfast/protocol';
+import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { type ProjectOptions, volumeNames, volumesOf, withProject } from '../group-options.ts';
 import { mirrorLines } from '../mirror-lines.ts';
 import { MEMBERSHIP } from '../mirror-membership.ts';
 import { parseSize } from '../sizes.ts';
@@ -18,8 +20,7 @@ interface PaceOptions {
   readonly limit?: number;
 }
 
-interface CreateOptions extends PaceOptions {
-  readonly project?: string;
+interface CreateOptions extends PaceOptions, ProjectOptions {
   readonly replace?: boolean;
 }
 
@@ -101,17 +102,18 @@ function addCreate(mirror: Command): void {
     .description(
       'on the primary: choose volumes by name or pattern, and print the command with which the standby joins',
     )
-    .option('--project <name>', 'the volumes of this Compose project or Swarm stack')
     .option(
       '--replace',
       'give a mirror that exists these volumes and a new token; its standby has to join again, and keeps its copies',
     );
+  withProject(create).option('--engine <path>', "the socket of the engine that knows them, '' for none", ENGINE_SOCKET);
   withPace(create).action(
     async (name: string, asked: string[], options: CreateOptions, command: Command) => {
-      const { admin, output } = contextOf(command);
-      const { selectVolumes } = await import('@holdfast/volume-jobs/group-selection');
-      const existing = (await admin('GET /v1/volumes')).volumes.map((volume) => volume.name);
-      const volumes = await selectVolumes({ volumes: asked, project: options.project }, existing);
+      const context = contextOf(command);
+      const { admin, output } = context;
+      const named = asked.flatMap((list) => list.split(','));
+      const group = { volumes: named, project: options.project ?? options.stack };
+      const volumes = await volumesOf(group, await volumeNames(context), options, output);
       const request = { name, volumes, replace: options.replace === true, ...paceOf(options) };
       const made = await admin('POST /v1/mirrors', request);
       output.result(made, () => [

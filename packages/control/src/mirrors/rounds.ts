@@ -1,6 +1,7 @@
 /** Takes the snapshots of mirrors, and removes those that neither cluster needs. */
 import { randomBytes } from 'node:crypto';
 import {
+  codeOf,
   HoldfastError,
   MIRROR_SNAPSHOTS,
   type MirrorRecord,
@@ -45,11 +46,16 @@ export class MirrorRounds {
       const suffix = `-${randomBytes(2).toString('hex')}`;
       const round = await this.take(before, MIRROR_SNAPSHOTS, suffix);
       // Nothing is final if the volumes were writable for a moment since.
-      const after = await this.#records.change(name, (mirror) =>
+      const recording = this.#records.change(name, (mirror) =>
         mirror.since === before.since && mirror.taken?.snapshot === taken?.snapshot
           ? { ...mirror, taken: { ...round, isFinal: role === 'demoted' } }
           : mirror,
       );
+      const after = await recording.catch(async (error: unknown) => {
+        // The mirror was removed meanwhile, and no later round will tidy up.
+        if (codeOf(error) === 'NOT_FOUND') await this.clear(round.volumes);
+        throw error;
+      });
       await this.prune(after);
       return after;
     });
