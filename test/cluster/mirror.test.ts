@@ -31,7 +31,9 @@ test('a standby follows the chosen volumes, and nobody can write to them there',
   expect(await rows(west)).toBe('two');
   await expectReadOnly(west);
   expect((await west.peer.status()).volumes).toBe(2);
-  expect(await west.holdfast('status')).toMatch(/^shop +standby +\w{8} +\d+ \w+ +1s +none +db, up/m);
+  expect(await west.holdfast('status')).toMatch(
+    /^shop +standby +\w{8} +\d+ \w+ +1s +none +db, up/m,
+  );
   expect((await east.snapshots('db')).length).toBeLessThanOrEqual(2);
 });
 

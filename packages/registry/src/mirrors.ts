@@ -62,9 +62,10 @@ function markStandbys(records: RegistryRecords): void {
 
 /** After a volume has got a name: whoever makes one that a standby expects gets it read-only. */
 export function markIfStandby(records: RegistryRecords, result: RegistryResult): RegistryResult {
-  const volume = result.ok ? result.answer.volume : undefined;
-  if (volume === undefined) return result;
-  if (volume.isStandby === true || mirrorOf(records, volume.name) !== undefined)
-    markStandbys(records);
-  return result;
+  if (!result.ok || result.answer.volume === undefined) return result;
+  const { volume } = result.answer;
+  if (volume.isStandby !== true && mirrorOf(records, volume.name) === undefined) return result;
+  markStandbys(records);
+  const marked = records.volumes.get(volume.number)?.record ?? volume;
+  return { ...result, answer: { ...result.answer, volume: marked } };
 }

@@ -106,7 +106,11 @@ function addCreate(mirror: Command): void {
       '--replace',
       'give a mirror that exists these volumes and a new token; its standby has to join again, and keeps its copies',
     );
-  withProject(create).option('--engine <path>', "the socket of the engine that knows them, '' for none", ENGINE_SOCKET);
+  withProject(create).option(
+    '--engine <path>',
+    "the socket of the engine that knows them, '' for none",
+    ENGINE_SOCKET,
+  );
   withPace(create).action(
     async (name: string, asked: string[], options: CreateOptions, command: Command) => {
       const context = contextOf(command);

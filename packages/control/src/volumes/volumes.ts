@@ -148,8 +148,11 @@ export class VolumeLifecycle {
   async #ready({ number, name, trash }: VolumeRecord): Promise<VolumeRecord> {
     const change = { op: 'volume-ready', volume: number, revision: trash?.revision ?? 0 } as const;
     const ready = recordOf(await this.#registry.execute(change));
-    if (ready.state === 'ready') return ready;
-    throw new HoldfastError('CONFLICT', `volume '${name}' is being removed`);
+    if (ready.state !== 'ready')
+      throw new HoldfastError('CONFLICT', `volume '${name}' is being removed`);
+    // A mirror's copy must be read-only before anything is in it.
+    if (ready.isStandby !== undefined) await this.tellAgain(number);
+    return ready;
   }
 
   /** Makes the volume in its shard. A clone of a snapshot in another one holds that first. */
