@@ -1,8 +1,10 @@
 // @module-tag long
 /** Mirrors through outages: of the primary in the middle of a round, of the standby, and of the worker that has the mirror. */
+
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { LIMITS } from '@holdfast/protocol';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../demo/local-cluster.ts';
 import { AlternatingWriter, isOfOneInstant } from './alternating-writer.ts';
@@ -153,6 +155,28 @@ test('a group shows one instant when the primary has died in the middle of a rou
   expect((await east.snapshots('b')).filter((name) => !name.startsWith('holdfast-'))).toEqual([
     expect.stringMatching(/^split-brain-/),
   ]);
+});
+
+test('a copy that is out of rollbacks stops at a round that can be promoted', async () => {
+  await east.holdfast('volume', 'create', 'deep');
+  await writeFile(east.path('deep', 'text'), 'first');
+  await east.pair(west, 'deep', 'deep', '--interval', '1s');
+  await west.untilSynced('deep');
+  await west.holdfast('mirror', 'promote', 'deep', '--force');
+  for (let depth = 0; depth < LIMITS.cloneDepthMax; depth++) {
+    await west.holdfast('snapshot', 'create', `deep@${depth}`);
+    await west.holdfast('snapshot', 'rollback', `deep@${depth}`);
+  }
+  await until('the split-brain', async () => (await east.mirror('deep'))?.isSplitBrain === true);
+  await east.holdfast('mirror', 'resync', 'deep');
+  await west.untilSynced('deep');
+  await west.holdfast('mirror', 'demote', 'deep');
+  await until('the refusal', async () =>
+    /rests on 8 rollbacks.*copied whole/.test((await west.mirror('deep'))?.problem ?? ''),
+  );
+  await west.holdfast('mirror', 'promote', 'deep', '--force');
+  expect(await readFile(west.path('deep', 'text'), 'utf8')).toBe('first');
+  for (const site of [east, west]) await site.holdfast('mirror', 'rm', 'deep');
 });
 
 test('it goes on after the primary was killed during a first copy', async () => {

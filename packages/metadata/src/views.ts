@@ -260,7 +260,7 @@ function answerOf(
     case 'snapshots':
       return listSnapshots(state, context.home, wanted);
     case 'generation':
-      return { generation: volumeOf(context).generation };
+      return { generation: volumeOf(context).generation, depth: volumeOf(context).depth };
     case 'test-lock': {
       if (context.at !== undefined) return {};
       const found = conflictingLock(context, wanted.ino, wanted.lock);

@@ -103,9 +103,7 @@ export class EngineClient {
   }
 
   /** `isTask`: it belongs to a Swarm service. NOT_FOUND. */
-  async inspect(
-    id: string,
-  ): Promise<{
+  async inspect(id: string): Promise<{
     name: string;
     labels: HookContainer['labels'];
     hasRestartPolicy: boolean;

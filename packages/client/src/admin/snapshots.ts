@@ -263,6 +263,12 @@ export class Snapshots {
     return ranges;
   }
 
+  /** How many clones and rollbacks the snapshot of a generation rests on. See `LIMITS.cloneDepthMax`. ESTALE. */
+  async depthAt(volume: VolumeRecord, generation: number, signal?: AbortSignal): Promise<number> {
+    const view = at({ view: 'generation' }, generation);
+    return (await this.#options.view(volume, view, signal)).depth;
+  }
+
   /** The parent of a directory in the snapshot of a generation. ESTALE, ENOTDIR. */
   async parentAt(
     volume: VolumeRecord,

@@ -177,7 +177,8 @@ export interface ViewAnswers {
   'stored-bytes': { readonly bytes: number };
   parent: { readonly parent: InodeNumber };
   snapshots: { readonly snapshots: readonly Snapshot[]; readonly end: boolean };
-  generation: { readonly generation: number };
+  /** `depth`: the clones and rollbacks that it rests on. */
+  generation: { readonly generation: number; readonly depth: number };
   'snapshot-space': {
     /** Bytes of chunks that only this snapshot uses. */
     readonly chunkBytes: number;

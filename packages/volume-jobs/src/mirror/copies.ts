@@ -3,6 +3,7 @@ import type { MirrorNote } from '@holdfast/api/calls/mirrors';
 import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
+  LIMITS,
   MIRROR_SNAPSHOTS,
   ROLLBACK_SNAPSHOTS,
   type Snapshot,
@@ -74,21 +75,37 @@ export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
   await withoutLeftovers(work, copy, () => sendVolume(primary, request, { ...QUIET, signal }));
 }
 
+/**
+ * Throws EINVAL if the copy could not be rolled back to the snapshot. So it stops at a round that can be promoted, and never in
+ * the middle of one that cannot be undone.
+ */
+async function checkCanGoBack(work: FetchWork, copy: VolumeRecord, to: Snapshot): Promise<void> {
+  const depth = await work.local.snapshots.depthAt(copy, to.generation, work.signal);
+  if (depth >= LIMITS.cloneDepthMax)
+    throw new HoldfastError(
+      'EINVAL',
+      `the copy of '${copy.name}' rests on ${depth} rollbacks, and takes no more changes, so that it can still be promoted`,
+    );
+}
+
 /** The newest snapshot that both have, or else how far an earlier whole copy has come. */
 async function startOf(
-  { local, primary, snapshot, note, signal }: FetchWork,
+  work: FetchWork,
   sides: { source: VolumeRecord; copy: VolumeRecord | undefined; own: readonly Snapshot[] },
 ): Promise<{ readonly from?: string; readonly resume?: string }> {
+  const { local, primary, snapshot, note, signal } = work;
   const { source, copy, own } = sides;
   const theirs = await primary.snapshots.list(source, signal);
   const target = theirs.find(({ name }) => name === snapshot);
   if (target === undefined)
     throw new HoldfastError('NOT_FOUND', `'${source.name}@${snapshot}' is gone on the primary`);
   const idThere = (one: Snapshot): string => identityOf(primary, source, one).id;
-  const here = new Set(copy && own.map((one) => identityOf(local, copy, one).id));
+  const here = new Map(copy && own.map((one) => [identityOf(local, copy, one).id, one]));
   const base = theirs.findLast(
     (one) => one.generation < target.generation && here.has(idThere(one)),
   );
+  const common = base && here.get(idThere(base));
+  if (copy !== undefined && common !== undefined) await checkCanGoBack(work, copy, common);
   if (base !== undefined) return { from: base.name };
   if (copy !== undefined && own.some(({ name }) => name.startsWith(MIRROR_SNAPSHOTS)))
     throw nothingInCommon(copy.name);

@@ -1,12 +1,11 @@
 /** Asks the cluster which mirrors this host is to keep going, and has a link for each. */
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { type ClusterClient, registryCaller } from '@holdfast/client';
-import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { type Rounds, Workers } from '@holdfast/runtime';
 import type { MirrorLink, MirrorLinkOptions } from './link.ts';
+import { MirrorPartner } from './partner.ts';
 
 /** Milliseconds between two questions. Each renews the leases. */
 const ASK_MS = 2_000;
@@ -56,9 +55,8 @@ export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
     }
     return ending.size > 0 ? ASK_MS / 10 : ASK_MS;
   });
-  // A worker that was killed has left its keys there. If the disk fails, the first link says so.
-  const left = join(given.dataDirectory, DATA_NAMES.mirrors);
-  await rm(left, { recursive: true, force: true }).catch(() => {});
+  // If the disk fails, the first link says so.
+  await MirrorPartner.removeLeft(given.dataDirectory).catch(() => {});
   asking.start();
   if (!stopping.aborted) await once(stopping, 'abort');
   await asking.stop();

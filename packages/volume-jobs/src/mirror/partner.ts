@@ -2,7 +2,7 @@
  * This cluster's identity as a client of a mirror's other cluster. The registry keeps it, so that any host can go on. The host that
  * uses it lays it out as a data directory, in which it is joined and renewed as that of any client.
  */
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MIRROR_TERMS } from '@holdfast/api/shapes/mirror';
 import { ClusterClient, registryCaller } from '@holdfast/client';
@@ -22,6 +22,9 @@ type CertificateOptions = Parameters<ClusterClient['watchCertificate']>[0];
 const ADDRESSES_MAX = 16;
 /** Bytes of chunks that are kept in memory: each is read once. */
 const CACHE_BYTES = 32 * 2 ** 20;
+
+/** Milliseconds for which a directory may be that of a command that is still joining. */
+const JOIN_MS = 600_000;
 
 /** Dispose of it: it has a key on this host's disk, and a connection. */
 export class MirrorPartner {
@@ -50,6 +53,16 @@ export class MirrorPartner {
     } catch (error) {
       await partner[Symbol.asyncDispose]();
       throw error;
+    }
+  }
+
+  /** Removes the keys that killed workers and commands have left. Call it while this host has no link. Throws the disk's errors. */
+  static async removeLeft(dataDirectory: string): Promise<void> {
+    const parent = join(dataDirectory, DATA_NAMES.mirrors);
+    for (const name of await readdir(parent)) {
+      const path = join(parent, name);
+      if (Date.now() - (await stat(path)).birthtimeMs > JOIN_MS)
+        await rm(path, { recursive: true });
     }
   }
 
