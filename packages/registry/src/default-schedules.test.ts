@@ -52,6 +52,15 @@ describe('a default schedule', () => {
     expect(registry.try({ op: 'create-volume', name: 'new', policy: {} }).ok).toBe(true);
   });
 
+  it('backs a volume up at once whose last backup is in another repository', () => {
+    const counts = { files: 1, bytes: 1, bytesRead: 1, bytesSent: 1, tookMs: 1 };
+    const backup = { id: 'ab'.repeat(32), at: '2026-01-01T00:00:00.000Z', ...counts };
+    const { number: volume } = create('old');
+    registry.do({ op: 'note-backup', volume, backup: { ...backup, repository: '/elsewhere' } });
+    setDefault('*', DAILY);
+    expect(recordOf('old').backupRuns?.askedAt).toEqual(expect.any(String));
+  });
+
   it('gives way to a more exact pattern, and comes back when that is removed', () => {
     create('shop-db');
     setDefault('shop-*', HOURLY);

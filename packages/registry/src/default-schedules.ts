@@ -71,6 +71,7 @@ export function resetSchedule(
   const volume = records.volumeNamed(name);
   if (volume === undefined) return refuse('NOT_FOUND', `there is no volume '${name}'`);
   const record = withFirstBackup(
+    records,
     volume.record,
     following(records, volume.record, kind, time),
     time,
@@ -94,15 +95,26 @@ function replaceDefaults(
   for (const volume of records.volumes.values().toArray()) {
     const record = withDefaults(records, volume.record, time);
     if (record !== volume.record)
-      records.putVolume({ ...volume, record: withFirstBackup(volume.record, record, time) });
+      records.putVolume({
+        ...volume,
+        record: withFirstBackup(records, volume.record, record, time),
+      });
   }
   return changed();
 }
 
-/** A volume that has files and no backup does not wait for the first time of its schedule. */
-function withFirstBackup(before: VolumeRecord, record: VolumeRecord, time: string): VolumeRecord {
-  const { backupRuns, lastBackup } = record;
-  const isFirst = before.backupRuns === undefined && lastBackup === undefined;
+/** A volume that has files, and no backup in the repository of its schedule, does not wait for the first time of its schedule. */
+function withFirstBackup(
+  records: RegistryRecords,
+  before: VolumeRecord,
+  record: VolumeRecord,
+  time: string,
+): VolumeRecord {
+  const { backupRuns, lastBackup, policy } = record;
+  const place = records.repositories.get(policy.backupRepository ?? '')?.repository.place;
+  const isNew =
+    before.backupRuns === undefined || before.policy.backupRepository !== policy.backupRepository;
+  const isFirst = isNew && lastBackup?.repository !== place;
   return backupRuns && isFirst
     ? { ...record, backupRuns: { ...backupRuns, askedAt: time } }
     : record;

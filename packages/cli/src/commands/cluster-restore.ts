@@ -71,7 +71,7 @@ export async function restoreCluster(
       signal: stopReason((signal) => `stopped by ${signal}; run it again to go on`),
     });
     const left = plan.volumes.filter(({ step }) =>
-      ['taken', 'claimed', 'unreachable'].includes(step),
+      ['taken', 'claimed', 'unreachable', 'elsewhere'].includes(step),
     );
     const failures = [...left.map((one) => `volume '${one.name}': ${stepText(one)}`), ...failed];
     if (failures.length > 0)
@@ -145,7 +145,7 @@ function planLines(plan: RebuildPlan): string[] {
   ];
 }
 
-function stepText({ name, step, backup, claim }: PlannedVolume): string {
+function stepText({ name, step, backup, claim, otherPlace }: PlannedVolume): string {
   return {
     restore: `restore it${claim === undefined ? '' : ` for claim ${claim}`}`,
     create: 'it has NO BACKUP: make it empty',
@@ -153,6 +153,7 @@ function stepText({ name, step, backup, claim }: PlannedVolume): string {
     taken: `this cluster has another volume of that name, which 'holdfast volume rm --force ${name}' moves to the trash`,
     claimed: `claim ${claim} has got a new volume in this cluster: delete that claim and its PersistentVolume`,
     unreachable: 'the repository of its backups cannot be opened',
+    elsewhere: `its backup is in another repository: with that one's password, run 'holdfast backup restore latest --repo ${otherPlace} --volume ${name} --to ${name}'`,
   }[step];
 }
 

@@ -42,6 +42,12 @@ function restoredFrom(id: string, state: VolumeRestore['state']) {
 }
 
 describe('a volume of the lost cluster', () => {
+  it('is not made empty if its only backup is in a repository without a name', () => {
+    const volume = { ...DB, number: 9, otherPlace: '/srv/other' };
+    expect(planOf(volume)).toMatchObject({ step: 'elsewhere', otherPlace: '/srv/other' });
+    expect(planOf(volume, [PRESENT])).toMatchObject({ step: 'done' });
+  });
+
   it('gets its own newest backup, and none of another volume or cluster', () => {
     expect(planOf(DB)).toMatchObject({ step: 'restore', backup: { id: 'own-2', repository: 'r' } });
   });

@@ -27,9 +27,10 @@ export interface FoundBackup {
 /**
  * `restore`: it is filled from `backup`, or that goes on. `create`: it has no backup, and is made empty. `done`: an earlier run has
  * done either. `taken`: another volume has its name, and stays as it is. `unreachable`: the repository of its schedule cannot be opened.
- * `claimed`: its claim of Kubernetes came too early, and has another volume.
+ * `claimed`: its claim of Kubernetes came too early, and has another volume. `elsewhere`: its only backup is at `otherPlace`.
  */
-export type RebuildStep = 'restore' | 'create' | 'done' | 'taken' | 'claimed' | 'unreachable';
+export type RebuildStep =
+  'restore' | 'create' | 'done' | 'taken' | 'claimed' | 'unreachable' | 'elsewhere';
 
 /** One volume of the plan. */
 export interface PlannedVolume {
@@ -38,6 +39,8 @@ export interface PlannedVolume {
   /** To be asked for when it is made. */
   readonly policy: Partial<VolumePolicy>;
   readonly backup?: FoundBackup;
+  /** Of a repository that the lost cluster had no name and no password for. */
+  readonly otherPlace?: string;
   /** It is younger than the settings, so its options are those in its backup. */
   readonly isUnlisted?: true;
   /** NAMESPACE/NAME of the claim of Kubernetes that is to get it. */
@@ -74,7 +77,7 @@ export function planVolumes(
   const volumes = allVolumes(lost, newest);
   const claims = claimsOf(volumes);
   const plans = volumes.map((volume): PlannedVolume => {
-    const { name, number, continues, isUnlisted } = volume;
+    const { name, number, continues, isUnlisted, otherPlace } = volume;
     const there = existing.get(name);
     // What an earlier run has begun with goes on, even if the old cluster still makes backups.
     const begun = byId.get(there?.restoredBackup ?? there?.restore?.source.backup);
@@ -95,6 +98,8 @@ export function planVolumes(
     const { backupRepository: own } = volume.policy;
     if (own !== undefined && !backups.has(String(own)))
       return { name, policy, step: 'unreachable' };
+    if (found === undefined && otherPlace !== undefined && !there)
+      return { name, policy, otherPlace, step: 'elsewhere' };
     if (found === undefined) return { ...planned, step: there ? 'done' : 'create' };
     return { ...planned, step: there ? 'taken' : 'restore' };
   });
@@ -114,7 +119,7 @@ function withClaim(
   claim: string | undefined,
   present: readonly PresentVolume[],
 ): PlannedVolume {
-  if (claim === undefined || plan.step === 'taken' || plan.step === 'unreachable') return plan;
+  if (claim === undefined || ['taken', 'unreachable', 'elsewhere'].includes(plan.step)) return plan;
   const holders = present.filter((one) => notedClaim(one) === claim).map(({ name }) => name);
   if (holders.length === 0 || holders.includes(plan.name)) return { ...plan, claim };
   // Without a backup, the claim's new volume is as good.

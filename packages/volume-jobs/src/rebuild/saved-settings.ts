@@ -37,6 +37,8 @@ const SETTINGS = z.object({
       continues: z.string().optional(),
       /** Of Kubernetes: NAMESPACE/NAME. */
       claim: z.string().optional(),
+      /** The place of its last backup, if that is no repository with a name. */
+      otherPlace: z.string().optional(),
     }),
   ),
   defaultSchedules: z.array(
@@ -92,6 +94,7 @@ export async function saveSettings(
 async function presentSettings(client: ClusterClient, signal: AbortSignal): Promise<SavedSettings> {
   const { repositories, ...others } = await client.repositories.settings(signal);
   const volumes = await client.volumes.list(signal);
+  const places = new Set<string | undefined>(repositories.map((one) => one.repository.place));
   // The schema drops all that changes with each run.
   return SETTINGS.parse({
     ...others,
@@ -101,6 +104,7 @@ async function presentSettings(client: ClusterClient, signal: AbortSignal): Prom
       ...one,
       continues: continuedBackup(one),
       claim: notedClaim(one),
+      otherPlace: places.has(one.lastBackup?.repository) ? undefined : one.lastBackup?.repository,
     })),
     repositories: repositories.map(savedRepository),
   });
