@@ -46,6 +46,7 @@ test('bad input changes nothing', async () => {
   await expect(east.holdfast('mirror', 'create', 'a/b', 'a')).rejects.toThrow("a mirror's name");
   await expect(east.holdfast('mirror', 'set', 'pair', '--interval', '5')).rejects.toThrow('1s to');
   await expect(east.holdfast('mirror', 'resync', 'pair')).rejects.toThrow('no split-brain');
+  await expect(west.holdfast('volume', 'rm', 'a', '--force')).rejects.toThrow("standby's copy");
   await expect(west.holdfast('mirror', 'demote', 'pair')).rejects.toThrow('not the primary');
   await expect(join(west, 'nonsense')).rejects.toThrow('the token is malformed');
   const ofClient = await made('token', 'create', '--role', 'client');
@@ -58,6 +59,17 @@ test('bad input changes nothing', async () => {
   await writeFile(west.path('both', 'still'), 'writable');
   await east.holdfast('mirror', 'rm', 'other');
   expect((await west.peer.status()).mirrors?.map(({ name }) => name)).toEqual(['pair']);
+});
+
+test('nobody takes the common snapshot away, or rolls a copy back', async () => {
+  await east.holdfast('volume', 'create', 'calm');
+  await east.pair(west, 'calm', 'calm', '--interval', '1h');
+  await until('the first round', async () => (await east.mirror('calm'))?.lagMs !== undefined);
+  const round = `calm@${(await east.mirror('calm'))?.snapshot}`;
+  for (const site of [east, west])
+    await expect(site.holdfast('snapshot', 'rm', round)).rejects.toThrow("mirror 'calm' needs");
+  await expect(west.holdfast('snapshot', 'rollback', round)).rejects.toThrow('read-only copy');
+  for (const site of [east, west]) await site.holdfast('mirror', 'rm', 'calm');
 });
 
 test('each host of the standby can go on alone, and no rounds pile up meanwhile', async () => {
@@ -94,6 +106,7 @@ test('a promotion takes back a change that a killed worker has applied in part',
   expect(await tree()).toEqual(await tree('.snapshots', snapshot));
   expect(await west.snapshots('b')).toEqual([snapshot]);
 
+  await until('the primary to answer', async () => !(await west.mirror('pair'))?.isAlone);
   await west.holdfast('mirror', 'resync', 'pair');
   await west.untilSynced('pair');
   expect(await arrived()).toBe(FILES);
@@ -171,11 +184,22 @@ test('a copy that is out of rollbacks stops at a round that can be promoted', as
   await east.holdfast('mirror', 'resync', 'deep');
   await west.untilSynced('deep');
   await west.holdfast('mirror', 'demote', 'deep');
-  await until('the refusal', async () =>
-    /rests on 8 rollbacks.*copied whole/.test((await west.mirror('deep'))?.problem ?? ''),
-  );
+  const untilRefused = () =>
+    until('the refusal', async () =>
+      /rests on 8 rollbacks.*copied whole/.test((await west.mirror('deep'))?.problem ?? ''),
+    );
+  await untilRefused();
   await west.holdfast('mirror', 'promote', 'deep', '--force');
   expect(await readFile(west.path('deep', 'text'), 'utf8')).toBe('first');
+
+  await until('the primary to answer', async () => !(await west.mirror('deep'))?.isAlone);
+  await west.holdfast('mirror', 'resync', 'deep');
+  await untilRefused();
+  await west.holdfast('volume', 'rm', '--force', 'deep');
+  await west.holdfast('trash', 'restore', 'deep', '--as', 'deep-old');
+  await west.untilSynced('deep');
+  expect(await readFile(west.path('deep', 'text'), 'utf8')).toBe('first');
+  expect(await west.snapshots('deep-old')).toContainEqual(expect.stringMatching(/^split-brain-/));
   for (const site of [east, west]) await site.holdfast('mirror', 'rm', 'deep');
 });
 

@@ -109,7 +109,7 @@ export function openControl(
     recovery,
     volumes: volumeHandlers({ ...common, volumes, snapshots, spaces, queryShard, fsck: check }),
     attachments: attachmentHandlers({ registry, volumes, freezes }),
-    snapshots: snapshotHandlers(snapshots, groups),
+    snapshots: snapshotHandlers(snapshots, groups, registry),
     trash: trashHandlers({ registry, volumes }),
     bucket: bucketHandlers(
       new BucketSettings({ registry, map, known: chunks.bucket, peers: withDisks }),

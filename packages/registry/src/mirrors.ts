@@ -43,6 +43,21 @@ export function removeMirror(
   return changed();
 }
 
+/** Refuses to remove or rename a copy that a promotion would need. It looks unused, so a clean-up would take it. */
+export function refuseNeededCopy(
+  records: RegistryRecords,
+  volume: string,
+): RegistryResult | undefined {
+  const mirror = mirrorOf(records, volume);
+  if (mirror?.role !== 'standby' && mirror?.role !== 'promoting') return undefined;
+  const isStuck = mirror.problem !== '' && mirror.stuckCopy === volume;
+  if (isStuck || !mirror.synced?.volumes.includes(volume)) return undefined;
+  return refuse(
+    'CONFLICT',
+    `volume '${volume}' is the standby's copy in mirror '${mirror.name}'; first leave it out with 'holdfast mirror create --replace' on the primary, or end the mirror with 'holdfast mirror rm ${mirror.name}'`,
+  );
+}
+
 function mirrorOf(records: RegistryRecords, volume: string): MirrorRecord | undefined {
   return records.mirrors.values().find(({ volumes }) => volumes.includes(volume));
 }

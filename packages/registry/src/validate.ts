@@ -204,6 +204,8 @@ const mirror = fieldsOf<MirrorRecord>({
   problem: text,
   offered: invitation,
   invitation,
+  isAlone: maybeFlag,
+  stuckCopy: maybeText,
   access: optional(fieldsOf<MirrorAccess>({ files: texts, addresses: names })),
 });
 

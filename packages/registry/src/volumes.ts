@@ -30,6 +30,7 @@ import {
   refuseLateSet,
   setNow,
 } from './late-changes.ts';
+import { refuseNeededCopy } from './mirrors.ts';
 import { checkHostName } from './names.ts';
 import { basisOfComparison, completePolicy, inheritedPolicy, whyTypeRefuses } from './policy.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
@@ -277,8 +278,8 @@ export function beginRemove(
   const { record } = volume;
   if (change.number !== undefined && change.number !== record.number)
     return refuse('NOT_FOUND', replacedText(change.name));
-  const late = refuseLateRemove(volume, change);
-  if (late !== undefined) return late;
+  const refusal = refuseLateRemove(volume, change) ?? refuseNeededCopy(records, record.name);
+  if (refusal !== undefined) return refusal;
   if (record.state === 'creating') {
     return refuse('CONFLICT', `volume '${record.name}' is still being made; try again in a moment`);
   }

@@ -28,7 +28,7 @@ const NOTE = z.discriminatedUnion('kind', [
   /** It only wants the record as it is now. */
   z.object({ kind: z.literal('nothing') }),
   z.object({ kind: z.literal('access'), access: ACCESS }),
-  z.object({ kind: z.literal('problem'), problem: z.string() }),
+  z.object({ kind: z.literal('problem'), problem: z.string(), stuckCopy: z.string().optional() }),
   /** The primary's volume has other quotas than its copy. */
   z.object({ kind: z.literal('resized'), volume: name, quotaBytes: COUNT, quotaInodes: COUNT }),
   /** The volume has to be copied whole. */

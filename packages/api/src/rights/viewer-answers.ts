@@ -1,4 +1,4 @@
-/** Takes out of a viewer's answers why a backup or restore has failed: that is an error's own text, which can name a file. */
+/** Takes out of a viewer's answers why a backup, restore or mirror has failed: that is an error's own text, which can name a file. */
 
 const HIDDEN = 'an admin can see why';
 
@@ -10,6 +10,7 @@ const WITH_CAUSE: ReadonlySet<unknown> = new Set([
   'backup.failed',
   'backup.failed-again',
   'backup.failing',
+  'mirror.behind',
   'volume.restore-failed',
   'worker.failing',
 ]);
@@ -25,7 +26,8 @@ export function withoutCauses(answer: unknown): unknown {
   );
   const shown = (field: string, value: unknown): unknown => {
     if (typeof value !== 'string') return withoutCauses(value);
-    if (CAUSE_FIELDS.has(field)) return HIDDEN;
+    const isOfMirror = field === 'problem' && 'isSplitBrain' in answer;
+    if (CAUSE_FIELDS.has(field) || isOfMirror) return HIDDEN;
     if (!endsWithCause || (field !== 'message' && field !== 'text')) return value;
     return value.replace(/(?<!^Resolved): .*/s, `; ${HIDDEN}${field === 'text' ? '.' : ''}`);
   };

@@ -36,6 +36,10 @@ export const MIRROR = z
       .describe('the other cluster as it was last heard; absent until it has joined'),
     isBehind: z.boolean().describe('the lag is far longer than the interval'),
     isSplitBrain: z.boolean().describe('both clusters have been writable since the last round'),
+    isAlone: z
+      .boolean()
+      .optional()
+      .describe('it was promoted by force, and has not heard the other since'),
     problem: z.string().optional().describe('why the work fails, here or on the standby'),
   })
   .meta({ id: 'Mirror' });

@@ -112,7 +112,10 @@ async function drill(context: CommandContext, name: string, suffix: string): Pro
   const existing = new Set((await admin('GET /v1/volumes')).volumes.map((one) => one.name));
   const { role, snapshot, volumes, lagMs } = await mirrorNamed(context, name);
   if (role !== 'standby')
-    throw new HoldfastError('CONFLICT', `this cluster is not the standby of '${name}'`);
+    throw new HoldfastError(
+      'CONFLICT',
+      `this cluster is not the standby of '${name}'; run this on the other one`,
+    );
   if (snapshot === undefined || lagMs === undefined)
     throw new HoldfastError(
       'CONFLICT',

@@ -141,8 +141,10 @@ function addJoin(mirror: Command): void {
       // Fails before the token is used if this host cannot change its own cluster.
       await admin('GET /v1/tokens');
       const { MirrorPartner } = await import('@holdfast/volume-jobs/mirror/partner');
-      const invitation = { token, addresses: peer.split(',') };
-      await using primary = await MirrorPartner.open(dataDirectory, invitation, MEMBERSHIP);
+      const invitation = { token: token.replaceAll(/\s/g, ''), addresses: peer.split(',') };
+      await using primary = await MirrorPartner.open(dataDirectory, invitation, MEMBERSHIP).catch(
+        inMirrorWords,
+      );
       const terms = await primary.terms();
       const { name } = terms;
       const access = await primary.access();
@@ -151,4 +153,16 @@ function addJoin(mirror: Command): void {
         `this cluster is the ${joined.mirror.role} of mirror '${name}', with ${terms.volumes.join(', ')}; 'holdfast mirror ls' shows the lag`,
       ]);
     });
+}
+
+/** A mirror joins as a client, whose refusals advise other commands. */
+function inMirrorWords(cause: unknown): never {
+  if (!(cause instanceof HoldfastError)) throw cause;
+  const message = cause.message.includes('--name')
+    ? "this token is in use already; see 'holdfast mirror ls'. For a new one, run 'holdfast mirror create --replace' on the primary"
+    : cause.message.replace(
+        "'holdfast token create'",
+        "'holdfast mirror create --replace' on the primary",
+      );
+  throw new HoldfastError(cause.code, message, { cause });
 }

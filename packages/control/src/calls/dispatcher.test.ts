@@ -27,7 +27,11 @@ function call(
   const given = all as never;
   const handlers: Partial<ApiHandlers> = {
     volumes: volumeHandlers(given),
-    snapshots: snapshotHandlers(Reflect.get(all, 'snapshots'), Reflect.get(all, 'groups')),
+    snapshots: snapshotHandlers(
+      Reflect.get(all, 'snapshots'),
+      Reflect.get(all, 'groups'),
+      Reflect.get(given, 'registry'),
+    ),
     backups: backupHandlers(given),
     restores: restoreHandlers(given),
   };

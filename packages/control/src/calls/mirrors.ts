@@ -56,7 +56,10 @@ export function mirrorHandlers(given: MirrorCallParts): HandlersOf<'mirrors'> {
     update: async ({ name, ...pace }) => {
       const changed = await records.change(name, (mirror) => {
         if (mirror.role === 'primary') return { ...mirror, ...present(pace) };
-        throw new HoldfastError('CONFLICT', `only the primary of '${name}' can change it`);
+        throw new HoldfastError(
+          'CONFLICT',
+          `only the primary of '${name}' can change it; run this on the other cluster`,
+        );
       });
       return shown(changed);
     },
@@ -81,7 +84,7 @@ function roleHandlers({ records, rounds }: Parts): Handlers<'demote' | 'promote'
       if (lacking && (await records.get(name)).synced?.snapshot === synced.snapshot)
         throw new HoldfastError(
           'CONFLICT',
-          `'${lacking}@${synced.snapshot}' was removed, so the volumes cannot be put back to one instant; 'holdfast mirror rm ${name}' makes them writable as they are`,
+          `'${lacking}@${synced.snapshot}' was removed, so the volumes cannot be put back to one instant; if the volume is in the trash, bring it back with 'holdfast trash restore ${lacking}', or else 'holdfast mirror rm ${name}' makes them writable as they are`,
         );
       const mirror = await records.change(name, (one, now) => roles.promoted(one, force, now));
       if (mirror.role === 'primary') await records.enforce(mirror);
@@ -187,7 +190,9 @@ function noted(mirror: MirrorRecord, note: MirrorNote, now: string): MirrorRecor
     }
     case 'problem': {
       const problem = note.problem.replaceAll(/[\p{Cc}\p{Bidi_Control}]/gu, ' ');
-      return { ...mirror, problem: problem.slice(0, PROBLEM_MAX) };
+      const { stuckCopy: _, ...rest } = mirror;
+      const stuck = note.stuckCopy !== undefined && { stuckCopy: note.stuckCopy };
+      return { ...rest, ...stuck, problem: problem.slice(0, PROBLEM_MAX) };
     }
     case 'lacking': {
       const { synced } = mirror;

@@ -1,6 +1,8 @@
 /** Answers the calls about snapshots. */
 
 import { shownSnapshot } from '@holdfast/api/shapes/snapshot';
+import type { Registry } from '@holdfast/shard/system/registry';
+import { refuseNeededRound } from '../mirrors/rounds.ts';
 import type { VolumeGroups } from '../volumes/groups.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { type HandlersOf, present } from './handlers.ts';
@@ -9,6 +11,7 @@ import { type HandlersOf, present } from './handlers.ts';
 export function snapshotHandlers(
   snapshots: VolumeSnapshots,
   groups: VolumeGroups,
+  registry: Pick<Registry, 'view'>,
 ): HandlersOf<'snapshots'> {
   return {
     since: ({ volume, number }) => snapshots.since({ name: volume, number }),
@@ -36,6 +39,7 @@ export function snapshotHandlers(
     }),
     remove: async ({ volume, number, name, generation, since }) => {
       const meant = { name: volume, number };
+      await refuseNeededRound(registry, volume, name);
       if (generation === undefined) return { snapshot: await snapshots.remove(meant, name, since) };
       await snapshots.removeListed(meant, { name, generation });
       return {};

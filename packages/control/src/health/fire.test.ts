@@ -7,7 +7,7 @@ const NOW = '2026-01-09T00:00:00.000Z';
 const OUTSIDE = { repositories: [{ name: 'offsite', place: BUCKET }] };
 
 function volume(name: string, more: Partial<ExposedVolume> = {}): ExposedVolume {
-  return { name, policy: DEFAULT_POLICY, ...more };
+  return { name, createdAt: '2025-01-01T00:00:00.000Z', policy: DEFAULT_POLICY, ...more };
 }
 
 function backedUp(name: string, day: number, repository = BUCKET): ExposedVolume {
@@ -45,7 +45,7 @@ it('doubts a backup in a directory, or in a damaged repository', () => {
 
 it('counts a mirror where it has more than a backup that can be trusted', () => {
   const syncedAt = '2026-01-02T00:00:00.000Z';
-  const sent = ['older', 'newer', 'near'].map((name) => ({ volume: name, syncedAt }));
+  const sent = ['older', 'newer', 'near', 'anew'].map((name) => ({ volume: name, syncedAt }));
   const mirrors = [
     { name: 'out', role: 'primary', volumes: [...sent, { volume: 'unsent' }] },
     { name: 'in', role: 'standby', volumes: [{ volume: 'theirs', syncedAt }] },
@@ -55,11 +55,13 @@ it('counts a mirror where it has more than a backup that can be trusted', () => 
     backedUp('newer', 3),
     backedUp('near', 3, '/srv/backups'),
     volume('unsent'),
+    volume('anew', { createdAt: NOW }),
     volume('theirs'),
   ];
   const losses = fireLosses(volumes, { ...OUTSIDE, mirrors }, NOW);
   expect(losses.map(({ name, recoveryPoint }) => [name, recoveryPoint?.kind])).toEqual([
     ['unsent', undefined],
+    ['anew', undefined],
     ['older', 'standby'],
     ['near', 'standby'],
     ['newer', 'backup'],

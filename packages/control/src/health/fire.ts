@@ -10,13 +10,19 @@ type RecoveryPoint = NonNullable<FireLoss['recoveryPoint']>;
 /** What {@link fireLosses} needs of a volume. */
 export type ExposedVolume = Pick<
   VolumeRecord,
-  'name' | 'policy' | 'lastBackup' | 'lastVerification' | 'scheduleOrigins' | 'restore'
+  | 'name'
+  | 'createdAt'
+  | 'policy'
+  | 'lastBackup'
+  | 'lastVerification'
+  | 'scheduleOrigins'
+  | 'restore'
 > & { readonly usedBytes?: number };
 
 /** What lies outside the cluster. */
 interface Outside {
   readonly repositories: readonly { readonly name: string; readonly place: string }[];
-  readonly mirrors?: readonly Pick<MirrorStatus, 'name' | 'role' | 'volumes'>[];
+  readonly mirrors?: readonly Pick<MirrorStatus, 'name' | 'role' | 'volumes' | 'problem'>[];
 }
 
 /** The worst first: volumes without a copy outside, then the others by the age of theirs, and last those that need none. `now`: ISO 8601. */
@@ -29,10 +35,11 @@ export function fireLosses(
   const losses = volumes.map((volume): FireLoss => {
     const { name, usedBytes, policy, scheduleOrigins } = volume;
     const isOptedOut = policy.backupSchedule === undefined && scheduleOrigins?.backup !== undefined;
-    const [backup, copy] = [
-      backupPoint(volume, outside) ?? sourcePoint(volume),
-      mirrored.get(name),
-    ];
+    const backup = backupPoint(volume, outside) ?? sourcePoint(volume);
+    // An older copy is that of another volume, which had this name.
+    const copy = [mirrored.get(name)].find(
+      (one) => one !== undefined && one.at >= volume.createdAt,
+    );
     const recoveryPoint =
       backup && !backup.doubt && backup.at > (copy?.at ?? '') ? backup : (copy ?? backup);
     return {
@@ -54,10 +61,18 @@ export function fireLosses(
 /** By the name of the volume. */
 function mirrorPoints({ mirrors = [] }: Outside, now: string): Map<string, RecoveryPoint> {
   const points = new Map<string, RecoveryPoint>();
-  for (const { name: where, role, volumes } of mirrors)
+  for (const { name: where, role, volumes, problem } of mirrors)
     for (const { volume, syncedAt } of volumes) {
-      if (role === 'standby') points.set(volume, { at: now, kind: 'primary', where });
-      else if (syncedAt !== undefined) points.set(volume, { at: syncedAt, kind: 'standby', where });
+      if (syncedAt === undefined) continue;
+      const point =
+        role === 'standby'
+          ? ({ at: now, kind: 'primary' } as const)
+          : ({ at: syncedAt, kind: 'standby' } as const);
+      points.set(volume, {
+        ...point,
+        where,
+        ...(problem !== undefined && { doubt: "the mirror fails; 'holdfast mirror ls' says why" }),
+      });
     }
   return points;
 }

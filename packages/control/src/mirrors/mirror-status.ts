@@ -40,6 +40,7 @@ export function mirrorStatus(mirror: MirrorRecord, nowMs = Date.now()): MirrorSt
     ...(partner && { partner: { clusterId: partner.clusterId, role: partner.role } }),
     isBehind: isLong && !isCopying && !isSplit,
     isSplitBrain: isSplit,
+    ...(mirror.isAlone === true && { isAlone: true }),
     ...(problem !== '' && { problem }),
   };
 }
@@ -51,12 +52,14 @@ export function troubledMirrors(mirrors: readonly MirrorStatus[]): StatusReason[
     const volumes = mirror.volumes.map(({ volume }) => volume);
     if (mirror.isSplitBrain) {
       const message = `mirror '${name}' is split: the other cluster was a primary too when it was last heard, and nothing is copied`;
-      const fix = `when both clusters run, run 'holdfast mirror resync ${name}' on the one that is to give way; it keeps its version as a snapshot`;
+      const fix = mirror.isAlone
+        ? `when the other cluster is back, run 'holdfast mirror resync ${name}' there; if it is gone for good, run 'holdfast mirror rm ${name}' here`
+        : `when both clusters run, run 'holdfast mirror resync ${name}' on the one that is to give way; it keeps its version as a snapshot`;
       return [{ code: 'mirror.split-brain', message, fix, volumes }];
     }
     if (!mirror.isBehind) return [];
     const what = lagMs === undefined ? 'has no whole copy' : `is ${durationText(lagMs)} behind`;
-    const message = `the standby of mirror '${name}' ${what}${problem ? ` (${problem})` : ''}`;
+    const message = `the standby of mirror '${name}' ${what}${problem ? `: ${problem}` : ''}`;
     const fix =
       partner === undefined
         ? "run 'holdfast mirror join' on the other cluster"

@@ -89,7 +89,7 @@ export class MirrorPairing {
     if (taken !== undefined)
       throw new HoldfastError(
         'CONFLICT',
-        `this cluster has a volume '${taken.name}' of its own, and the copy needs that name; rename or remove it first`,
+        `this cluster has a volume '${taken.name}' of its own, and the copy needs that name; to keep it under another name, run 'holdfast volume rm --force ${taken.name}' and 'holdfast trash restore ${taken.name} --as ${taken.name}-old'`,
       );
     // Nobody carries this token, and the primary may be unable to reach this cluster until the day that it has to.
     const how = { known, role: known?.role ?? 'standby', expiresAt: '' };

@@ -1,7 +1,7 @@
 import { MIRROR_ROLES, type MirrorRecord, type MirrorRole } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { mirrorStatus, troubledMirrors } from './mirror-status.ts';
-import { demoted, fetched, heard, isRoundDue, promoted } from './roles.ts';
+import { demoted, fetched, givingWay, heard, isRoundDue, promoted, settled } from './roles.ts';
 
 const NOW = '2026-01-01T00:00:00.000Z';
 const after = (minutes: number): number => Date.parse(NOW) + minutes * 60_000;
@@ -71,6 +71,13 @@ describe('a standby', () => {
     expect(fetched(standby, FINAL, NOW).role).toBe('promoting');
   });
 
+  it('gives way after a forced promotion only when it has heard the other cluster again', () => {
+    const following = { ...standby, partner: side('primary'), synced: round('1') };
+    const alone = settled(promoted(following, true, NOW), NOW);
+    expect(() => givingWay(alone, NOW)).toThrow('has not answered');
+    expect(givingWay(heard(alone, { side: side('primary') }, NOW), NOW).role).toBe('demoted');
+  });
+
   it('counts no round that ends after its promotion has begun', () => {
     const promoting = promoted({ ...standby, synced: round('1') }, true, NOW);
     expect(() => fetched(promoting, round('2'), NOW)).toThrow('not the standby');
@@ -85,7 +92,7 @@ describe('the status', () => {
     const failing = { ...PRIMARY, partner: side('standby', 'no space') };
     expect(reasons(failing, 4)).toEqual([]);
     expect(reasons(failing, 6)).toEqual([
-      "the standby of mirror 'shop' is 6 min behind (on the standby: no space)",
+      "the standby of mirror 'shop' is 6 min behind: on the standby: no space",
     ]);
   });
 

@@ -26,7 +26,8 @@ export function heard(
       'CONFLICT',
       `mirror '${known.name}' is paired with another cluster; to move it, run 'holdfast mirror create --replace' on its primary`,
     );
-  const mirror = { ...known, partner: side };
+  const { isAlone: _, ...others } = known;
+  const mirror = { ...others, partner: side };
   const { taken, synced, ...rest } = mirror;
   if (mirror.role === 'standby' || mirror.role === 'promoting') return mirror;
   if (side.role === 'primary') {
@@ -76,7 +77,10 @@ export function demoted(mirror: MirrorRecord, now: string): MirrorRecord {
     );
   if (role === 'demoted') return mirror;
   if (role !== 'primary')
-    throw new HoldfastError('CONFLICT', `this cluster is not the primary of '${name}'`);
+    throw new HoldfastError(
+      'CONFLICT',
+      `this cluster is not the primary of '${name}'; run this on the other one, or if that is lost, 'holdfast mirror promote ${name} --force' here`,
+    );
   if (partner?.role !== 'standby' || synced?.volumes.length !== volumes.length)
     throw new HoldfastError(
       'CONFLICT',
@@ -103,7 +107,7 @@ export function promoted(mirror: MirrorRecord, force: boolean, now: string): Mir
       'CONFLICT',
       `the first copy of '${name}' is not whole yet, so there is nothing to promote`,
     );
-  if (force) return inRole(mirror, 'promoting', now);
+  if (force) return inRole({ ...mirror, isAlone: true }, 'promoting', now);
   // It takes over by itself when it has the last round.
   if (partner?.role === 'demoted') return mirror;
   throw new HoldfastError(
@@ -115,6 +119,11 @@ export function promoted(mirror: MirrorRecord, force: boolean, now: string): Mir
 /** The first step of a resync: the volumes become read-only. Throws CONFLICT if there is no split-brain. */
 export function givingWay(mirror: MirrorRecord, now: string): MirrorRecord {
   const { name, role } = mirror;
+  if (isSplitBrain(mirror) && mirror.isAlone === true)
+    throw new HoldfastError(
+      'CONFLICT',
+      `the other cluster has not answered since '${name}' was promoted here, and this would leave no volume that can be written; when it is back, run this on the cluster that is to give way`,
+    );
   if (isSplitBrain(mirror)) return role === 'demoted' ? mirror : inRole(mirror, 'demoted', now);
   const why =
     role === 'primary' || role === 'demoted'

@@ -1,4 +1,5 @@
 /** Takes the snapshots of mirrors, and removes those that neither cluster needs. */
+
 import { randomBytes } from 'node:crypto';
 import {
   codeOf,
@@ -8,6 +9,7 @@ import {
   type MirrorRound,
 } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/runtime';
+import type { Registry } from '@holdfast/shard/system/registry';
 import type { VolumeGroups } from '../volumes/groups.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import type { MirrorRecords } from './mirror-records.ts';
@@ -90,6 +92,8 @@ export class MirrorRounds {
 
   /** Removes snapshots of rounds that are older than those that the record names. So an outdated record removes none in use. */
   async prune({ volumes, taken, synced }: MirrorRecord): Promise<void> {
+    // After a resync that was taken back, only an older round is on both clusters.
+    if (synced !== undefined && !synced.snapshot.startsWith(MIRROR_SNAPSHOTS)) return;
     const kept = [taken?.snapshot, synced?.snapshot];
     for (const volume of await this.#records.volumesNamed(volumes)) {
       const all = await this.#snapshots.list(volume);
@@ -107,4 +111,21 @@ export class MirrorRounds {
         if (one.name.startsWith(MIRROR_SNAPSHOTS) && one.name !== kept)
           await this.#snapshots.removeListed(volume, one);
   }
+}
+
+/** Throws CONFLICT if a mirror builds its next round, or a promotion, on that snapshot. Throws outages. */
+export async function refuseNeededRound(
+  registry: Pick<Registry, 'view'>,
+  volume: string,
+  snapshot: string,
+): Promise<void> {
+  if (!snapshot.startsWith(MIRROR_SNAPSHOTS)) return;
+  const { mirrors } = await registry.view({ view: 'mirrors' });
+  const mirror = mirrors.find(({ volumes }) => volumes.includes(volume));
+  if (mirror === undefined || ![mirror.synced?.snapshot, mirror.taken?.snapshot].includes(snapshot))
+    return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `mirror '${mirror.name}' needs '${volume}@${snapshot}', and removes it after a later round; 'holdfast mirror rm ${mirror.name}' ends the mirror`,
+  );
 }

@@ -308,6 +308,11 @@ export class VolumeSnapshots {
       since,
     }: Pick<SnapshotRequest, 'byFiller' | 'since'> & { readonly force: boolean },
   ): Promise<Snapshot> {
+    if (record.isStandby === true && !byFiller)
+      throw new HoldfastError(
+        'CONFLICT',
+        `volume '${record.name}' is a mirror's read-only copy; clone the snapshot, or roll the volume back on the primary`,
+      );
     const snapshot = await this.#getWhole(record, name);
     refuseYounger(record, snapshot, since);
     const found = byFiller ? undefined : await incompletenessOf(this.#options.look, record);

@@ -6278,6 +6278,8 @@ export interface components {
             isBehind: boolean;
             /** @description both clusters have been writable since the last round */
             isSplitBrain: boolean;
+            /** @description it was promoted by force, and has not heard the other since */
+            isAlone?: boolean;
             /** @description why the work fails, here or on the standby */
             problem?: string;
         };
@@ -7470,6 +7472,8 @@ export interface components {
             isBehind: boolean;
             /** @description both clusters have been writable since the last round */
             isSplitBrain: boolean;
+            /** @description it was promoted by force, and has not heard the other since */
+            isAlone?: boolean;
             /** @description why the work fails, here or on the standby */
             problem?: string;
         };

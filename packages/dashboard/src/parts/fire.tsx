@@ -21,7 +21,7 @@ function lostMs({ recoveryPoint }: Loss, nowMs: number): number {
 function Lost({ loss, nowMs }: { loss: Loss; nowMs: number }) {
   const { recoveryPoint: point, isOptedOut } = loss;
   if (point === undefined) return <Pill tone={isOptedOut ? 'neutral' : 'error'}>everything</Pill>;
-  if (point.kind === 'primary') return <Pill tone="ok">nothing</Pill>;
+  if (point.kind === 'primary') return <Pill tone={point.doubt ? 'warning' : 'ok'}>nothing</Pill>;
   return (
     <span title={`What was written after ${momentText(point.at)}`}>
       <Pill tone={point.doubt ? 'warning' : 'ok'}>

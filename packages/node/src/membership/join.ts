@@ -179,7 +179,7 @@ async function presentMember(
   if (certificateDigest(ownAuthority(identity.tls)) !== token.caDigest) {
     throw new HoldfastError(
       'WRONG_CLUSTER',
-      `${dataDirectory} belongs to cluster ${clusterId}, the token to another. If 'holdfast init' was run here by mistake: stop Holdfast, empty that directory, which deletes all volumes of that cluster, delete /etc/holdfast, start it, and join again. To be in both, name another directory with --data`,
+      `${dataDirectory} belongs to cluster ${clusterId}, the token to another. A mirror's token goes with 'holdfast mirror join'. If 'holdfast init' was run here by mistake: stop Holdfast, empty that directory, which deletes all volumes of that cluster, delete /etc/holdfast, start it, and join again. To be in both, name another directory with --data`,
       { detail: { clusterId } },
     );
   }

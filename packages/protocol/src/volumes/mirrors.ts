@@ -71,7 +71,11 @@ export interface MirrorRecord extends MirrorPace {
   readonly taken?: MirrorRound;
   /** As it was last heard. */
   readonly partner?: MirrorSide;
+  /** This cluster was promoted by force, and has not heard its partner since. */
+  readonly isAlone?: boolean;
   readonly problem: string;
+  /** The copy that the problem is about, if it can only be fetched anew. */
+  readonly stuckCopy?: string;
   /** For the partner, until it has got it. */
   readonly offered?: MirrorInvitation;
   /** From the partner, until it is used. */

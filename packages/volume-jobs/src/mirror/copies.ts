@@ -39,7 +39,7 @@ export interface FetchWork extends CopyWork {
 
 const QUIET = { onExpected: () => {}, onDone: () => {}, onWarning: () => {} };
 
-/** Makes the copy if there is none. Throws outages, CONFLICT if the two have nothing in common, and what a receive throws. */
+/** Makes the copy if there is none. Throws outages, EINVAL if the two have nothing in common, and what a receive throws. */
 export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
   const { local, primary, snapshot, bytesPerSecond, signal } = work;
   const copy = await local.volumes.get(name, signal);
@@ -118,8 +118,8 @@ async function startOf(
 
 function nothingInCommon(name: string): HoldfastError {
   return new HoldfastError(
-    'CONFLICT',
-    `volume '${name}' has no snapshot in common with the primary's, which may have been made anew; rename or remove the standby's, and it is copied whole`,
+    'EINVAL',
+    `volume '${name}' has no snapshot in common with the primary's, which may have been made anew`,
   );
 }
 

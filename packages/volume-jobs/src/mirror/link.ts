@@ -44,7 +44,7 @@ export class MirrorLink {
   readonly #options: MirrorLinkOptions;
   readonly #first: MirrorRecord;
   readonly #loops: Readonly<Record<Loop, Rounds>>;
-  readonly #problems: Record<Loop, string> = { talk: '', copy: '' };
+  readonly #problems: Record<Loop, Problem> = { talk: { problem: '' }, copy: { problem: '' } };
   /** The identities that this link has had. Any other in the registry is newer: another host has renewed it. */
   readonly #identities = new Set<string>();
   readonly #closing = new AbortController();
@@ -92,23 +92,24 @@ export class MirrorLink {
         if (!signal.aborted) await this.#noteProblem(loop, problemOf(error));
         throw error;
       }
-      await this.#noteProblem(loop, '');
+      await this.#noteProblem(loop, { problem: '' });
       return Math.min(ASK_MS, this.#mirror.intervalMs);
     });
     rounds.start();
     return rounds;
   }
 
-  async #noteProblem(loop: Loop, text: string): Promise<void> {
-    const isNew = this.#problems[loop] !== text;
-    this.#problems[loop] = text;
-    const problem = this.#problems.talk || this.#problems.copy;
+  async #noteProblem(loop: Loop, found: Problem): Promise<void> {
+    const isNew = this.#problems[loop].problem !== found.problem;
+    this.#problems[loop] = found;
+    const { talk, copy } = this.#problems;
+    const { problem, ...more } = talk.problem === '' ? copy : talk;
     // What an earlier link has noted is over once this one has reached the partner.
     const isOver = loop === 'talk' && problem === '' && this.#mirror.problem !== '';
     if (!this.isCurrent || !(isNew || isOver)) return;
     const event = problem === '' ? 'mirror.recovered' : 'mirror.failing';
     this.#options.report(event, { mirror: this.#mirror.name, problem });
-    await this.#note({ kind: 'problem', problem });
+    await this.#note({ kind: 'problem', problem, ...more });
   }
 
   async #note(note: MirrorNote): Promise<void> {
@@ -252,14 +253,21 @@ function unreached(error: unknown): never {
 /** The errors of a file system do not say which volume they are about. */
 function naming(volume: string): (error: unknown) => never {
   return (cause) => {
-    if (!(cause instanceof HoldfastError) || cause.message.includes(`'${volume}'`)) throw cause;
-    throw new HoldfastError(cause.code, `volume '${volume}': ${cause.message}`, { cause });
+    if (!(cause instanceof HoldfastError)) throw cause;
+    const about = cause.message.includes(`'${volume}'`) ? '' : `volume '${volume}': `;
+    const detail = { ...cause.detail, copy: volume };
+    throw new HoldfastError(cause.code, `${about}${cause.message}`, { cause, detail });
   };
 }
 
-/** Too many rollbacks upon each other, and too many changed files, do not go away with another try. */
-function problemOf(error: unknown): string {
+type Problem = Pick<MirrorRecord, 'problem' | 'stuckCopy'>;
+
+/** No common snapshot, too many rollbacks upon each other, and too many changed files do not go away with another try. */
+function problemOf(error: unknown): Problem {
+  const problem = describeFailure(error);
   const isForGood = codeOf(error) === 'EINVAL' || codeOf(error) === 'TOO_LARGE';
-  const advice = "; rename or remove the standby's volume, and it is copied whole";
-  return `${describeFailure(error)}${isForGood ? advice : ''}`;
+  const copy = error instanceof HoldfastError && isForGood && error.detail['copy'];
+  if (typeof copy !== 'string') return { problem };
+  const advice = `to have it copied whole, run 'holdfast volume rm --force ${copy}' on the standby, and then 'holdfast trash restore ${copy} --as ${copy}-old' to keep what it has`;
+  return { problem: `${problem}; ${advice}`, stuckCopy: copy };
 }
