@@ -49,6 +49,12 @@ export class OneHost {
     return (await this.host.exec([LAUNCHER, ...words], PATIENT)).stdout;
   }
 
+  /** Likewise, of lines as a page has them. */
+  async shell(script: string): Promise<string> {
+    const withCommand = `holdfast() { "$0" "$@"; }\n${script}`;
+    return (await this.host.exec(['sh', '-ec', withCommand, LAUNCHER], PATIENT)).stdout;
+  }
+
   /** Likewise. */
   async docker(...words: string[]): Promise<string> {
     return (await this.host.docker(words, PATIENT)).stdout;

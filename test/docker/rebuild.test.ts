@@ -1,17 +1,20 @@
 // @module-tag long
-/** A fire with all that lies outside the cluster: a repository and a bucket in S3, a webhook, and a stack that does not wait. */
+/** A fire by docs/how-to/rebuild.md, with all that lies outside the cluster: a repository and a bucket in S3, a webhook, and a stack that does not wait. */
+
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer as createWebServer } from 'node:http';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { scriptsOf } from '../guides/page.ts';
 import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
 import { startTestS3 } from '../s3/server.ts';
 import { BUSYBOX, OneHost, SLOWLY } from './one-host.ts';
 import { withOptionsCheck } from './other-options.ts';
 
+const [GUIDE = ''] = scriptsOf(join(import.meta.dirname, '../../docs/how-to/rebuild.md'));
 const KEYS = { accessKeyId: 'key', secretAccessKey: 'secret' };
 const RELAY = `const { connect, createServer } = require('node:net');
 const [path, port] = process.argv.slice(1);
@@ -59,6 +62,9 @@ async function surroundings() {
     cold,
     heard,
     repository: ['--repo', place, '--password-file', password, ...credentials],
+    guide: GUIDE.replace(/s3:https:\S+/, place)
+      .replace('/etc/holdfast/backup-password', password)
+      .replace('/etc/holdfast/s3.keys', keys),
     bucket: [`s3:${await at(cold.port)}/cold/one`, ...credentials],
     webhook: `${await at((receiver.address() as AddressInfo).port)}/hidden`,
   };
@@ -78,7 +84,7 @@ function run(volume: string, script: string): string[] {
 }
 
 it('rebuilds from S3 with bucket and webhook, and an early container waits for its data', async () => {
-  const { lab, backups, cold, heard, repository, bucket, webhook } = await surroundings();
+  const { lab, backups, cold, heard, repository, guide, bucket, webhook } = await surroundings();
   const old = await OneHost.on(lab, 1);
   await old.holdfast('backup', 'repo', 'add', 'nightly', ...repository, '--init');
   await old.holdfast('bucket', 'set', ...bucket);
@@ -95,7 +101,8 @@ it('rebuilds from S3 with bucket and webhook, and an early container waits for i
   await old.host.kill();
 
   const fresh = await OneHost.on(lab, 2);
-  const restore = () => fresh.holdfast('cluster', 'restore', ...repository, '--yes');
+  expect(await fresh.shell(guide)).toMatch(/^db .* restore it$/m);
+  const restore = () => fresh.shell(`${guide} --yes`);
   const { promise: until, resolve: release } = Promise.withResolvers<void>();
   backups.behaviour.fault = ({ method, key }) =>
     method === 'GET' && key.includes('/data/') ? { what: 'held', until } : undefined;

@@ -52,3 +52,9 @@ export function isShownAs(shown: string, printed: string): boolean {
   const escaped = parts.map((part) => RegExp.escape(part));
   return new RegExp(`^${escaped.join('.*')}$`).test(printed.trim().split(/\s+/).join(' '));
 }
+
+/** The text of each of the page's blocks of kind `sh`, which name no host. */
+export function scriptsOf(path: string): string[] {
+  const blocks = readFileSync(path, 'utf8').matchAll(/^```sh\n(.*?)\n```$/gms);
+  return Array.from(blocks, ([, script = '']) => script);
+}
