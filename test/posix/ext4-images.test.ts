@@ -168,6 +168,23 @@ it('tells which bytes of a file have changed, whatever its times say', async () 
   });
 });
 
+it.each([
+  ['nothing', 'true', 'frozen', 'all'],
+  ['a mode', 'chmod 600 deep/file', 'frozen', undefined],
+  ['a mode, in the journal', 'chmod 600 deep/file', 'unfrozen', undefined],
+  ['a byte', 'printf x | dd of=deep/file conv=notrunc,fsync status=none', 'frozen', undefined],
+] as const)('spares the walk only if no file has changed: %s', async (_, line, how, unchanged) => {
+  make('-E lazy_itable_init=0'); // or the kernel would write at a time of its choosing
+  shell('cd live.mounted; mkdir -p files/deep; echo text >files/deep/file');
+  copy('older', 'frozen');
+  shell(`cd live.mounted/files; ${line}`);
+  copy('newer', how);
+  const [older, newer] = [await imageOf('older'), await imageOf('newer')];
+  const change = new Ext4Change(older, newer, differingBlocks('older', 'newer'));
+  const root = await new Ext4Source(newer, { top: 'files', deviceId: 1n, change }).root();
+  expect(root.unchanged).toBe(unchanged);
+});
+
 function differingBlocks(one: string, other: string): ByteRange[] {
   const [a, b] = [readFileSync(join(directory, one)), readFileSync(join(directory, other))];
   const blocks = Array.from({ length: a.length / 4096 }, (_, index) => index * 4096);

@@ -4,6 +4,9 @@ import type { Ext4Image } from './ext4-image.ts';
 import { type Ext4Extent, merged, overlapping } from './extents.ts';
 import { BLOCK_BYTES, type Ext4Inode } from './format.ts';
 
+/** Reserved for the journal: `EXT4_JOURNAL_INO` in Linux's fs/ext4/ext4.h. */
+const JOURNAL_INODE = 8;
+
 /**
  * A byte of a file is the same if it lies in the same place of both images, and that place was not written. Times are of no use
  * for this: without a freeze, a snapshot may have the new time of a file and its old bytes.
@@ -12,6 +15,7 @@ export class Ext4Change {
   readonly #older: Ext4Image;
   readonly #newer: Ext4Image;
   readonly #written: readonly ByteRange[];
+  #isEmpty: Promise<boolean> | undefined;
 
   /** `written` are the ranges in which the images may differ. */
   constructor(older: Ext4Image, newer: Ext4Image, written: readonly ByteRange[]) {
@@ -21,6 +25,21 @@ export class Ext4Change {
       return { offset: block * BLOCK_BYTES, length: BLOCK_BYTES };
     });
     this.#written = merged([...written, ...journalled]);
+  }
+
+  /** Whether all files and directories are as they were: only the superblock and the journal were written, as a freeze does. */
+  isEmpty(): Promise<boolean> {
+    this.#isEmpty ??= this.#sparesFiles();
+    return this.#isEmpty;
+  }
+
+  async #sparesFiles(): Promise<boolean> {
+    const journal = await this.#newer.extents(await this.#newer.inode(JOURNAL_INODE));
+    const places = journal.map(({ at, length }) => ({ offset: at, length }));
+    const own = merged([{ offset: 0, length: BLOCK_BYTES }, ...places]);
+    return this.#written.every(({ offset, length }) =>
+      own.some((one) => one.offset <= offset && offset + length <= one.offset + one.length),
+    );
   }
 
   /** Where a file may differ from the one that had its inode in the older image, ascending. Undefined if there was none. */

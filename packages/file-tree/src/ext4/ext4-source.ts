@@ -127,6 +127,8 @@ export class Ext4Source implements SearchableSource {
       rdev: isDevice ? BigInt(content.readUInt32LE(0) || content.readUInt32LE(4)) : 0n,
       target: kind === 'symlink' ? await this.#image.target(inode) : '',
     };
+    if (kind === 'directory' && (await this.#options.change?.isEmpty()))
+      return { ...entry, unchanged: 'all' };
     if (kind !== 'file') return entry;
     const isSame = (await this.#options.change?.of(inode))?.length === 0;
     return isSame ? { ...entry, unchanged: 'content' } : { ...entry, mayHaveChanged: true };
