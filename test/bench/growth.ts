@@ -12,7 +12,7 @@ import { withCluster } from './cluster.ts';
 import { cpuOfAll } from './cpu.ts';
 import { measureLargeFile } from './large-file.ts';
 import { createAtOnce, syncDirectory } from './many-files.ts';
-import { measureUnchanged } from './unchanged.ts';
+import { byVolumeSize } from './unchanged.ts';
 
 const PAGE = Buffer.alloc(4096, 'y');
 /** Operations that are measured at one point of a curve, and that warm a new cluster up. */
@@ -29,7 +29,10 @@ export const CURVES: Readonly<Record<string, (filesMax: number) => Promise<strin
   processes: () => withCluster(3, (cluster) => tableOf(byProcesses(cluster))),
   peers: () => tableOf(byPeers()),
   'file-size': () => withCluster(3, (cluster) => tableOf(byFileSize(cluster))),
-  unchanged: (filesMax) => withCluster(3, (cluster) => tableOf(byVolumeSize(cluster, filesMax))),
+  'unchanged-file': (filesMax) =>
+    withCluster(3, (cluster) => tableOf(byVolumeSize(cluster, 'file', filesMax))),
+  'unchanged-block': (filesMax) =>
+    withCluster(3, (cluster) => tableOf(byVolumeSize(cluster, 'block', filesMax))),
 };
 
 async function tableOf(points: Points): Promise<string> {
@@ -110,16 +113,6 @@ async function* byFileSize(cluster: LocalCluster): Points {
     yield [
       `${mebibytes.toLocaleString('en')} MiB`,
       await measureLargeFile(path, mebibytes, snapshot),
-    ];
-  }
-}
-
-async function* byVolumeSize(cluster: LocalCluster, filesMax: number): Points {
-  for (let files = 1_000; files <= filesMax; files *= 10) {
-    const mebibytes = files / 100;
-    yield [
-      `${files.toLocaleString('en')} files and ${mebibytes.toLocaleString('en')} MiB`,
-      await measureUnchanged(cluster, files, mebibytes),
     ];
   }
 }
