@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { run } from '../lab/processes.ts';
 
 /** A commit of main, in full, of this feature level or the one before. After a release, this becomes that release's commit. */
-export const EARLIER_COMMIT = 'bcfd8ed483ad2d1702c70522dfcd28727fa9ad5f';
+export const EARLIER_COMMIT = '6a6f13f6aca7def524df0bad6325fce341b648c2';
 
 const ROOT = join(import.meta.dirname, '../..');
 

@@ -21,8 +21,9 @@ import { HoldfastError } from './errors/errors.ts';
  *    The members' keys are on record, and the certificate authority can be replaced.
  *    Peers pass a writer's chunks on to each other.
  *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.
+ * 4. A volume notes the project that it belongs to, and schedules take the volumes of a group at one instant.
  */
-export const FEATURE_LEVEL: number = 3;
+export const FEATURE_LEVEL: number = 4;
 
 /** The feature level of a cluster, by its map. It is 1 while there is no map. */
 export function levelOf(map: { readonly level?: number } | undefined): number {
