@@ -16,7 +16,7 @@ import { fileURLToPath } from 'node:url';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** Written into .tools/, never system-wide; the lockfile was made by this version. */
-const PNPM_VERSION = '12.31.0';
+const PNPM_VERSION = '12.32.0';
 const NODE_MAJOR_MIN = 26;
 const LIBATOMIC_NOTICE = `libatomic is part of GCC, under the GPL 3 with the GCC Runtime Library Exception.
 This copy is that of the machine on which Holdfast was built. Source: https://gcc.gnu.org/git/gcc.git
