@@ -1,5 +1,6 @@
 /** A mirror's life between two clusters: pairing, a drill, a planned switch, a split-brain, and its end. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import type { VolumeRecord } from '@holdfast/protocol';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../demo/local-cluster.ts';
 import { Site } from './sites.ts';
@@ -16,6 +17,10 @@ beforeAll(async () => {
 afterAll(() => Promise.all([east?.cluster.close(), west?.cluster.close()]));
 
 const rows = (site: Site, volume = 'db') => readFile(site.path(volume, 'rows'), 'utf8');
+const policy = async (site: Site, volume: string) =>
+  (JSON.parse(await site.holdfast('--json', 'volume', 'ls')) as VolumeRecord[]).find(
+    ({ name }) => name === volume,
+  )?.policy;
 const expectReadOnly = (site: Site) =>
   expect(writeFile(site.path('db', 'more'), '')).rejects.toMatchObject({ code: 'EROFS' });
 
@@ -37,6 +42,23 @@ test('a standby follows the chosen volumes, and nobody can write to them there',
   expect((await east.snapshots('db')).length).toBeLessThanOrEqual(2);
 });
 
+test('a copy takes more than its lowered limits, and cannot be resized', async () => {
+  const large = Buffer.alloc(3 * 2 ** 20, 'large');
+  for (const name of ['one', 'two', 'three']) await writeFile(east.path('uploads', name), name);
+  await east.holdfast('volume', 'set', 'uploads', 'iops=500');
+  await east.untilSynced('shop');
+  await writeFile(east.path('uploads', 'large'), large, { flush: true });
+  await east.holdfast('volume', 'set', 'uploads', 'size=1M', 'inodes=2');
+  await east.untilSynced('shop');
+  await rename(east.path('uploads', 'one'), east.path('uploads', 'first'));
+  await east.untilSynced('shop');
+  expect((await readFile(west.path('uploads', 'large'))).equals(large)).toBe(true);
+  expect(await policy(west, 'uploads')).toEqual(await policy(east, 'uploads'));
+  await expect(west.holdfast('volume', 'set', 'uploads', 'size=1G')).rejects.toThrow(
+    "its option 'size' follows the primary",
+  );
+});
+
 test('a drill writes to clones, while the copies go on', async () => {
   expect(await west.holdfast('mirror', 'drill', 'shop')).toContain('made db-drill, uploads-drill');
   expect(await rows(west, 'db-drill')).toBe('two');
@@ -47,7 +69,13 @@ test('a drill writes to clones, while the copies go on', async () => {
 test('a demotion hands everything over, and turns the mirror round', async () => {
   await expect(west.holdfast('mirror', 'promote', 'shop')).rejects.toThrow('not been demoted');
   await writeFile(east.path('db', 'rows'), 'three');
+  await east.holdfast('volume', 'set', 'uploads', 'iops=none', 'snapshot-schedule=@daily');
   await east.holdfast('mirror', 'demote', 'shop');
+  expect(await policy(west, 'uploads')).toEqual(await policy(east, 'uploads'));
+  await expect(
+    writeFile(west.path('uploads', 'more'), 'over the limit', { flush: true }),
+  ).rejects.toMatchObject({ code: 'ENOSPC' });
+  await west.holdfast('volume', 'set', 'uploads', 'size=none', 'snapshot-schedule=none');
   expect(await rows(west)).toBe('three');
   await expectReadOnly(east);
   await writeFile(west.path('db', 'rows'), 'four');
@@ -57,6 +85,7 @@ test('a demotion hands everything over, and turns the mirror round', async () =>
 
 test('when both sides were written, each keeps its version', async () => {
   await east.holdfast('mirror', 'promote', 'shop', '--force');
+  expect(await policy(east, 'uploads')).toEqual(await policy(west, 'uploads'));
   await writeFile(east.path('db', 'rows'), 'east');
   await writeFile(west.path('db', 'rows'), 'west');
   await until('the split-brain', async () =>

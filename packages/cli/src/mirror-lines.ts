@@ -14,6 +14,13 @@ function intervalText(ms: number): string {
   return ms % 60_000 === 0 ? periodText(ms) : `${Math.round(ms / 1_000)}s`;
 }
 
+/** What the copies lack of the primary's options once they are promoted. */
+export function unmetLines({ volumes }: MirrorStatus): string[] {
+  return volumes.flatMap(({ volume, unmetOptions = [] }) =>
+    unmetOptions.map((text) => `once promoted, volume '${volume}' lacks ${text}`),
+  );
+}
+
 /** A table, and below it why work fails. */
 export function mirrorLines(mirrors: readonly MirrorStatus[]): string[] {
   const rows = mirrors.map((mirror) => {
@@ -31,5 +38,6 @@ export function mirrorLines(mirrors: readonly MirrorStatus[]): string[] {
   return [
     ...table(['MIRROR', 'ROLE', 'PARTNER', 'LAG', 'INTERVAL', 'LIMIT', 'VOLUMES'], rows),
     ...mirrors.flatMap(({ name, problem }) => (problem ? [`${name}: ${problem}`] : [])),
+    ...mirrors.flatMap(unmetLines),
   ];
 }

@@ -22,6 +22,7 @@ import {
   MIRROR_ROLES,
   type MirrorAccess,
   type MirrorInvitation,
+  type MirrorOptions,
   type MirrorRecord,
   type MirrorRound,
   type MirrorSide,
@@ -206,6 +207,10 @@ const mirror = fieldsOf<MirrorRecord>({
   invitation,
   isAlone: maybeFlag,
   stuckCopy: maybeText,
+  options: FIELD_CHECKS.since(
+    4,
+    optional(list(fieldsOf<MirrorOptions>({ volume: text, policy, unmet: names }), ITEMS_MAX)),
+  ),
   access: optional(fieldsOf<MirrorAccess>({ files: texts, addresses: names })),
 });
 

@@ -14,4 +14,4 @@ export { Semaphore } from './semaphore.ts';
 export { sharingRuns } from './shared-runs.ts';
 export { SilentPeers } from './silent-peers.ts';
 export { interruptible, unlessAborted } from './unless-aborted.ts';
-export { type FailingWorker, type OnFailure, Workers } from './workers.ts';
+export { type FailingWorker, type OnFailure, type WorkerRound, Workers } from './workers.ts';

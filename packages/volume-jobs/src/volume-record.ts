@@ -45,7 +45,7 @@ function fieldsIn(value: unknown): Readonly<Record<string, unknown>> {
  * A policy that somebody else wrote down, without fields that are missing or odd. A schedule comes with all that
  * belongs to it or not at all.
  */
-function policyIn(fields: Readonly<Record<string, unknown>>): Partial<VolumePolicy> {
+export function policyIn(fields: Readonly<Record<string, unknown>>): Partial<VolumePolicy> {
   const policy = readablePolicy(fields);
   const isOdd = (key: keyof VolumePolicy): boolean =>
     fields[key] !== undefined && policy[key] === undefined;

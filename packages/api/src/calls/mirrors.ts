@@ -14,6 +14,7 @@ import {
   ROUND,
   SIDE,
 } from '../shapes/mirror.ts';
+import { ASKED_POLICY } from '../shapes/policy.ts';
 
 const name = z.string();
 const ONE = z.object({ mirror: MIRROR });
@@ -29,7 +30,9 @@ const NOTE = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('nothing') }),
   z.object({ kind: z.literal('access'), access: ACCESS }),
   z.object({ kind: z.literal('problem'), problem: z.string(), stuckCopy: z.string().optional() }),
-  /** The primary's volume has other quotas than its copy. */
+  /** The options of the primary's volume, before each round. Since feature level 4. */
+  z.object({ kind: z.literal('options'), volume: name, policy: ASKED_POLICY }),
+  /** Below that level: the primary's volume has other quotas than its copy. */
   z.object({ kind: z.literal('resized'), volume: name, quotaBytes: COUNT, quotaInodes: COUNT }),
   /** The volume has to be copied whole. */
   z.object({ kind: z.literal('lacking'), volume: name }),

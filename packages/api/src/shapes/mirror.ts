@@ -23,6 +23,13 @@ export const MIRROR = z
             .string()
             .optional()
             .describe('ISO 8601: the newest state that the standby has whole; absent: it has none'),
+          unmetOptions: z
+            .array(z.string())
+            .readonly()
+            .optional()
+            .describe(
+              "on a standby: the primary's options that a promoted copy would lack, and why",
+            ),
         }),
       )
       .readonly(),

@@ -46,6 +46,7 @@ export function addWorker(backup: Command): void {
       const mirroring = keepMirrors({
         client,
         dataDirectory,
+        log,
         report,
         membership: MEMBERSHIP,
         signal: AbortSignal.any([signal, ended.signal]),

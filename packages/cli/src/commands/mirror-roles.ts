@@ -3,6 +3,7 @@ import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import { HoldfastError } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type CommandContext, contextOf } from '../context.ts';
+import { unmetLines } from '../mirror-lines.ts';
 
 /** Milliseconds between two looks at a mirror that changes its role. */
 const LOOK_MS = 250;
@@ -104,6 +105,7 @@ async function promote(context: CommandContext, name: string, force: boolean): P
   output.result({ mirror, ...(isCut && { at }) }, () => [
     `this cluster is the primary of '${name}'${isCut ? `, with the state of ${at}` : ''}`,
     ...lacking.map(({ volume }) => `volume '${volume}' had no whole copy of that instant`),
+    ...unmetLines(begun),
   ]);
 }
 

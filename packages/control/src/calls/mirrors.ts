@@ -3,6 +3,7 @@ import type { MirrorNote } from '@holdfast/api/calls/mirrors';
 import { PROBLEM_MAX } from '@holdfast/api/shapes/mirror';
 import { HoldfastError, type MirrorRecord, sideOf, tokenOfSerial } from '@holdfast/protocol';
 import type { Registry } from '@holdfast/shard/system/registry';
+import { CopyOptions } from '../mirrors/copy-options.ts';
 import { MirrorLeases } from '../mirrors/leases.ts';
 import { MirrorRecords } from '../mirrors/mirror-records.ts';
 import { mirrorStatus } from '../mirrors/mirror-status.ts';
@@ -29,6 +30,7 @@ export interface MirrorCallParts extends Pick<MirrorPairingParts, 'map' | 'creat
 interface Parts extends MirrorCallParts {
   readonly records: MirrorRecords;
   readonly rounds: MirrorRounds;
+  readonly options: CopyOptions;
 }
 
 type Handlers<Name extends keyof HandlersOf<'mirrors'>> = Pick<HandlersOf<'mirrors'>, Name>;
@@ -44,6 +46,7 @@ export function mirrorHandlers(given: MirrorCallParts): HandlersOf<'mirrors'> {
     ...given,
     records,
     rounds: new MirrorRounds(records, given.snapshots, given.groups),
+    options: new CopyOptions({ ...given, records }),
   };
   const pairing = new MirrorPairing(parts);
   return {
@@ -146,19 +149,25 @@ function partnerHandlers({ records, rounds, identity }: Parts): Handlers<'descri
 }
 
 function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
-  const { records, rounds, volumes } = parts;
+  const { records, rounds, volumes, options } = parts;
   const leases = new MirrorLeases();
   return {
     take: async (asker) => ({
       mirrors: leases.take(await records.all(), asker, performance.now()),
     }),
     note: async ({ name, token, note }) => {
+      if (note.kind === 'settled') {
+        const before = await records.get(name);
+        if (before.token === token && before.role === 'promoting') await options.takeOver(before);
+      }
       const mirror = await records.change(name, (one, now) => {
         if (one.token === token) return noted(one, note, now);
         throw new HoldfastError('CONFLICT', `mirror '${name}' was paired anew`);
       });
       if (note.kind === 'synced') await rounds.prune(mirror);
       if (note.kind === 'settled') await records.enforce(mirror);
+      if (note.kind === 'options')
+        return { mirror: await options.follow(mirror, note.volume, present(note.policy)) };
       if (note.kind === 'resized' && mirror.role === 'standby') {
         const { quotaBytes, quotaInodes } = note;
         await volumes.update(note.volume, { quotaBytes, quotaInodes });
@@ -205,6 +214,7 @@ function noted(mirror: MirrorRecord, note: MirrorNote, now: string): MirrorRecor
     case 'settled':
       return roles.settled(mirror, now);
     case 'nothing':
+    case 'options':
     case 'resized':
       return mirror;
   }

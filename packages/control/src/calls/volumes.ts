@@ -15,6 +15,7 @@ import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { type PeerDataSpace, withSpaceLow } from '../jobs/trash-space.ts';
+import { refuseOptionOfPrimary } from '../mirrors/copy-options.ts';
 import type { SpaceSurvey } from '../space/space-survey.ts';
 import { updateInForce } from '../volumes/copies-in-force.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
@@ -88,7 +89,8 @@ export function volumeHandlers(parts: VolumeCallParts): Handlers {
   };
 }
 
-function changeHandlers({ map, volumes, spaces }: VolumeCallParts): Pick<Handlers, Change> {
+function changeHandlers(parts: VolumeCallParts): Pick<Handlers, Change> {
+  const { registry, map, volumes, spaces } = parts;
   return {
     create: async ({ name, policy, ...beginning }, { caller }) => {
       // The host that is named copies its local volume by itself, whoever has asked.
@@ -101,9 +103,10 @@ function changeHandlers({ map, volumes, spaces }: VolumeCallParts): Pick<Handler
       const token = chargedToken(caller, map.current);
       return { volume: await volumes.create(name, present(policy), { ...beginning, token }) };
     },
-    update: async ({ name, policy, since }) => ({
-      volume: await updateInForce(volumes, name, present(policy), { since }),
-    }),
+    update: async ({ name, policy, since }) => {
+      await refuseOptionOfPrimary(registry, name, present(policy));
+      return { volume: await updateInForce(volumes, name, present(policy), { since }) };
+    },
     rename: async ({ volume, name, since }) => {
       await volumes.rename(volume, name, { since });
       return {};

@@ -18,10 +18,14 @@ export function mirrorStatus(mirror: MirrorRecord, nowMs = Date.now()): MirrorSt
   // During a split-brain, and right after a resync, neither cluster has a copy of the other's version.
   const isCopy = !isSplit && mirror.synced?.snapshot.startsWith(MIRROR_SNAPSHOTS) === true;
   const synced = isCopy ? mirror.synced : undefined;
-  const volumes = mirror.volumes.map((volume) => ({
-    volume,
-    ...(synced?.volumes.includes(volume) && { syncedAt: synced.at }),
-  }));
+  const volumes = mirror.volumes.map((volume) => {
+    const unmetOptions = mirror.options?.find((one) => one.volume === volume)?.unmet ?? [];
+    return {
+      volume,
+      ...(synced?.volumes.includes(volume) && { syncedAt: synced.at }),
+      ...(unmetOptions.length > 0 && { unmetOptions }),
+    };
+  });
   const isWhole = synced?.volumes.length === volumes.length;
   const ageMs = Math.max(0, nowMs - Date.parse(synced?.at ?? since));
   const ofStandby = partner?.role === 'standby' && role !== 'standby' ? partner.problem : '';

@@ -13,6 +13,7 @@ import {
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { CreateToken } from '../access/tokens.ts';
+import type { CopyOptions } from './copy-options.ts';
 import type { MirrorRecords } from './mirror-records.ts';
 import type { MirrorRounds } from './rounds.ts';
 
@@ -30,6 +31,7 @@ export interface MirrorPairingParts {
   readonly createToken: CreateToken;
   readonly records: MirrorRecords;
   readonly rounds: MirrorRounds;
+  readonly options: Pick<CopyOptions, 'takeOver'>;
 }
 
 type Chosen = Pick<MirrorRecord, 'name' | 'volumes'>;
@@ -75,7 +77,7 @@ export class MirrorPairing {
     { side, ...terms }: Chosen & MirrorPace & { readonly id: string; readonly side: MirrorSide },
     access: MirrorAccess,
   ): Promise<MirrorRecord> {
-    const { records, rounds, map } = this.#parts;
+    const { records, rounds, map, options } = this.#parts;
     if (side.clusterId === map.current?.clusterId)
       throw new HoldfastError('BAD_REQUEST', 'the token is of this cluster; use it on the other');
     const known = await this.#check(terms);
@@ -99,6 +101,9 @@ export class MirrorPairing {
       offered: { token, addresses: this.#addresses() },
     }));
     const left = known?.volumes.filter((volume) => !terms.volumes.includes(volume)) ?? [];
+    await options.takeOver({
+      options: known?.options?.filter(({ volume }) => left.includes(volume)) ?? [],
+    });
     await records.enforce({ volumes: left });
     await rounds.clear(left, known?.synced?.snapshot);
     return mirror;
@@ -106,8 +111,9 @@ export class MirrorPairing {
 
   /** Ends a mirror here. Returns the snapshot that a standby keeps: its volumes may be in the middle of a round. Throws NOT_FOUND. */
   async remove(name: string): Promise<string | undefined> {
-    const { registry, records, rounds } = this.#parts;
+    const { registry, records, rounds, options } = this.#parts;
     const mirror = await records.get(name);
+    await options.takeOver(mirror);
     await this.#revoke(mirror.token);
     await registry.execute({ op: 'remove-mirror', name });
     await records.enforce(mirror);
@@ -169,7 +175,7 @@ export class MirrorPairing {
         volumes: round.volumes.filter((volume) => terms.volumes.includes(volume)),
       });
       // The standby may have the round that was taken last, and nothing older.
-      const { synced, taken } = before ?? {};
+      const { synced, taken, options } = before ?? {};
       return {
         ...terms,
         revision: before?.revision ?? 0,
@@ -179,6 +185,7 @@ export class MirrorPairing {
         problem: '',
         ...(synced && { synced: within(synced) }),
         ...(taken && { taken: within(taken) }),
+        ...(options && { options: options.filter(({ volume }) => terms.volumes.includes(volume)) }),
         ...more(token),
       };
     };

@@ -64,7 +64,8 @@ export function fetched(mirror: MirrorRecord, round: MirrorRound, now: string): 
 
 /** The copies show the last whole round, and may be written. */
 export function settled(mirror: MirrorRecord, now: string): MirrorRecord {
-  return mirror.role === 'promoting' ? inRole(mirror, 'primary', now) : mirror;
+  const { options: _, ...rest } = mirror;
+  return mirror.role === 'promoting' ? inRole(rest, 'primary', now) : mirror;
 }
 
 /** Throws CONFLICT unless a standby is there to take over. */

@@ -157,7 +157,7 @@ export class VolumeLifecycle {
 
   /** Makes the volume in its shard. A clone of a snapshot in another one holds that first. */
   async #begin(volume: VolumeRecord): Promise<void> {
-    const { number, name, policy, from } = volume;
+    const { number, name, from } = volume;
     if (from?.shard === undefined) {
       await this.#run(volume.shard, number, firstOperation(volume));
       return;
@@ -166,7 +166,7 @@ export class VolumeLifecycle {
     const hold = { op: 'hold-snapshot', snapshot, generation, by: number } as const;
     const { held } = await this.#run(shard, base, hold);
     if (held === undefined) throw new HoldfastError('INTERNAL', 'the shard holds nothing');
-    const { quotaBytes, quotaInodes } = quotasOf(policy);
+    const { quotaBytes, quotaInodes } = quotasOf(volume);
     await this.#run(volume.shard, number, {
       op: 'clone-remote',
       name,
@@ -402,8 +402,8 @@ export class VolumeLifecycle {
   async #tell(answer: RegistryAnswer): Promise<void> {
     const { revision = 0 } = answer;
     const volume = recordOf(answer);
-    const { name, shard, number, policy } = volume;
-    const { quotaBytes, quotaInodes } = quotasOf(policy);
+    const { name, shard, number } = volume;
+    const { quotaBytes, quotaInodes } = quotasOf(volume);
     await this.#run(shard, number, { op: 'set-quota', quotaBytes, quotaInodes, revision });
     // That may have waited for a holder, while containers ended.
     const { volume: now } = await this.#registry.view({ view: 'volume', name });
@@ -532,15 +532,20 @@ function passRefusal(error: unknown): void {
   if (!isRefusal(error)) throw error;
 }
 
-/** What the shard enforces. The size of a block volume limits its image, which a refused write would turn read-only. */
-function quotasOf({ type, quotaBytes, quotaInodes }: VolumePolicy) {
+/**
+ * What the shard enforces. The size of a block volume limits its image, which a refused write would turn read-only. A mirror's
+ * copy takes whatever its primary holds, which may be more than a lowered quota, and more still while a round is applied.
+ */
+function quotasOf({ policy: { type, quotaBytes, quotaInodes }, isStandby }: VolumeRecord) {
+  if (isStandby === true) return { quotaBytes: 0, quotaInodes: 0 };
   return { quotaBytes: type === 'block' ? 0 : quotaBytes, quotaInodes };
 }
 
 /** What makes the volume in its shard. */
-function firstOperation({ name, policy, from }: VolumeRecord): Operation {
+function firstOperation(record: VolumeRecord): Operation {
+  const { name, policy, from } = record;
   const { mode, uid, gid } = policy;
-  const { quotaBytes, quotaInodes } = quotasOf(policy);
+  const { quotaBytes, quotaInodes } = quotasOf(record);
   if (from === undefined)
     return { op: 'init-volume', name, mode, uid, gid, quotaBytes, quotaInodes };
   const { volume, snapshot, generation } = from;

@@ -1,4 +1,5 @@
 /** Mirrors: groups of volumes that a second cluster keeps a copy of. See docs/decisions/0054-mirrors.md. Since feature level 3. */
+import type { VolumePolicy } from './volume-policy.ts';
 
 /** The name prefix of the snapshots that mirrors take and remove. */
 export const MIRROR_SNAPSHOTS = 'holdfast-mirror-';
@@ -52,6 +53,15 @@ export interface MirrorAccess {
   readonly addresses: readonly string[];
 }
 
+/** The options of a primary's volume that its copy gets when it becomes writable. */
+export interface MirrorOptions {
+  readonly volume: string;
+  /** A `snapshotSchedule` of '' says that the volume has opted out of default schedules. */
+  readonly policy: Partial<VolumePolicy>;
+  /** Those that this cluster could not honour at the last round, for people. */
+  readonly unmet: readonly string[];
+}
+
 /** A mirror as one of its two clusters keeps it. It has secrets. */
 export interface MirrorRecord extends MirrorPace {
   readonly name: string;
@@ -76,6 +86,8 @@ export interface MirrorRecord extends MirrorPace {
   readonly problem: string;
   /** The copy that the problem is about, if it can only be fetched anew. */
   readonly stuckCopy?: string;
+  /** On a standby, as of the last round. Since feature level 4. */
+  readonly options?: readonly MirrorOptions[];
   /** For the partner, until it has got it. */
   readonly offered?: MirrorInvitation;
   /** From the partner, until it is used. */

@@ -15,6 +15,7 @@ import { receivedSoFar } from '../receive/progress.ts';
 import { receiveVolume } from '../receive/receive-volume.ts';
 import { identityOf, sendVolume } from '../send-volume.ts';
 import { hasContent, isIncomplete, presentOf } from '../snapshot-hold.ts';
+import { policyElsewhere, policyIn } from '../volume-record.ts';
 import { spooled } from './spool.ts';
 
 /** What the work on a copy needs. */
@@ -49,16 +50,15 @@ export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
   if (source === undefined)
     throw new HoldfastError('NOT_FOUND', `the primary has no volume '${name}' any more`);
   const start = await startOf(work, { source, copy, own });
-  const { quotaBytes, quotaInodes } = source.policy;
-  if (copy && (copy.policy.quotaBytes !== quotaBytes || copy.policy.quotaInodes !== quotaInodes))
-    await work.note({ kind: 'resized', volume: name, quotaBytes, quotaInodes });
+  await noteOptions(work, source, copy);
+  // The archive waits for a promotion: this cluster may have no bucket.
+  const { archiveAfterMs: _, ...policy } = policyElsewhere({ ...source.policy });
   const receive = async (bytes: AsyncIterable<Uint8Array>): Promise<void> => {
     const request = {
       volume: name,
       input: start.from === undefined ? bytes : spooled(bytes, work.spoolDirectory),
-      // This cluster may have no bucket.
-      policy: source.policy.archiveAfterMs ? { archiveAfterMs: 0 } : {},
-      takesPolicy: true,
+      policy,
+      takesPolicy: false,
       isResumable: true,
       force: true,
       confirm: work.confirm,
@@ -73,6 +73,26 @@ export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
     ...(bytesPerSecond > 0 && { uploadLimit: bytesPerSecond }),
   };
   await withoutLeftovers(work, copy, () => sendVolume(primary, request, { ...QUIET, signal }));
+}
+
+/** Tells this cluster the options of the primary's volume, which it gives the copy. */
+async function noteOptions(
+  { local, note }: FetchWork,
+  source: VolumeRecord,
+  copy: VolumeRecord | undefined,
+): Promise<void> {
+  const { name: volume, scheduleOrigins } = source;
+  if (local.cluster.level >= 4) {
+    const none = scheduleOrigins?.snapshot?.isOptedOut && { snapshotSchedule: '' };
+    return note({
+      kind: 'options',
+      volume,
+      policy: { ...none, ...policyIn({ ...source.policy }) },
+    });
+  }
+  const { quotaBytes, quotaInodes } = source.policy;
+  if (copy && (copy.policy.quotaBytes !== quotaBytes || copy.policy.quotaInodes !== quotaInodes))
+    await note({ kind: 'resized', volume, quotaBytes, quotaInodes });
 }
 
 /**

@@ -48,6 +48,8 @@ export class MirrorLink {
   /** The identities that this link has had. Any other in the registry is newer: another host has renewed it. */
   readonly #identities = new Set<string>();
   readonly #closing = new AbortController();
+  /** Whether the registry has taken the newest problem. It may be out of reach for the same cause. */
+  #isNoted = true;
   #mirror: MirrorRecord;
   #partner: MirrorPartner | undefined;
   /** The primary's newest. */
@@ -102,14 +104,18 @@ export class MirrorLink {
   async #noteProblem(loop: Loop, found: Problem): Promise<void> {
     const isNew = this.#problems[loop].problem !== found.problem;
     this.#problems[loop] = found;
+    this.#isNoted &&= !isNew;
     const { talk, copy } = this.#problems;
     const { problem, ...more } = talk.problem === '' ? copy : talk;
     // What an earlier link has noted is over once this one has reached the partner.
     const isOver = loop === 'talk' && problem === '' && this.#mirror.problem !== '';
-    if (!this.isCurrent || !(isNew || isOver)) return;
+    // A round that ends, or another worker, may have cleared the record of a problem that lasts.
+    const isLost = problem !== '' && this.#mirror.problem === '';
+    if (!this.isCurrent || (this.#isNoted && !isOver && !isLost)) return;
     const event = problem === '' ? 'mirror.recovered' : 'mirror.failing';
-    this.#options.report(event, { mirror: this.#mirror.name, problem });
+    if (isNew || isOver) this.#options.report(event, { mirror: this.#mirror.name, problem });
     await this.#note({ kind: 'problem', problem, ...more });
+    this.#isNoted = true;
   }
 
   async #note(note: MirrorNote): Promise<void> {

@@ -3,7 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type ClusterClient, registryCaller } from '@holdfast/client';
-import { type Rounds, Workers } from '@holdfast/runtime';
+import { describeFailure, type MirrorRecord } from '@holdfast/protocol';
+import { type Log, type Rounds, type WorkerRound, Workers } from '@holdfast/runtime';
 import type { MirrorLink, MirrorLinkOptions } from './link.ts';
 import { MirrorPartner } from './partner.ts';
 
@@ -14,13 +15,33 @@ const ASK_MS = 2_000;
 export interface MirrorWorkerOptions
   extends Pick<MirrorLinkOptions, 'dataDirectory' | 'membership' | 'report'> {
   readonly client: ClusterClient;
+  /** Is told of loops that keep failing. */
+  readonly log: Log;
   readonly signal: AbortSignal;
+}
+
+/** Reports each new failure at once. The runner tells only of those that last, and never of outages. */
+function reported(round: WorkerRound, report: MirrorLinkOptions['report']): WorkerRound {
+  let last = '';
+  return async (signal, failed) => {
+    try {
+      const pauseMs = await round(signal, failed);
+      if (last !== '') report('mirrors.recovered', {});
+      last = '';
+      return pauseMs;
+    } catch (error) {
+      const problem = describeFailure(error);
+      if (problem !== last && !signal.aborted) report('mirrors.failing', { problem });
+      last = problem;
+      throw error;
+    }
+  };
 }
 
 /** Resolves when it was told to stop, and its links have ended. */
 export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
-  const { client, signal: stopping, ...given } = options;
-  const [worker, workers] = [randomBytes(12).toString('hex'), new Workers()];
+  const { client, signal: stopping, log, ...given } = options;
+  const [worker, workers] = [randomBytes(12).toString('hex'), new Workers(log)];
   const call = registryCaller(client.cluster);
   const { clusterId } = client.cluster.identity;
   const links = new Map<string, MirrorLink>();
@@ -36,7 +57,24 @@ export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
       closed.finally(() => ending.delete(name)),
     );
   };
-  const asking: Rounds = workers.add('mirrors', ASK_MS, async (signal) => {
+  const begin = async (mirror: MirrorRecord, signal: AbortSignal): Promise<void> => {
+    const { name, token } = mirror;
+    try {
+      // A worker that has nothing to do needs no memory for it.
+      const { MirrorLink } = await import('./link.ts');
+      const parts = { ...given, call, clusterId, workers, onOutdated: () => asking.wake() };
+      links.set(name, new MirrorLink(mirror, parts));
+    } catch (error) {
+      const problem = `its worker cannot begin: ${describeFailure(error)}`;
+      await call(
+        'registry.mirror-note',
+        { name, token, note: { kind: 'problem', problem } },
+        signal,
+      );
+      throw error;
+    }
+  };
+  const ask: WorkerRound = async (signal, failed) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 3) return ASK_MS;
     const holding = [...links.keys(), ...ending.keys()];
@@ -46,15 +84,12 @@ export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
       if (mirror !== undefined) link.update(mirror);
       if (mirror === undefined || !link.isCurrent) end(name, link);
     }
-    for (const mirror of mirrors) {
-      if (links.has(mirror.name) || ending.has(mirror.name)) continue;
-      // A worker that has nothing to do needs no memory for it.
-      const { MirrorLink } = await import('./link.ts');
-      const parts = { ...given, call, clusterId, workers, onOutdated: () => asking.wake() };
-      links.set(mirror.name, new MirrorLink(mirror, parts));
-    }
+    for (const mirror of mirrors)
+      if (!links.has(mirror.name) && !ending.has(mirror.name))
+        await begin(mirror, signal).catch(failed);
     return ending.size > 0 ? ASK_MS / 10 : ASK_MS;
-  });
+  };
+  const asking: Rounds = workers.add('mirrors', ASK_MS, reported(ask, given.report));
   // If the disk fails, the first link says so.
   await MirrorPartner.removeLeft(given.dataDirectory).catch(() => {});
   asking.start();
