@@ -114,7 +114,7 @@ export function openControl(
     bucket: bucketHandlers(
       new BucketSettings({ registry, map, known: chunks.bucket, peers: withDisks }),
     ),
-    repositories: repositoryHandlers(registry),
+    repositories: repositoryHandlers(registry, snapshots),
     backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
     schedules: scheduleHandlers({ registry, map }),
     hooks: hookHandlers(jobs.hooks),

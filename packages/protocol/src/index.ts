@@ -1,4 +1,5 @@
 export * from './backups/backup-jobs.ts';
+export * from './backups/backup-snapshots.ts';
 export * from './backups/job-runs.ts';
 export * from './backups/repositories.ts';
 export * from './backups/restores.ts';

@@ -10,9 +10,10 @@ import {
   BACKUP_SNAPSHOTS,
   checkOneInstant,
   type FileSystem,
-  HOLDS_FROM,
   HoldfastError,
+  isKeptFor,
   type LockRequest,
+  lockedByteOf,
   type NodeReference,
   nameBytes,
   RECEIVING_NAME,
@@ -29,8 +30,6 @@ import { scheduledTime } from '@holdfast/schedule';
 /** Names of these snapshots: those that are removed in any case, and those that a repository keeps one of. */
 const NAME = /^holdfast-backup-([0-9a-f]{10})$/;
 const KEPT_NAME = /^holdfast-backup-([0-9a-f]{8})-([0-9a-f]{10})$/;
-/** Where the bytes lie that stand for snapshots: beyond what any program locks. */
-const LOCK_BASE = HOLDS_FROM;
 
 /** A snapshot that lasts at least as long as the work with it. */
 export interface SnapshotInUse {
@@ -53,12 +52,6 @@ export async function setLock(
   await fileSystem.setLock(root, lock, { wait: false }, asRoot());
 }
 
-/** The byte that stands for a snapshot of a backup's own. */
-function byteOf(name: string): number {
-  const digits = NAME.exec(name)?.[1] ?? KEPT_NAME.exec(name)?.[2] ?? '0';
-  return LOCK_BASE + Number.parseInt(digits, 16);
-}
-
 /** Removes snapshots of backups that nobody needs (any more); who is alive has a lock on what it uses. */
 async function removeUnused(
   client: ClusterClient,
@@ -70,7 +63,7 @@ async function removeUnused(
   for (const snapshot of await client.snapshots.list(volume)) {
     if (!isUnused(snapshot)) continue;
     const { name } = snapshot;
-    const start = byteOf(name);
+    const start = lockedByteOf(name);
     try {
       await setLock(fileSystem, root, { start, type: 'write' });
       await client.snapshots.remove(volume, name);
@@ -203,7 +196,7 @@ export async function withSnapshot<T>(
   await removeUnused(client, volume, present, (snapshot) => NAME.test(snapshot.name));
   const own = `${BACKUP_SNAPSHOTS}${randomBytes(5).toString('hex')}`;
   // Before the snapshot is there: nobody may find it without its lock.
-  const start = byteOf(own);
+  const start = lockedByteOf(own);
   await setLock(fileSystem, present, { start, type: 'write' });
   const snapshot = await client.snapshots.create(volume, own);
   try {
@@ -257,8 +250,7 @@ export async function withBackupSnapshot<T>(
     (await client.snapshots.list(volume)).find((one) => one.generation === generation);
   const run = async (held: SnapshotInUse): Promise<T> => {
     const isOlder = (one: Snapshot): boolean =>
-      KEPT_NAME.exec(one.name)?.[1] === repository.slice(0, 8) &&
-      one.generation < held.snapshot.generation;
+      isKeptFor(one.name, repository) && one.generation < held.snapshot.generation;
     const holdBase = async (generation = 0): Promise<Snapshot | undefined> => {
       let base = await find(generation);
       if (base !== undefined) {
@@ -279,7 +271,7 @@ export async function withBackupSnapshot<T>(
     await removeUnused(client, volume, present, (one) => NAME.test(one.name));
     const own = keptName(repository);
     // Before the snapshot is there: nobody may find it without its lock.
-    await lock(byteOf(own), 'write');
+    await lock(lockedByteOf(own), 'write');
     try {
       const snapshot = await take(() => client.snapshots.create(volume, own));
       return await run({ snapshot, root: await rootAt(client, present, own) });
@@ -321,7 +313,7 @@ export async function withGroupSnapshots<T>(
   const results: T[] = [];
   await using ending = new AsyncDisposableStack();
   if (name === undefined) {
-    const [fileSystem, start] = [client.fileSystem(), byteOf(own)];
+    const [fileSystem, start] = [client.fileSystem(), lockedByteOf(own)];
     for (const volume of volumes) {
       // Before the snapshot is there: nobody may find it without its lock.
       await setLock(fileSystem, presentOf(volume), { start, type: 'write' });
@@ -349,5 +341,5 @@ export async function withGroupSnapshots<T>(
 
 /** The byte that stands for a snapshot which is to stay. */
 function holdOf({ name, generation }: Snapshot): number {
-  return KEPT_NAME.test(name) ? byteOf(name) : SNAPSHOT_HOLDS_AT + generation;
+  return KEPT_NAME.test(name) ? lockedByteOf(name) : SNAPSHOT_HOLDS_AT + generation;
 }

@@ -1,13 +1,20 @@
 /** Answers the calls about the repositories of backups that the cluster knows by name. */
 import { HoldfastError, type RepositoryRecord } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
+import { mapInParallel, withDeadline } from '@holdfast/runtime';
 import { Schedule } from '@holdfast/schedule';
 import type { Registry } from '@holdfast/shard/system/registry';
+import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import type { HandlersOf } from './handlers.ts';
+
+/** Milliseconds for which the removal of a repository waits for that of its snapshots, which then goes on behind it. */
+const TIDYING_MS = 10_000;
+const VOLUMES_AT_ONCE = 16;
 
 /** See REPOSITORY_CALLS. */
 export function repositoryHandlers(
   registry: Pick<Registry, 'view' | 'read' | 'execute'>,
+  snapshots: Pick<VolumeSnapshots, 'removeKeptFor'>,
 ): HandlersOf<'repositories'> {
   const changed = async (change: RegistryChange): Promise<{ repository: RepositoryRecord }> => {
     const { repository } = await registry.execute(change);
@@ -49,10 +56,32 @@ export function repositoryHandlers(
       return {};
     },
     remove: async ({ name }) => {
+      const { repositories } = await registry.view({ view: 'repositories' });
       await registry.execute({ op: 'remove-repository', name });
+      const id = repositories.find((one) => one.name === name)?.id;
+      const hasOtherName = repositories.some((one) => one.id === id && one.name !== name);
+      if (id !== undefined && !hasOtherName) await removeKeptSnapshots(registry, snapshots, id);
       return {};
     },
   };
+}
+
+/**
+ * No backup comes to replace them, so they would pin old data for ever. The repository is removed whatever happens here: a
+ * snapshot whose shard does not answer stays in its volume's list, where it can be removed by hand.
+ */
+async function removeKeptSnapshots(
+  registry: Pick<Registry, 'view'>,
+  snapshots: Pick<VolumeSnapshots, 'removeKeptFor'>,
+  repositoryId: string,
+): Promise<void> {
+  await withDeadline('the snapshots of backups', TIDYING_MS, async () => {
+    const { volumes } = await registry.view({ view: 'volumes' });
+    const ready = volumes.filter(({ state }) => state === 'ready');
+    await mapInParallel(ready, VOLUMES_AT_ONCE, (volume) =>
+      snapshots.removeKeptFor(volume, repositoryId).catch(() => {}),
+    );
+  }).catch(() => {});
 }
 
 function parsed(text: string): string {

@@ -9,7 +9,9 @@ import {
   IMAGE_BYTES_MIN,
   IMAGE_NAME,
   imageBytesOf,
+  isKeptFor,
   type LockRequest,
+  lockedByteOf,
   type MeantVolume,
   nameAndNumber,
   type Operation,
@@ -341,7 +343,19 @@ export class VolumeSnapshots {
   async isHeld(volume: MeantVolume, meant: MeantSnapshot): Promise<boolean> {
     const record = await this.volume(volume);
     const { generation } = await this.#get(record, meant);
-    const start = SNAPSHOT_HOLDS_AT + generation;
+    return this.#isLocked(record, SNAPSHOT_HOLDS_AT + generation);
+  }
+
+  /** Removes the snapshots that backups into a repository have left for the next one, unless a backup uses them now. Throws outages. */
+  async removeKeptFor(record: VolumeRecord, repositoryId: string): Promise<void> {
+    for (const snapshot of await this.#list(record)) {
+      if (!isKeptFor(snapshot.name, repositoryId)) continue;
+      if (!(await this.#isLocked(record, lockedByteOf(snapshot.name))))
+        await this.#remove(record, snapshot);
+    }
+  }
+
+  async #isLocked(record: VolumeRecord, start: number): Promise<boolean> {
     const wanted = { family: 'posix', type: 'write', start, end: start + 1, owner: '0', pid: 0 };
     const lock = wanted as LockRequest;
     const view = { view: 'test-lock', ino: ROOT_INODE, lock } as const;
