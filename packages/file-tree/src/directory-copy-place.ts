@@ -33,7 +33,7 @@ import { refuseMounts, removeIfEmpty } from './mount-points.ts';
 import { bytesOf } from './open-directory.ts';
 import type { AttributeProblem } from './sink.ts';
 import { COPY_ID_BYTES, copyName, isCopyName } from './stage-names.ts';
-import { syncFileSystem, systemCodeOf } from './system-calls.ts';
+import { syncFileSystem, systemCodeOf, systemReasonOf } from './system-calls.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY } = constants;
 const [EEXIST, EINVAL, ENOSYS] = [17, 22, 38];
@@ -93,13 +93,19 @@ async function readable<T>(path: string, step: () => Promise<T>): Promise<T> {
       throw new HoldfastError('FORBIDDEN', `may not write in ${path}`, options);
     if (code === 'ENOSPC' || code === 'EDQUOT')
       throw new HoldfastError('ENOSPC', `there is no space left in ${path}`, options);
-    throw new HoldfastError('DISK_FAILED', `cannot write in ${path}: ${String(error)}`, options);
+    throw new HoldfastError(
+      'DISK_FAILED',
+      `cannot write in ${path}: ${systemReasonOf(error)}`,
+      options,
+    );
   }
 }
 
 /** What a {@link DirectoryCopyPlace} is made for. */
 interface PlaceOptions {
   readonly target: CopyTarget;
+  /** What errors call the directory; its path by default. */
+  readonly shownAs?: string;
   readonly onAttributeProblem?: AttributeProblem;
 }
 
@@ -121,7 +127,7 @@ export class DirectoryCopyPlace implements CopyPlace {
     },
   ) {
     const { parent, stage, options } = parts;
-    this.#path = path;
+    this.#path = options.shownAs ?? path;
     this.#parent = parent;
     this.#stage = stage;
     this.#target = options.target;
@@ -134,7 +140,7 @@ export class DirectoryCopyPlace implements CopyPlace {
    * anything is made, for the target: EEXIST, EISDIR, ENOTDIR, and EBUSY when it holds a mount.
    */
   static async begin(path: string, options: PlaceOptions): Promise<DirectoryCopyPlace> {
-    return readable(path, async () => {
+    return readable(options.shownAs ?? path, async () => {
       const parent = await open(path, O_RDONLY | O_DIRECTORY);
       try {
         checkTarget(options.target, await kindOf(parent, options.target.name));

@@ -36,7 +36,7 @@ import type {
   TreeSink,
 } from './sink.ts';
 import { isCopyName } from './stage-names.ts';
-import { systemCodeOf } from './system-calls.ts';
+import { systemCodeOf, systemReasonOf } from './system-calls.ts';
 
 const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_RDONLY, O_RDWR } = constants;
 
@@ -70,7 +70,11 @@ function failed(error: unknown, name: string): HoldfastError {
     );
   if (code === 'EACCES' || code === 'EPERM' || code === 'EROFS')
     return new HoldfastError('FORBIDDEN', `may not write ${name}`, options);
-  return new HoldfastError('DISK_FAILED', `cannot write ${name}: ${String(error)}`, options);
+  return new HoldfastError(
+    'DISK_FAILED',
+    `cannot write ${name}: ${systemReasonOf(error)}`,
+    options,
+  );
 }
 
 async function guarded<T>(name: string, step: () => Promise<T>): Promise<T> {

@@ -8,6 +8,11 @@ export async function syncFileSystem(fd: number): Promise<void> {
     throw new HoldfastError('DISK_FAILED', 'cannot bring the copy to disk');
 }
 
+/** What an error of the system means, without the path: ours lead through /proc, and tell a user nothing. */
+export function systemReasonOf(error: unknown): string {
+  return String(error).replace(/^Error: (.*?), \w+ '\/proc\/.*$/s, '$1');
+}
+
 /** The code of an error of the system, such as ENOENT. */
 export function systemCodeOf(error: unknown): string | undefined {
   return (error as NodeJS.ErrnoException | undefined)?.code;

@@ -14,6 +14,7 @@ import {
   withDirectory,
 } from '@holdfast/file-tree';
 import {
+  codeOf,
   type FileKind,
   type FileSystem,
   HoldfastError,
@@ -32,6 +33,7 @@ import {
 import { openSnapshotFiles } from './block/snapshot-source.ts';
 import { type Destination, goesInto, isDirectoryFor } from './destination.ts';
 import { CLUSTER_ADDRESS, isHarmedByRemoving, locationOf } from './locations.ts';
+import { withQuotaAdvice } from './quota-advice.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { narrowedTo, storedNames } from './snapshot-paths.ts';
 import { rootOf } from './volume-root.ts';
@@ -264,7 +266,7 @@ async function prepareInFolder(
   if (!(await isThere(into))) throw noDirectory(shown(into));
   const target = { name: options.bytesOf(called), overwrite, isDirectory };
   const place = await withDirectory(folder, into.map(options.bytesOf).join('/'), (directory) =>
-    DirectoryCopyPlace.begin(directory, { target, onAttributeProblem }),
+    DirectoryCopyPlace.begin(directory, { target, onAttributeProblem, shownAs: shown(into) }),
   );
   return { place, to: shown([...into, called]) };
 }
@@ -287,9 +289,20 @@ async function withPlace<T>(
   const { to, dataDirectory } = request;
   if (to.where === 'host') return copy(await prepareOnHost(to, options, dataDirectory));
   const volume = await client.volumes.get(to.volume);
-  if (volume?.policy.type !== 'block') return copy(await prepareInVolume(client, to, options));
-  return withBlockFolder(client, volume, request, async (folder) =>
-    copy(await prepareInFolder(folder, to, options)),
+  if (volume?.policy.type !== 'block')
+    return prepareInVolume(client, to, options)
+      .then(copy)
+      .catch((error: unknown) => {
+        throw withQuotaAdvice(error, to.volume);
+      });
+  return withBlockFolder(client, volume, request, (folder) =>
+    prepareInFolder(folder, to, options)
+      .then(copy)
+      .catch((cause: unknown) => {
+        if (codeOf(cause) !== 'ENOSPC') throw cause;
+        const message = `volume '${to.volume}' is full; remove files from it, or enlarge it ('holdfast volume set ${to.volume} size=…'), and try again`;
+        throw new HoldfastError('ENOSPC', message, { cause });
+      }),
   );
 }
 

@@ -256,7 +256,10 @@ export class HoldfastError extends Error {
     const { stackTraceLimit } = Error;
     if (ERROR_TABLE[code]?.kind === 'refusal' || code === 'BASE_MISSING') Error.stackTraceLimit = 0;
     super(
-      message ?? ERROR_TABLE[code].meaning,
+      // A shard's refusal may carry only the code, which tells a reader nothing.
+      message === code
+        ? `${ERROR_TABLE[code].meaning} (${code})`
+        : (message ?? ERROR_TABLE[code].meaning),
       options.cause === undefined ? undefined : { cause: options.cause },
     );
     Error.stackTraceLimit = stackTraceLimit;
@@ -364,8 +367,8 @@ export function isIncompleteError(error: unknown): boolean {
 
 /** One sentence for people; a foreign error shows its text, never its stack. */
 export function describeFailure(error: unknown): string {
-  // A shard's refusal may carry only the code. Add its meaning for the reader.
-  if (error instanceof HoldfastError && error.message === error.code)
-    return `${ERROR_TABLE[error.code].meaning} (${error.code})`;
+  // The message about a request that breaks its schema is for programmers: it names a place in the request.
+  const { brokenRule } = error instanceof HoldfastError ? error.detail : {};
+  if (typeof brokenRule === 'string') return brokenRule;
   return error instanceof Error ? error.message : String(error);
 }

@@ -24,6 +24,15 @@ export function durationText(ms: number): string {
   return `${Math.floor(seconds / 86_400)} days`;
 }
 
+/** Whether each word of a search is in one of the texts, in any case and order. */
+export function isMatch(search: string, ...texts: readonly (string | undefined)[]): boolean {
+  const all = texts.join('\n').toLowerCase();
+  return search
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) => all.includes(word));
+}
+
 /** A name or path that is held as latin1, one character a byte, as text. What is not UTF-8 becomes U+FFFD. */
 export function nameText(name: string): string {
   return Buffer.from(name, 'latin1').toString('utf8');

@@ -349,7 +349,7 @@ export const POLICY_TEXT_MAX = 256;
 
 /** What is wrong with a field's value, as half a sentence; undefined when it is right. What schedules mean is not checked here. */
 export function whyWrong(key: PolicyKey, value: unknown): string | undefined {
-  const { option, choices, range, none, absent } = policyField(key);
+  const { option, kind, choices, range, none, absent } = policyField(key);
   if (choices !== undefined) {
     const words = Object.keys(choices);
     return words.includes(value as string) ? undefined : `${option} is ${words.join(' or ')}`;
@@ -362,6 +362,10 @@ export function whyWrong(key: PolicyKey, value: unknown): string | undefined {
   const isNone = value === 0 && (none !== undefined || absent === 0);
   const isWithin = Number.isSafeInteger(value) && Number(value) >= least && Number(value) <= most;
   if (isNone || isWithin) return undefined;
+  if ((kind === 'size' || kind === 'period') && Number.isSafeInteger(value) && Number(value) > 0)
+    return Number(value) < least
+      ? `${option} is at least ${valueText(key, least)}`
+      : `${option} is at most ${valueText(key, most)}`;
   return `${option} is a whole number from ${least} to ${most}, not ${String(value)}`;
 }
 

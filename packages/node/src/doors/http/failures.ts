@@ -1,7 +1,7 @@
 /** Answers failed HTTP requests with JSON that has an error code. */
 import type { Socket } from 'node:net';
 import { ERROR_TABLE, type ErrorCode, HoldfastError, toWireError } from '@holdfast/protocol';
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest, FastifySchemaValidationError } from 'fastify';
 import { hasZodFastifySchemaValidationErrors } from 'fastify-type-provider-zod';
 import type { Api } from './api.ts';
 import { KnownPaths } from './known-paths.ts';
@@ -68,6 +68,7 @@ function asKnown(error: unknown): HoldfastError {
     return new HoldfastError(
       'BAD_REQUEST',
       `${where}: ${first?.message ?? 'malformed'}; see /v1/openapi.json`,
+      { detail: { brokenRule: first && ruleOf(first) } },
     );
   }
   const { statusCode, message } = error as { statusCode?: number; message?: string };
@@ -81,6 +82,20 @@ function asKnown(error: unknown): HoldfastError {
   if (statusCode !== undefined && statusCode < 500)
     return new HoldfastError('BAD_REQUEST', message);
   return new HoldfastError('INTERNAL', message, { cause: error });
+}
+
+/** The rule that a field has broken, as somebody would put it who has only typed its value. */
+function ruleOf({ instancePath, keyword, params, message = '' }: FastifySchemaValidationError) {
+  const name = instancePath.split('/').findLast((part) => /^[a-z]/i.test(part));
+  if (name === undefined) return undefined;
+  const field = name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  // Zod's own messages begin with a capital, and ours are whole sentences.
+  if (/^[a-z]/.test(message)) return message;
+  const { origin, minimum, maximum } = params;
+  const limit = keyword === 'too_big' ? `most ${String(maximum)}` : `least ${String(minimum)}`;
+  if (keyword !== 'too_big' && keyword !== 'too_small') return `${field}: ${message}`;
+  if (origin === 'string') return `the ${field} must have at ${limit} characters`;
+  return origin === 'array' ? `give at ${limit} of ${field}` : `the ${field} must be at ${limit}`;
 }
 
 function sendError(reply: FastifyReply, error: HoldfastError): FastifyReply {
