@@ -6,7 +6,7 @@ import { type Log, pause, withDeadline } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { HookContainer, HookContainers } from './containers.ts';
 import { endProcesses } from './end-processes.ts';
-import { declaredHooks } from './labels.ts';
+import { declaredHooks, requiresPreHook } from './labels.ts';
 
 const VERSION = 1;
 /** Milliseconds between two tries of a post hook that cannot be started. */
@@ -81,9 +81,10 @@ export class HeldContainers {
   /** Runs a container's pre hook, unless it is held already. Never throws. */
   async hold(container: HookContainer, volume: string): Promise<ContainerHold> {
     const { id, name, labels } = container;
-    let isRequired = false;
+    const isRequired = requiresPreHook(labels);
     try {
-      ({ isRequired } = declaredHooks(labels));
+      // Neither hook runs while a label is wrong: it may be the one that was to undo the other.
+      declaredHooks(labels);
       for (let earlier = this.#held.get(id); earlier?.post; earlier = this.#held.get(id)) {
         const { failure } = await earlier.post;
         if (this.#held.get(id) === earlier) return { failure, isRequired, release: nothing };

@@ -19,20 +19,31 @@ export interface DeclaredHooks {
   readonly post: readonly string[] | undefined;
   /** Milliseconds that each may take. */
   readonly limitMs: number;
-  /** No snapshot is to be taken when `pre` fails. */
-  readonly isRequired: boolean;
 }
 
 /** Whether any label is about hooks, be it right or wrong. */
 export function mentionsHooks(labels: HookLabels): boolean {
-  return Object.keys(labels).some((label) => label.startsWith(PREFIX));
+  return Object.keys(labels).some(isAboutHooks);
+}
+
+/**
+ * Whether no snapshot is to be taken unless `pre` has succeeded. It reads wrong labels too, and takes any `on-error` that is not
+ * `continue` for `fail`: a slip of the pen must not allow what the container meant to forbid.
+ */
+export function requiresPreHook(labels: HookLabels): boolean {
+  return Object.entries(labels).some(([label, text]) => {
+    if (!isAboutHooks(label)) return false;
+    const words = wordsOf(nameIn(label));
+    const isOnError = words.some((word) => isNear(word, 'error') || isNear(word, 'onerror'));
+    return isOnError && wordsOf(`${label} ${text}`).at(-1) !== 'continue';
+  });
 }
 
 /** Throws BAD_REQUEST, whose message has no value of a label: a command may hold a password. */
 export function declaredHooks(labels: HookLabels): DeclaredHooks {
-  const own = Object.keys(labels).filter((label) => label.startsWith(PREFIX));
-  const unknown = own.map((label) => label.slice(PREFIX.length)).find((key) => !KEYS.includes(key));
-  if (unknown !== undefined) throw wrong(unknown, `is unknown; there are ${KEYS.join(', ')}`);
+  const known = KEYS.map((key) => `${PREFIX}${key}`);
+  const unknown = Object.keys(labels).find((one) => isAboutHooks(one) && !known.includes(one));
+  if (unknown !== undefined) throw unknownLabel(unknown);
   const limitMs = parseDuration(labels[`${PREFIX}timeout`] ?? DEFAULT_TIMEOUT) ?? 0;
   if (limitMs <= 0 || limitMs > HOOK_TIMES.limitMsMax)
     throw wrong('timeout', `must be a time such as 30s, at most ${HOOK_TIMES.limitMsMax / 6e4}m`);
@@ -40,19 +51,71 @@ export function declaredHooks(labels: HookLabels): DeclaredHooks {
   if (onError !== 'continue' && onError !== 'fail')
     throw wrong('on-error', "must be 'continue' or 'fail'");
   const [pre, post] = [commandIn(labels, 'pre'), commandIn(labels, 'post')];
-  return { pre, post, limitMs, isRequired: onError === 'fail' };
+  // An empty label turns off the hook of an image. It is also what Compose makes of a variable that is not set.
+  if (pre === undefined && onError === 'fail')
+    throw wrong('pre', "is missing or empty, though on-error is 'fail'");
+  if (!(`${PREFIX}pre` in labels || `${PREFIX}post` in labels))
+    throw wrong('pre', 'or post is missing');
+  return { pre, post, limitMs };
 }
 
-/** A JSON array is run as it is, and all else by the container's shell, for which `[ -e file ]` is a command too. */
+/** A JSON array is run as it is, and all else by the container's shell. */
 function commandIn(labels: HookLabels, key: string): readonly string[] | undefined {
   const text = labels[`${PREFIX}${key}`]?.trim() ?? '';
   if (text === '') return undefined;
-  if (!/^\[(?:\S|\s+"[^"]*"\s*,)/.test(text)) return ['/bin/sh', '-c', text];
+  if (!text.startsWith('[') || isShellTest(text)) return ['/bin/sh', '-c', text];
   try {
     return WORDS.parse(JSON.parse(text));
   } catch {
-    throw wrong(key, 'is not a JSON array of a program and its arguments');
+    throw wrong(key, 'is not a JSON array of a program and its arguments, such as ["/app", "go"]');
   }
+}
+
+/**
+ * Whether a text that begins with `[` is a command such as `[ -e file ] || sync`. A faulty array such as `[ '/bin/flush' ]` is one to
+ * the shell too, and always succeeds. So a test needs an operator, or a command after it, and no comma between its words.
+ */
+function isShellTest(text: string): boolean {
+  const unquoted = text.replaceAll(/"(?:[^"\\]|\\.)*"|'[^']*'/gs, 'word');
+  const [, test, rest = ''] = /^\[\[?(\s.*?\s)\]\]?(.*)$/s.exec(unquoted) ?? [];
+  if (test === undefined || test.includes(',')) return false;
+  return /\s(?:-[a-zA-Z]{1,2}|[!=]?=~?|!)\s/.test(test) || /^\s*(?:&&|\|\||;|\n)\s*\S/.test(rest);
+}
+
+/** True also for `holdfast.hooks.pre`, `holdfast.io/pre-hook` or `holdfst.hook.pre`, which would otherwise be passed over in silence. */
+function isAboutHooks(label: string): boolean {
+  const words = wordsOf(label.replace(/hold.fast/i, 'holdfast'));
+  // Further back it is a name that the user has chosen, as in `traefik.http.routers.holdfast.hooks`.
+  const isOurs = words.slice(0, 3).some((word) => isNear(word, 'holdfast'));
+  const isOfHooks = (word: string): boolean =>
+    isNear(word, 'hook') || /^(?:(?:pre|post)(?:hook)?|(?:on)?error)$/.test(word);
+  return isOurs && words.some(isOfHooks);
+}
+
+function wordsOf(text: string): string[] {
+  return text.toLowerCase().match(/[a-z]+/g) ?? [];
+}
+
+/** Whether two words differ at most by a letter that is missing, added, replaced or moved. */
+function isNear(word: string, other: string): boolean {
+  const shortened = (text: string): Set<string> =>
+    new Set(
+      Array.from({ length: text.length + 1 }, (_, at) => text.slice(0, at) + text.slice(at + 1)),
+    );
+  return (
+    Math.abs(word.length - other.length) <= 1 && !shortened(word).isDisjointFrom(shortened(other))
+  );
+}
+
+/** A label up to where a value may begin: `- "holdfast.hook.pre: command"` in a Compose file makes all of that its name. */
+function nameIn(label: string): string {
+  return /^\s*[\w./-]*/.exec(label)?.[0] ?? '';
+}
+
+function unknownLabel(label: string): HoldfastError {
+  const name = nameIn(label) === label ? label : `${nameIn(label)}…`;
+  const message = `the label '${name}' is unknown; there are ${PREFIX}${KEYS.join(', .')}`;
+  return new HoldfastError('BAD_REQUEST', message);
 }
 
 function wrong(key: string, why: string): HoldfastError {
