@@ -7,7 +7,7 @@ import { addAbortSignal } from 'node:stream';
 import { type ErrorCode, HoldfastError } from '@holdfast/protocol';
 import { type HttpCall, readHttp, sendHttp } from '@holdfast/runtime/http';
 import { z } from 'zod';
-import { readExec } from './exec-stream.ts';
+import { type ExecExit, runExec, type StartExec } from './exec-stream.ts';
 
 /** Where the kubelet puts the token, the authority and the namespace of a pod. */
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -153,7 +153,7 @@ export class KubernetesApi {
     return { ...metadata, ...status, containers: spec.containers.map(({ name }) => name) };
   }
 
-  /** Runs a program in a container to its end. `signal` ends only the wait. Also throws as {@link readExec}, and BAD_REQUEST. */
+  /** Runs a program in a container to its end. `signal` ends only the wait. Also throws as {@link runExec}, and BAD_REQUEST. */
   async exec(
     pod: PodPlace & { readonly container: string },
     {
@@ -161,19 +161,22 @@ export class KubernetesApi {
       outputMax,
       signal,
     }: { words: readonly string[]; outputMax: number; signal: AbortSignal },
-  ): Promise<{ status: number; output: string }> {
-    const query = new URLSearchParams({ container: pod.container, stdout: '1', stderr: '1' });
-    for (const word of words) query.append('command', word);
-    const headers = {
-      connection: 'Upgrade',
-      upgrade: 'websocket',
-      'sec-websocket-version': '13',
-      'sec-websocket-key': randomBytes(16).toString('base64'),
-      'sec-websocket-protocol': 'v4.channel.k8s.io',
+  ): Promise<ExecExit> {
+    const start: StartExec = async (command) => {
+      const query = new URLSearchParams({ container: pod.container, stdout: '1', stderr: '1' });
+      for (const word of command) query.append('command', word);
+      const headers = {
+        connection: 'Upgrade',
+        upgrade: 'websocket',
+        'sec-websocket-version': '13',
+        'sec-websocket-key': randomBytes(16).toString('base64'),
+        'sec-websocket-protocol': 'v4.channel.k8s.io',
+      };
+      const path = `${pathOf(pod)}/exec?${query.toString()}`;
+      const { socket } = await send({ method: 'GET', path, headers, signal });
+      return addAbortSignal(signal, socket);
     };
-    const path = `${pathOf(pod)}/exec?${query.toString()}`;
-    const { socket } = await send({ method: 'GET', path, headers, signal });
-    return readExec(addAbortSignal(signal, socket), outputMax);
+    return runExec(start, words, outputMax);
   }
 
   /** Puts a pod on a node, as a scheduler does. CONFLICT when it has one. */

@@ -1,5 +1,6 @@
-/** Reads the answer of a pod's `exec`: a WebSocket (RFC 6455) with the subprotocol v4.channel.k8s.io, to which nothing is sent. */
-import { HoldfastError } from '@holdfast/protocol';
+/** Runs a program by a pod's `exec`, whose answer is a WebSocket (RFC 6455) with the subprotocol v4.channel.k8s.io, to which nothing is sent. */
+import { randomUUID } from 'node:crypto';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
 
 /** The first byte of a message is its channel. This one has a Status in JSON, and those before it the output. */
@@ -16,26 +17,75 @@ const STATUS = z.object({
     .optional(),
 });
 
-/** Resolves to the exit status and the last `outputMax` characters. Throws UNREACHABLE if the stream breaks, and CONFLICT if nothing was started. */
-export async function readExec(
-  stream: AsyncIterable<Buffer>,
+/** How a program has ended. `output` is the end of what it has printed. */
+export interface ExecExit {
+  readonly status: number;
+  readonly output: string;
+}
+
+/** Starts a program and its arguments in a container, and resolves to the WebSocket's bytes. Leaving them unread closes it. */
+export type StartExec = (words: readonly string[]) => Promise<AsyncIterable<Buffer>>;
+
+/**
+ * Runs a program, and resolves when that has ended, with the last `outputMax` characters that it has printed.
+ *
+ * containerd tells the exit status only once the output is closed, which a process that the program leaves behind may never do.
+ * So the container's shell starts the program and prints its status. In a container without a shell, the program is started directly.
+ *
+ * Throws UNREACHABLE if the stream breaks, CONFLICT if nothing was started, and what `start` does.
+ */
+export async function runExec(
+  start: StartExec,
+  words: readonly string[],
   outputMax: number,
-): Promise<{ status: number; output: string }> {
-  let [output, result, channel] = ['', '', 0];
+): Promise<ExecExit> {
+  const mark = randomUUID();
+  const script = `echo ${mark}; (exec "$@") 2>&1; echo "${mark} $?"`;
+  const ending = new RegExp(`${mark} (\\d+)\\n`);
+  let [output, hasShell] = ['', false];
+  const exitWith = (status: number): ExecExit => ({
+    status,
+    output: output.replace(`${mark}\n`, '').slice(-outputMax),
+  });
+  const onOutput = (text: string): number | undefined => {
+    output = `${output.slice(-outputMax - 2 * mark.length)}${text}`;
+    hasShell ||= output.includes(mark);
+    const found = ending.exec(output);
+    if (found === null) return undefined;
+    output = output.slice(0, found.index);
+    return Number(found[1]);
+  };
+  try {
+    const status = await readExec(await start(['/bin/sh', '-c', script, 'sh', ...words]), onOutput);
+    if (hasShell) return exitWith(status);
+  } catch (error) {
+    if (hasShell || codeOf(error) !== 'CONFLICT') throw error;
+  }
+  output = '';
+  return exitWith(await readExec(await start(words), onOutput));
+}
+
+/** Resolves to the exit status that Kubernetes tells, or that `onOutput` finds before. */
+async function readExec(
+  stream: AsyncIterable<Buffer>,
+  onOutput: (text: string) => number | undefined,
+): Promise<number> {
+  let [result, channel] = ['', 0];
   for await (const { opcode, payload } of framesOf(stream)) {
     if (opcode === CLOSE) break;
     if (opcode > CLOSE) continue;
     if (opcode !== CONTINUATION) channel = payload[0] ?? 0;
     const text = payload.toString('utf8', opcode === CONTINUATION ? 0 : 1);
     if (channel === STATUS_CHANNEL) result += text;
-    else output = `${output}${text}`.slice(-outputMax);
+    const found = channel === STATUS_CHANNEL ? undefined : onOutput(text);
+    if (found !== undefined) return found;
   }
   if (result === '') throw new HoldfastError('UNREACHABLE', 'Kubernetes has ended the connection');
   const { status, message, details } = STATUS.parse(JSON.parse(result));
-  if (status === 'Success') return { status: 0, output };
+  if (status === 'Success') return 0;
   const exit = details?.causes?.find(({ reason }) => reason === 'ExitCode');
   if (exit === undefined) throw new HoldfastError('CONFLICT', message);
-  return { status: Number(exit.message), output };
+  return Number(exit.message);
 }
 
 /** Section 5.2. A server's frames have no mask. */
