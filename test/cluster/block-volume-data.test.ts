@@ -98,6 +98,19 @@ describe('a snapshot of a block volume', () => {
     expect(entries).toMatchObject([{ name: 'file', size: 6 }]);
   });
 
+  it('takes a freeze by a hook for its own, alone and in a group, and leaves the thaw to the hook', async () => {
+    await Promise.all([create('iced'), holdfast('volume', 'create', 'beside')]);
+    await using volume = await mounted('iced');
+    await fs.writeFile(join(volume.folder, 'file'), 'not synced');
+    // Thawing fails unless it is still frozen.
+    const hooks = [`--pre=fsfreeze -f ${volume.folder}`, `--post=fsfreeze -u ${volume.folder}`];
+    await holdfast('snapshot', 'create', 'iced@alone', ...hooks);
+    await holdfast('snapshot', 'create', 'iced,beside@together', ...hooks);
+    expect(await copiedOut('iced@alone/file')).toBe('not synced');
+    expect(await copiedOut('iced@together/file')).toBe('not synced');
+    expect(await holdfast('events')).not.toContain("'iced' did not freeze");
+  });
+
   it('is frozen by a schedule too', LONG, async () => {
     await create('scheduled', { 'snapshot-schedule': '* * * * *' });
     await using volume = await mounted('scheduled');

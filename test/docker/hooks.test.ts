@@ -9,6 +9,7 @@ import { BUSYBOX, OneHost, SLOWLY } from './one-host.ts';
 
 const PRE = 'echo pre >>/data/log';
 const POST = 'echo post >>/data/log';
+const NIGHTLY = ['-obackup-repository=nightly', '-obackup-schedule=@yearly'];
 
 let lab: Lab;
 let one: OneHost;
@@ -30,9 +31,13 @@ async function warningOf(name: string): Promise<string> {
 
 /** Starts a container with a volume, both of this name. */
 async function start(name: string, hooks: Record<string, string>, ...more: string[]) {
+  await one.docker('volume', 'create', '-d', 'holdfast', ...NIGHTLY, name);
+  await run(name, hooks, ...more);
+}
+
+/** Starts a container with the volume of its name. */
+async function run(name: string, hooks: Record<string, string>, ...more: string[]) {
   const labels = Object.entries(hooks).map(([key, text]) => `--label=holdfast.hook.${key}=${text}`);
-  const options = ['backup-repository=nightly', 'backup-schedule=@yearly'].map((it) => `-o${it}`);
-  await one.docker('volume', 'create', '-d', 'holdfast', ...options, name);
   const where = [`--name=${name}`, '--network=none', `--volume=${name}:/data`, ...more];
   await one.docker('run', '-d', ...where, ...labels, BUSYBOX, 'sleep', '1000000');
 }
@@ -51,7 +56,7 @@ describe('hooks', { timeout: 300_000 }, () => {
   it('run around the snapshot of a scheduled backup, only in the container that has them', async () => {
     await start(
       'db',
-      { pre: PRE, post: '["sh", "-c", "echo post-$ROLE >>/data/log"]' },
+      { pre: PRE, post: '[ "sh", "-c", "echo post-$ROLE >>/data/log" ]' },
       '-eROLE=a',
     );
     await one.docker('run', '-d', '--network=none', '-v', 'db:/data', BUSYBOX, 'sleep', '1000000');
@@ -94,6 +99,38 @@ describe('hooks', { timeout: 300_000 }, () => {
     expect(await logOf('strict')).toMatch(/^post/);
     expect(await keptLogOf('strict')).toBe('');
     await one.docker('rm', '-f', 'strict');
+  });
+
+  it('are not passed over when a label is mistyped, nor is their wish for no backup then', async () => {
+    await start('typo', { 'on-error': 'fail' }, `--label=holdfast.hooks.pre=${PRE}`);
+    await backUp('typo');
+    await expect.poll(() => warningOf('typo'), SLOWLY).toMatch(/'holdfast.hooks.pre' is unknown/);
+    await expect
+      .poll(() => one.holdfast('backup', 'schedule', 'show', 'typo'), SLOWLY)
+      .toMatch(/last done: +never.*failed: .*is unknown/s);
+    await one.docker('rm', '-f', 'typo');
+  });
+
+  it('may freeze a block volume themselves, and leave a process behind', async () => {
+    await one.docker(
+      'volume',
+      'create',
+      '-d',
+      'holdfast',
+      '-otype=block',
+      '-osize=32M',
+      ...NIGHTLY,
+      'ice',
+    );
+    const pre = `${PRE}; fsfreeze --freeze /data && { sleep 7777 & echo $! >/pid; }`;
+    const post = `fsfreeze --unfreeze /data && kill $(cat /pid) && ${POST}`;
+    await run('ice', { pre, post, 'on-error': 'fail' }, '--cap-add=SYS_ADMIN');
+    await backUp('ice');
+    await expect.poll(() => logOf('ice'), SLOWLY).toBe('pre post');
+    await expect
+      .poll(() => one.holdfast('backup', 'schedule', 'show', 'ice'), SLOWLY)
+      .toMatch(/\(1 run\).*hooks: +ran on h1/s);
+    expect(await one.holdfast('events')).not.toContain('did not freeze');
   });
 
   it.for([

@@ -1,21 +1,16 @@
 /** Looks after the block volumes that are mounted on this host: freezes them for snapshots, grows them, and trims them. */
 import { once } from 'node:events';
-import { open } from 'node:fs/promises';
-import { ioctl } from '@holdfast/linux/ioctl';
-import { syncfs } from '@holdfast/linux/syncfs';
 import {
   bytesText,
-  FREEZE_MS_MAX,
   type FreezeRequest,
-  HoldfastError,
   hasToGrow,
   type ImageNews,
   type ImageReport,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { type Log, Rounds } from '@holdfast/runtime';
-import { FIFREEZE, FITHAW } from './freeze.ts';
 import { canGrowMounted, geometryOf, growMounted, hasRoomToGrow } from './grow.ts';
+import { HeldFreeze } from './held-freeze.ts';
 import { imagePath } from './image.ts';
 import { nodeOfLoopDevice, useOfLoopDevice } from './loop-device.ts';
 import { measureImage, TRIM_STEP_BYTES, TrimTrigger, trimStep } from './trim.ts';
@@ -55,11 +50,10 @@ interface ImageState {
   readonly trim: TrimTrigger;
 }
 
-/** The freeze of one volume, for all who ask for it. */
 interface Freeze {
-  readonly over: AbortController;
+  readonly held: HeldFreeze;
+  /** Resolves when it has ended. */
   readonly done: Promise<unknown>;
-  isFrozen: boolean;
 }
 
 /** Runs from its construction until it is closed. Several processes of a host may each have one. */
@@ -84,7 +78,7 @@ export class ImageUpkeep {
   async close(): Promise<void> {
     this.#closed.abort();
     for (const rounds of this.#rounds) void rounds.stop();
-    const frozen = [...this.#freezes.values()].filter(({ isFrozen }) => isFrozen);
+    const frozen = [...this.#freezes.values()].filter(({ held }) => held.isFrozen);
     this.#follow([], []);
     await Promise.race([
       Promise.all(frozen.map(({ done }) => done)),
@@ -99,7 +93,9 @@ export class ImageUpkeep {
     try {
       const images = this.#parts.images();
       if (images.length === 0) return this.#rest();
-      const met = this.#requests.filter(({ volume }) => this.#freezes.get(volume)?.isFrozen);
+      const met = this.#requests.filter(({ id, volume }) =>
+        this.#freezes.get(volume)?.held.hasMet(id),
+      );
       const report = {
         host,
         volumes: images.map(({ number }) => number),
@@ -129,25 +125,25 @@ export class ImageUpkeep {
     this.#requests = requests;
     const isRequested = (number: VolumeNumber): boolean =>
       requests.some((one) => one.volume === number);
-    for (const [number, { over }] of this.#freezes) {
+    for (const [number, { held }] of this.#freezes) {
       if (isRequested(number)) continue;
-      over.abort();
+      held.end();
       this.#freezes.delete(number);
     }
-    for (const image of images.filter(
-      ({ number }) => isRequested(number) && !this.#freezes.has(number),
-    )) {
-      const over = new AbortController();
-      const onFrozen = (isFrozen: boolean): void => {
-        freeze.isFrozen = isFrozen;
-        this.#news.abort();
-      };
-      const done = this.#with(image, 'image.not-frozen', () =>
-        keepFrozen(image, over.signal, onFrozen, this.#parts.log),
-      );
-      const freeze: Freeze = { over, done, isFrozen: false };
-      this.#freezes.set(image.number, freeze);
+    for (const { id, volume } of requests) {
+      const image = images.find(({ number }) => number === volume);
+      if (image === undefined) continue;
+      this.#freezes.getOrInsertComputed(volume, () => this.#freeze(image)).held.ask(id);
     }
+  }
+
+  #freeze(image: MountedImage): Freeze {
+    const held = new HeldFreeze(() => this.#news.abort());
+    const done = this.#with(image, 'image.not-frozen', async () => {
+      if ((await held.keep(image.directory)) === 'overdue')
+        this.#parts.log.warn({ event: 'image.thawed-early', volume: image.volume });
+    });
+    return { held, done };
   }
 
   #grow(image: MountedImage, bytes: number): void {
@@ -220,29 +216,4 @@ export class ImageUpkeep {
 
 function keyOf({ number, device }: MountedImage): string {
   return `${number} ${device} ${useOfLoopDevice(device).mark}`;
-}
-
-/** Freezes a file system until `over` fires, and for FREEZE_MS_MAX at most. */
-async function keepFrozen(
-  { volume, directory }: MountedImage,
-  over: AbortSignal,
-  onFrozen: (isFrozen: boolean) => void,
-  log: Log,
-): Promise<void> {
-  if (over.aborted) return;
-  await using root = await open(directory);
-  // Programs go on while most of the page cache is written back.
-  await syncfs(root.fd);
-  if (over.aborted) return;
-  const result = await ioctl(root.fd, FIFREEZE);
-  if (result < 0) throw new HoldfastError('CONFLICT', `the kernel refuses it (errno ${-result})`);
-  try {
-    onFrozen(true);
-    const limit = AbortSignal.timeout(FREEZE_MS_MAX);
-    if (!over.aborted) await Promise.race([once(over, 'abort'), once(limit, 'abort')]);
-    if (!over.aborted) log.warn({ event: 'image.thawed-early', volume });
-  } finally {
-    onFrozen(false);
-    await ioctl(root.fd, FITHAW);
-  }
 }
