@@ -35,6 +35,7 @@ const VALUES: Readonly<Record<PolicyKey, string>> = {
   uid: '999',
   gid: '998',
   mode: '2750',
+  group: 'shop',
   snapshotSchedule: '@yearly',
   snapshotKeep: 'yearly=2',
   backupPeriodMs: '24h',

@@ -21,7 +21,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    The members' keys are on record, and the certificate authority can be replaced.
  *    Peers pass a writer's chunks on to each other.
  *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.
- * 4. A volume notes the project that it belongs to, and schedules take the volumes of a group at one instant.
+ * 4. A volume notes the projects that use it, has the option `group`, and schedules take the volumes of a group at one instant.
  *    A standby notes the options of its primary's volumes.
  */
 export const FEATURE_LEVEL: number = 4;

@@ -5,7 +5,7 @@ import type { RegistryRecords } from './records.ts';
 import { changed, refuse, unchanged } from './results.ts';
 
 /** Characters of the reason of a failure that are kept. */
-const FAILURE_MAX = 500;
+export const FAILURE_MAX = 500;
 
 /** The runs of a schedule that is set now; what was done by the one before is still the last. */
 export function runsAnew(before: JobRuns | undefined, since: string): JobRuns {
@@ -76,18 +76,32 @@ export function beginJob(
 
 export function endJob(
   records: RegistryRecords,
-  { job, due, worker, failure, waits = false }: ChangeOf<'end-job'>,
+  { job, due, worker, failure, waits = false, others = [] }: ChangeOf<'end-job'>,
   time: string,
 ): RegistryResult {
   const runs = runsIn(records, job);
   if (runs === undefined) return noSchedule(job);
   if (!isSame(runs.claim, worker, due))
     return refuse('CONFLICT', `this ${job.kind} is not the worker's any more`);
+  for (const other of others) {
+    const name = { kind: 'backup', volume: other.volume } as const;
+    const own = runsIn(records, name);
+    // It may have left the group meanwhile, and have had a run of its own.
+    const isOpen = own !== undefined && own.claim === undefined && other.due > (own.due ?? '');
+    if (isOpen) putRuns(records, name, ended(own, other, time));
+  }
   const { claim: _, ...unclaimed } = runs;
-  if (waits) return putRuns(records, job, unclaimed);
-  if (failure !== undefined) return putRuns(records, job, failed(runs, failure, time));
-  const { failure: _why, failedAt: _when, ...rest } = unclaimed;
-  return putRuns(records, job, { ...rest, due, doneAt: time, done: runs.done + 1, failures: 0 });
+  return putRuns(records, job, waits ? unclaimed : ended(runs, { due, failure }, time));
+}
+
+function ended(
+  runs: JobRuns,
+  { due, failure }: { readonly due: string; readonly failure?: string | undefined },
+  time: string,
+): JobRuns {
+  if (failure !== undefined) return failed(runs, failure, time);
+  const { claim: _, failure: _why, failedAt: _when, ...rest } = runs;
+  return { ...rest, due, doneAt: time, done: runs.done + 1, failures: 0 };
 }
 
 function failed({ claim: _, ...runs }: JobRuns, failure: string, failedAt: string): JobRuns {

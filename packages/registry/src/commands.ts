@@ -11,6 +11,7 @@ import type {
   KubernetesClaim,
   LastBackup,
   LastVerification,
+  MemberEnd,
   MirrorRecord,
   PartitionId,
   PeerNumber,
@@ -334,6 +335,8 @@ export type RegistryChange =
       readonly failure?: string;
       /** Given back as if it had not begun: no failure. */
       readonly waits?: boolean;
+      /** The other volumes of its group that were due. */
+      readonly others?: readonly MemberEnd[];
     }
   /** The worker fell silent: another may take the run. No change when it is not the worker's. */
   | {
@@ -396,6 +399,15 @@ export type RegistryChange =
   | { readonly op: 'remove-mirror'; readonly name: string }
   /** A volume that is bound stays so. NOT_FOUND, and CONFLICT when it is another claim's. */
   | ({ readonly op: 'note-kubernetes-claim'; readonly volume: VolumeNumber } & KubernetesClaim)
+  /** Adds to the projects of a volume. NOT_FOUND, BAD_REQUEST. */
+  | { readonly op: 'note-projects'; readonly name: string; readonly projects: readonly string[] }
+  /** A scheduled run has taken these volumes at one instant or, with a reason, has not. */
+  | {
+      readonly op: 'note-group-run';
+      readonly kind: ScheduleKind;
+      readonly volumes: readonly VolumeNumber[];
+      readonly failure?: string;
+    }
   /** '' removes it. */
   | { readonly op: 'set-webhook'; readonly url: string }
   /** Serial in hexadecimal. */

@@ -37,6 +37,7 @@ import { moveTo } from './partition-moves.ts';
 import * as peers from './peers.ts';
 import { doubtPolicy, policyTold } from './policy-revisions.ts';
 import { claimPopulate, releasePopulate } from './populating.ts';
+import { noteGroupRun, noteProjects } from './projects.ts';
 import {
   type ClusterRecord,
   type RecordChange,
@@ -449,6 +450,10 @@ function changeBackups(
       return removeMirror(records, change);
     case 'note-kubernetes-claim':
       return noteKubernetesClaim(records, change);
+    case 'note-projects':
+      return noteProjects(records, change);
+    case 'note-group-run':
+      return noteGroupRun(records, change, time);
     case 'set-webhook':
       return setWebhook(records, change);
     case 'put-repository':

@@ -19,6 +19,7 @@ import {
   HoldfastError,
   type LastBackup,
   type LastVerification,
+  type MemberEnd,
   MIRROR_ROLES,
   type MirrorAccess,
   type MirrorInvitation,
@@ -96,6 +97,7 @@ const policy = fieldsOf<VolumePolicy>({
   uid: option('uid'),
   gid: option('gid'),
   mode: option('mode'),
+  group: FIELD_CHECKS.since(4, option('group')),
   snapshotSchedule: option('snapshotSchedule'),
   snapshotKeep: option('snapshotKeep'),
   backupPeriodMs: option('backupPeriodMs'),
@@ -222,6 +224,7 @@ const job = described(
 );
 const run = { job, due: text, worker: text };
 const ofVolume = { volume: number };
+const memberEnd = fieldsOf<MemberEnd>({ ...ofVolume, due: text, failure: maybeText });
 const since = maybeNumber;
 const memberKey = FIELD_CHECKS.since(3, maybeText);
 const authorityStep = oneOf(...AUTHORITY_STEPS);
@@ -334,7 +337,12 @@ const CHANGES: {
     }),
   },
   'begin-job': { ...run, host: text },
-  'end-job': { ...run, failure: maybeText, waits: maybeFlag },
+  'end-job': {
+    ...run,
+    failure: maybeText,
+    waits: maybeFlag,
+    others: FIELD_CHECKS.since(4, optional(list(memberEnd, ITEMS_MAX))),
+  },
   'revoke-claim': run,
   'ask-job': { job },
   'remove-repository': { name: text },
@@ -364,6 +372,8 @@ const CHANGES: {
   },
   'put-mirror': { op: FIELD_CHECKS.since(3, any), mirror },
   'remove-mirror': { op: FIELD_CHECKS.since(3, any), name: text },
+  'note-projects': { op: FIELD_CHECKS.since(4, any), name: text, projects: names },
+  'note-group-run': { op: FIELD_CHECKS.since(4, any), kind, volumes: numbers, failure: maybeText },
   'note-kubernetes-claim': {
     op: FIELD_CHECKS.since(3, any),
     ...ofVolume,

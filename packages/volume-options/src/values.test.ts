@@ -26,6 +26,7 @@ const WRITTEN: Readonly<Record<PolicyKey, readonly [string, unknown]>> = {
   uid: ['0', 0],
   gid: ['999', 999],
   mode: ['02750', 0o2750],
+  group: ['shop', 'shop'],
   snapshotSchedule: ['@hourly', '0 * * * *'],
   snapshotKeep: ['daily=7,hourly=24', 'hourly=24,daily=7'],
   backupPeriodMs: ['24h', 86_400_000],
@@ -65,7 +66,7 @@ describe('an option of a volume', () => {
   it('is shown to people as they would write it', () => {
     const shown = POLICY_KEYS.map((key) => valueText(key, DEFAULT_POLICY[key])).join(' ');
     expect(shown).toBe(
-      'file none none 3 2 many strict auto none none 1w none 0 0 0755 none none none none none all',
+      'file none none 3 2 many strict auto none none 1w none 0 0 0755 none none none none none none all',
     );
     expect(valueText('backupSchedule', '0 0 * * *')).toBe("'0 0 * * *'");
     expect(valueText('backupPeriodMs', 86_400_000)).toBe('1d');

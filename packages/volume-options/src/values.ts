@@ -62,6 +62,7 @@ function wanted({ kind, choices = {}, range: [least, most] = [0, 0] }: PolicyFie
     return `a number with a unit from ${bytesText(least)} to ${bytesText(most)}, for example 50M`;
   if (kind === 'size') return 'a number with K, M, G, T or P, for example 10G (= 10 GiB)';
   if (kind === 'mode') return 'octal digits, as 0755';
+  if (kind === 'group') return "a name of letters, digits, '_', '.' and '-'";
   if (kind === 'repository')
     return 'the name of a repository that the cluster knows (holdfast backup repo ls)';
   if (kind === 'count') return `a whole number from ${least} to ${most}`;

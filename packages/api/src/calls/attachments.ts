@@ -1,5 +1,11 @@
 /** Calls about which hosts use which volume, and what keeps their containers from harming each other's start. */
-import { DATABASES, type ImageNews, ROOT_VOLUME, type VolumeRecord } from '@holdfast/protocol';
+import {
+  DATABASES,
+  type ImageNews,
+  ROOT_VOLUME,
+  VOLUME_PROJECTS_MAX,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import { z } from 'zod';
 import { ADMINS, call, MEMBERS, trusted } from '../call.ts';
 import { needs } from '../rights/right.ts';
@@ -58,6 +64,17 @@ export const ATTACHMENT_CALLS = {
     roles: MEMBERS,
     right: needs('read'),
     wire: { method: 'registry.database-note', by: 'leader' },
+  }),
+  noteProjects: call({
+    summary: 'Note that Compose projects or Swarm stacks use a volume; nothing for a reader',
+    request: { name, projects: z.array(z.string().max(128)).max(VOLUME_PROJECTS_MAX).readonly() },
+    answer: NOTHING,
+    roles: MEMBERS,
+    right: async ({ request, rights, pass }) => {
+      rights.check('read', request.name);
+      return rights.allows('write', request.name) ? pass() : {};
+    },
+    wire: { method: 'registry.projects-note', by: 'leader' },
   }),
   claimPopulate: call({
     summary: "Take or renew the claim to copy an image's files into a volume",

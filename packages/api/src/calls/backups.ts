@@ -83,6 +83,13 @@ export const BACKUP_CALLS = {
     }),
     wire: { method: 'registry.verification-note', by: 'leader' },
   }),
+  noteGroupRun: call({
+    summary: 'Note whether a scheduled run has backed a group up at one instant',
+    request: { volumes: z.array(VOLUME_NUMBER).readonly(), failure: z.string().optional() },
+    answer: NOTHING,
+    roles: ADMINS,
+    wire: { method: 'registry.group-run-note', by: 'leader' },
+  }),
   takeRun: call({
     summary: 'Assign a due run to a worker, if there is one for its host',
     request: { worker, host: z.string(), running: z.array(z.string()).max(64).readonly() },
@@ -110,6 +117,16 @@ export const BACKUP_CALLS = {
       worker,
       failure: z.string().optional(),
       waits: z.boolean().optional(),
+      others: z
+        .array(
+          z.strictObject({
+            volume: VOLUME_NUMBER,
+            due: z.string(),
+            failure: z.string().exactOptional(),
+          }),
+        )
+        .readonly()
+        .optional(),
       request: z.uuid().optional(),
     },
     answer: NOTHING,

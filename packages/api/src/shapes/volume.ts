@@ -13,6 +13,10 @@ const ORIGIN = z
   })
   .meta({ id: 'ScheduleOrigin' });
 
+const GROUP_FAILURE = z
+  .object({ failure: z.string(), failedAt: z.string() })
+  .meta({ id: 'GroupFailure' });
+
 const RESTORE = z.object({
   source: z.object({
     repository: z.string(),
@@ -69,6 +73,15 @@ export const VOLUME = z
       .object({ name: z.string(), boundAs: z.string().optional() })
       .optional()
       .describe('NAMESPACE/NAME, and its PersistentVolume unless it waits for the claim'),
+    projects: z
+      .array(z.string())
+      .readonly()
+      .optional()
+      .describe('the Compose projects and Swarm stacks that an engine has seen use it'),
+    groupFailures: z
+      .object({ backup: GROUP_FAILURE.optional(), snapshot: GROUP_FAILURE.optional() })
+      .optional()
+      .describe('why the last scheduled run has not taken it at one instant with its group'),
     hooks: z
       .object({
         hosts: z.array(z.string()).readonly(),

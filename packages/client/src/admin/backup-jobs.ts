@@ -1,6 +1,6 @@
 /** Takes scheduled backup runs from the cluster, and reports their progress. */
 
-import type { JobOrder, RunEnd, RunReport } from '@holdfast/protocol';
+import type { JobOrder, RunEnd, RunReport, VolumeNumber } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type CallRegistry, registryCaller } from './registry-calls.ts';
 
@@ -29,6 +29,15 @@ export class BackupRuns {
     signal?: AbortSignal,
   ): Promise<readonly string[]> {
     return (await this.#call('registry.job-renew', { worker, reports }, signal)).lost;
+  }
+
+  /** Notes that a run has backed these volumes up at one instant, or why it has not. Needs feature level 4. */
+  async noteGroupRun(
+    volumes: readonly VolumeNumber[],
+    failure: string | undefined,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#call('registry.group-run-note', { volumes, failure }, signal);
   }
 
   /**

@@ -198,6 +198,15 @@ export class Volumes {
     await this.#call('registry.kubernetes-claim', { volume, ...claim }, signal);
   }
 
+  /** Adds to the projects that use a volume. Needs feature level 4. NOT_FOUND. */
+  async noteProjects(
+    name: string,
+    projects: readonly string[],
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#call('registry.projects-note', { name, projects }, signal);
+  }
+
   async #make(
     header: RegistryRequest<'registry.volume-create'>,
     signal: AbortSignal | undefined,

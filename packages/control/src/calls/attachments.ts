@@ -36,6 +36,10 @@ export function attachmentHandlers(parts: AttachmentCallParts): HandlersOf<'atta
       if (runsOn !== undefined) checkActsFor(caller, runsOn);
       return { volume: await volumes.noteDatabase(name, database, runsOn) };
     },
+    noteProjects: async (note) => {
+      await registry.execute({ op: 'note-projects', ...note });
+      return {};
+    },
     claimPopulate: async (claim, { caller }) => {
       checkActsFor(caller, claim.host);
       const { volume } = await registry.execute({ op: 'claim-populate', ...claim });

@@ -1,7 +1,7 @@
 /** Answers the calls about backups and their scheduled runs. */
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { BackupJobs } from '../jobs/backup-jobs.ts';
-import { type HandlersOf, noSuchVolume } from './handlers.ts';
+import { type HandlersOf, noSuchVolume, present } from './handlers.ts';
 
 /** What {@link backupHandlers} works with. */
 export interface BackupCallParts {
@@ -28,6 +28,10 @@ export function backupHandlers({ registry, jobs }: BackupCallParts): HandlersOf<
     },
     noteVerification: async ({ repository, verification: told }) => {
       await registry.execute({ op: 'note-verification', repository, verification: notAhead(told) });
+      return {};
+    },
+    noteGroupRun: async (run) => {
+      await registry.execute({ op: 'note-group-run', kind: 'backup', ...present(run) });
       return {};
     },
     takeRun: async ({ worker, host, running }) => {

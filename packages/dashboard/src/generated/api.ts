@@ -1381,6 +1381,8 @@ export interface paths {
                             gid?: number;
                             /** @description mode of the volume's root */
                             mode?: number;
+                            /** @description a name for the volumes that schedules snapshot and back up at one instant; '': none */
+                            group?: string;
                             /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
                             snapshotSchedule?: string;
                             /** @description which of those snapshots to keep, such as hourly=24,daily=7 */
@@ -1605,6 +1607,8 @@ export interface paths {
                             gid?: number;
                             /** @description mode of the volume's root */
                             mode?: number;
+                            /** @description a name for the volumes that schedules snapshot and back up at one instant; '': none */
+                            group?: string;
                             /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
                             snapshotSchedule?: string;
                             /** @description which of those snapshots to keep, such as hourly=24,daily=7 */
@@ -5911,6 +5915,8 @@ export interface paths {
                             gid?: number;
                             /** @description mode of the volume's root */
                             mode?: number;
+                            /** @description a name for the volumes that schedules snapshot and back up at one instant; '': none */
+                            group?: string;
                             /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
                             snapshotSchedule?: string;
                             /** @description which of those snapshots to keep, such as hourly=24,daily=7 */
@@ -6256,6 +6262,8 @@ export interface components {
                 volume: string;
                 /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
                 syncedAt?: string;
+                /** @description on a standby: the primary's options that a promoted copy would lack, and why */
+                readonly unmetOptions?: string[];
             }[];
             /** @description that shows this state in each of those volumes */
             snapshot?: string;
@@ -6519,6 +6527,10 @@ export interface components {
              */
             isOptedOut?: true;
         };
+        GroupFailureInput: {
+            failure: string;
+            failedAt: string;
+        };
         VolumeInput: {
             number: number;
             name: string;
@@ -6566,6 +6578,8 @@ export interface components {
                 gid: number;
                 /** @description mode of the volume's root */
                 mode: number;
+                /** @description a name for the volumes that schedules snapshot and back up at one instant; '': none */
+                group?: string;
                 /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
                 snapshotSchedule?: string;
                 /** @description which of those snapshots to keep, such as hourly=24,daily=7 */
@@ -6598,6 +6612,13 @@ export interface components {
             kubernetesClaim?: {
                 name: string;
                 boundAs?: string;
+            };
+            /** @description the Compose projects and Swarm stacks that an engine has seen use it */
+            readonly projects?: string[];
+            /** @description why the last scheduled run has not taken it at one instant with its group */
+            groupFailures?: {
+                backup?: components["schemas"]["GroupFailureInput"];
+                snapshot?: components["schemas"]["GroupFailureInput"];
             };
             /** @description where containers had hooks at the last scheduled snapshot, and what failed */
             hooks?: {
@@ -6689,6 +6710,8 @@ export interface components {
                     gid?: number;
                     /** @description mode of the volume's root */
                     mode?: number;
+                    /** @description a name for the volumes that schedules snapshot and back up at one instant; '': none */
+                    group?: string;
                     /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
                     snapshotSchedule?: string;
                     /** @description which of those snapshots to keep, such as hourly=24,daily=7 */
@@ -7450,6 +7473,8 @@ export interface components {
                 volume: string;
                 /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
                 syncedAt?: string;
+                /** @description on a standby: the primary's options that a promoted copy would lack, and why */
+                readonly unmetOptions?: string[];
             }[];
             /** @description that shows this state in each of those volumes */
             snapshot?: string;
@@ -7713,6 +7738,10 @@ export interface components {
              */
             isOptedOut?: true;
         };
+        GroupFailure: {
+            failure: string;
+            failedAt: string;
+        };
         Volume: {
             number: number;
             name: string;
@@ -7760,6 +7789,8 @@ export interface components {
                 gid: number;
                 /** @description mode of the volume's root */
                 mode: number;
+                /** @description a name for the volumes that schedules snapshot and back up at one instant; '': none */
+                group?: string;
                 /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
                 snapshotSchedule?: string;
                 /** @description which of those snapshots to keep, such as hourly=24,daily=7 */
@@ -7792,6 +7823,13 @@ export interface components {
             kubernetesClaim?: {
                 name: string;
                 boundAs?: string;
+            };
+            /** @description the Compose projects and Swarm stacks that an engine has seen use it */
+            readonly projects?: string[];
+            /** @description why the last scheduled run has not taken it at one instant with its group */
+            groupFailures?: {
+                backup?: components["schemas"]["GroupFailure"];
+                snapshot?: components["schemas"]["GroupFailure"];
             };
             /** @description where containers had hooks at the last scheduled snapshot, and what failed */
             hooks?: {
@@ -7883,6 +7921,8 @@ export interface components {
                     gid?: number;
                     /** @description mode of the volume's root */
                     mode?: number;
+                    /** @description a name for the volumes that schedules snapshot and back up at one instant; '': none */
+                    group?: string;
                     /** @description when snapshots are made: cron's five fields in UTC, such as '30 2 * * *', or @hourly, @daily, @weekly, @monthly; '': none */
                     snapshotSchedule?: string;
                     /** @description which of those snapshots to keep, such as hourly=24,daily=7 */

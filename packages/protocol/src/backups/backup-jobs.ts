@@ -28,8 +28,26 @@ export interface JobOrder extends RepositoryAccess {
   readonly due: string;
   /** For a backup: the volume to back up. */
   readonly volume?: VolumeRecord;
+  /** For a backup of a volume that is in a group with others. Since feature level 4. */
+  readonly group?: GroupOrder;
   /** For a prune: the volumes whose scheduled backups go into the repository. */
   readonly volumes: readonly VolumeRecord[];
+}
+
+/** The volumes that one run backs up at one instant. The claim on one volume's job stands for them all. */
+export interface GroupOrder {
+  readonly name: string;
+  /** With the volume of the job. `due` is absent if a volume's own schedule wants no backup now. */
+  readonly members: readonly { readonly volume: VolumeRecord; readonly due?: string }[];
+  /** The names of those that cannot be backed up now, because they are incomplete. */
+  readonly incomplete: readonly string[];
+}
+
+/** What came of a member that was due in the run of another volume's job. */
+export interface MemberEnd {
+  readonly volume: VolumeNumber;
+  readonly due: string;
+  readonly failure?: string;
 }
 
 /** A worker's progress report for a run that it has claimed. */
@@ -44,6 +62,8 @@ export interface RunEnd {
   readonly failure?: string | undefined;
   /** The volume is incomplete, so the run has to wait. This does not count as a failure. */
   readonly waits?: boolean | undefined;
+  /** For the run of a group. Since feature level 4. */
+  readonly others?: readonly MemberEnd[] | undefined;
   /** A UUID that makes the report idempotent: a retry with the same one gets the first reply. */
   readonly request?: string | undefined;
 }

@@ -5,6 +5,7 @@ import type { LastVerification } from '../backups/repositories.ts';
 import type { Epoch, PartitionId, PeerNumber, ShardId, VolumeNumber } from '../ids.ts';
 import type { Database } from '../volumes/databases.ts';
 import type { ScheduleKind, ScheduleOrigin } from '../volumes/default-schedules.ts';
+import type { GroupFailure } from '../volumes/groups.ts';
 import type { VolumeHooks } from '../volumes/hooks.ts';
 import type { TrashRecord } from '../volumes/trash.ts';
 import type { VolumePolicy } from '../volumes/volume-policy.ts';
@@ -193,6 +194,10 @@ export interface VolumeRecord {
   readonly isStandby?: boolean;
   /** Since feature level 3. */
   readonly kubernetesClaim?: KubernetesClaim;
+  /** The Compose projects and Swarm stacks that an engine has seen use it. Since feature level 4. */
+  readonly projects?: readonly string[];
+  /** Present where the last scheduled run has not held the instant of its group. Since feature level 4. */
+  readonly groupFailures?: Readonly<Partial<Record<ScheduleKind, GroupFailure>>>;
   /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */

@@ -46,3 +46,10 @@ export function checkOneInstant(
     `the snapshots '${members[0]?.snapshot.name}' were not taken at one instant, but separately for ${parts.join(' and for ')}; if that will do, name one volume at a time`,
   );
 }
+
+/** Why the last scheduled run has not taken a volume at one instant with its group. Since feature level 4. */
+export interface GroupFailure {
+  readonly failure: string;
+  /** ISO 8601. */
+  readonly failedAt: string;
+}

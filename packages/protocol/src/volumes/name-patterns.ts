@@ -14,3 +14,11 @@ export function fitsPattern(parts: readonly string[], name: string): boolean {
   }
   return name.length - last.length >= at && name.endsWith(last);
 }
+
+/** What Compose, Swarm and Kubernetes accept as a name. */
+const GROUP_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,127}$/;
+
+/** Whether a text can be the name of a project or group. */
+export function isGroupName(text: string): boolean {
+  return GROUP_NAME.test(text);
+}

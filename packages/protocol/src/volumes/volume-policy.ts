@@ -6,6 +6,7 @@
 import { LIMITS } from '../limits.ts';
 import { periodText } from '../text/period.ts';
 import { bytesText } from '../text/texts.ts';
+import { isGroupName } from './name-patterns.ts';
 
 /** What a value is, and how people write it. */
 export type PolicyKind =
@@ -26,7 +27,9 @@ export type PolicyKind =
   /** Which backups to keep: the same, and spans and tags. */
   | 'backup-keep'
   /** Name of a repository that the cluster knows. */
-  | 'repository';
+  | 'repository'
+  /** Name of a group of volumes. */
+  | 'group';
 
 /** One field of the policy. */
 export interface PolicyField {
@@ -236,6 +239,19 @@ export const POLICY_FIELDS = {
     default: 0o755,
     fixed: ROOT,
   },
+  /** Absent: that of its project, see projects.ts. '': none. Since feature level 4. */
+  group: {
+    option: 'group',
+    aliases: [],
+    kind: 'group',
+    value: 'name',
+    help: 'a name for the volumes that schedules snapshot and back up at one instant',
+    absent: '',
+    isChoiceKept: true,
+    none: 'none',
+    usually: 'its Compose project, Swarm stack or Kubernetes namespace',
+    isOwn: true,
+  },
   /** Absent: no snapshots by schedule. */
   snapshotSchedule: {
     option: 'snapshot-schedule',
@@ -350,6 +366,10 @@ export const POLICY_TEXT_MAX = 256;
 /** What is wrong with a field's value, as half a sentence; undefined when it is right. What schedules mean is not checked here. */
 export function whyWrong(key: PolicyKey, value: unknown): string | undefined {
   const { option, kind, choices, range, none, absent } = policyField(key);
+  if (kind === 'group') {
+    const isName = typeof value === 'string' && (value === '' || isGroupName(value));
+    return isName ? undefined : `${option} is a name of letters, digits, '_', '.' and '-'`;
+  }
   if (choices !== undefined) {
     const words = Object.keys(choices);
     return words.includes(value as string) ? undefined : `${option} is ${words.join(' or ')}`;
