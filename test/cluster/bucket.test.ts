@@ -2,9 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fixedCredentials, S3Store } from '@holdfast/object-store';
+import type { ChunkId } from '@holdfast/protocol';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { unsealChunk } from '../../packages/cold-tier/src/objects/sealed-chunk.ts';
+import { authoritySecret } from '../../packages/rpc/src/certificates.ts';
 import { lacksConda } from '../../scripts/conda-programs.ts';
 import {
   type LocalCluster,
@@ -132,15 +135,30 @@ describe('a volume with archive-after', () => {
     expect((await site.run('bucket', 'rm')).stderr).toContain('only in the bucket');
   });
 
-  it('is read by a peer that starts after the authority was replaced', {
+  it('is sealed by a new key once the authority was replaced, and old objects still read', {
     tags: 'long',
   }, async () => {
+    const oldKey = readFileSync(
+      join(site.cluster.peer(0).dataDirectory, 'identity/ca-key.pem'),
+      'utf8',
+    );
+    const opensWithOldKey = async (key: string): Promise<boolean> => {
+      const secret = authoritySecret({ key: oldKey }, 'archive');
+      const object = await site.objects.get(key);
+      return (await unsealChunk(basename(key) as ChunkId, object, secret)) !== undefined;
+    };
+    const before = await site.keys();
     await site.done('cluster', 'replace-authority', '--yes');
+    const later = site.write('v/later', randomBytes(MIB));
+    await site.untilArchived(6 * MIB);
+    for (const key of await site.keys())
+      expect(await opensWithOldKey(key), key).toBe(before.includes(key));
     for (const peer of site.cluster.peers) await peer.stopNode();
     for (const peer of site.cluster.peers) peer.startNode();
     await Promise.all(site.cluster.peers.map((peer) => peer.ready()));
     await site.mounted(site.cluster.peer(2), async (read) => {
       expect((await read('v/file')).equals(now)).toBe(true);
+      expect((await read('v/later')).equals(later)).toBe(true);
     });
   });
 
@@ -177,7 +195,7 @@ describe('a volume with archive-after', () => {
       );
       expect((await site.run('fsck', 'v')).stdout).toContain('archived data not checked');
       await site.store.start();
-      await site.untilArchived(6 * MIB);
+      await site.untilArchived(7 * MIB);
       expect((await read('v/file')).equals(now)).toBe(true);
     });
     await site.cluster.untilSettled();

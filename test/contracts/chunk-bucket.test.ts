@@ -44,7 +44,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
       store: storeOfBucket(access),
       place: access.place,
       clusterId,
-      secret: Buffer.alloc(32),
+      secrets: () => ({ present: Buffer.alloc(32), all: [Buffer.alloc(32)] }),
       signal,
     });
   };

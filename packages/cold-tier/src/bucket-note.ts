@@ -7,13 +7,16 @@ import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { parseSealedJson, readIfPresent, sealedJson, writeDurably } from '@holdfast/durable';
 import type { BucketAccess } from '@holdfast/protocol';
 import { authoritySecret } from '@holdfast/rpc/certificates';
-import type { ChunkBucket } from './objects/chunk-bucket.ts';
+import { pemBlocks } from '@holdfast/wire';
+import type { BucketSecrets, ChunkBucket } from './objects/chunk-bucket.ts';
 
 /** Whose chunks they are, and what seals them. */
 export interface BucketOwner {
   readonly clusterId: string;
   /** The keys of the cluster's authorities, oldest first, PEM. */
   readonly authorityKeys: string;
+  /** The key among them from which new objects get theirs. Absent: the first. */
+  readonly sealingKey?: string | undefined;
 }
 
 /** Undefined if there is none. Throws for a damaged one. */
@@ -34,22 +37,31 @@ export async function writeBucketNote(
 }
 
 /**
- * Makes no request yet. The secret follows from the key of the first authority, which every peer keeps for ever, so no
- * change of the registry can lose it. Throws BAD_CONFIG.
+ * Makes no request yet. The secrets follow from the keys of the authorities, which every peer keeps for ever, so no change of
+ * the registry can lose them. `owner` is asked for each object. Throws BAD_CONFIG.
  */
 export async function openBucket(
   access: BucketAccess,
-  { clusterId, authorityKeys }: BucketOwner,
+  owner: () => BucketOwner,
   signal: AbortSignal,
 ): Promise<ChunkBucket> {
   // Only a cluster that has a bucket loads this.
   const { ChunkBucket, storeOfBucket } = await import('./objects/chunk-bucket.ts');
-  const secret = authoritySecret({ key: authorityKeys }, 'archive');
+  const derived = new Map<string, Uint8Array>();
+  const secretOf = (key: string): Uint8Array =>
+    derived.getOrInsertComputed(key, () => authoritySecret({ key }, 'archive'));
+  const secrets = (): BucketSecrets => {
+    const { authorityKeys, sealingKey = authorityKeys } = owner();
+    return {
+      present: secretOf(sealingKey),
+      all: pemBlocks(authorityKeys).toReversed().map(secretOf),
+    };
+  };
   return new ChunkBucket({
     store: storeOfBucket(access),
     place: access.place,
-    clusterId,
-    secret,
+    clusterId: owner().clusterId,
+    secrets,
     signal,
   });
 }

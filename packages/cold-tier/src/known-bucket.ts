@@ -35,7 +35,8 @@ const SLOW_MS = 3_000;
 export interface KnownBucketParts {
   readonly self: PeerNumber;
   readonly config: { readonly dataDirectory: string };
-  readonly identity: BucketOwner;
+  /** It changes in place when the authority is replaced. */
+  readonly identity: BucketOwner & { readonly authority: { readonly key: string } };
   readonly map: { readonly current: ClusterMap | undefined };
   readonly registry: Pick<Registry, 'view'>;
   readonly log: Log;
@@ -118,7 +119,14 @@ export class KnownBucket {
 
   /** This cluster's chunks at any place. Throws BAD_CONFIG. */
   other(access: BucketAccess): Promise<ChunkBucket> {
-    return openBucket(access, this.#parts.identity, this.#parts.stopping);
+    const { identity, map, stopping } = this.#parts;
+    const owner = (): BucketOwner => ({
+      clusterId: identity.clusterId,
+      authorityKeys: identity.authorityKeys,
+      // A peer takes a new authority as its own only when the others have its key. Builds of level 3 try only the first key.
+      sealingKey: levelOf(map.current) >= 4 ? identity.authority.key : undefined,
+    });
+    return openBucket(access, owner, stopping);
   }
 
   /** See renewHold. It cannot be told before feature level 3, so nothing is deleted until an upgrade is finished. */

@@ -23,6 +23,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Intent logs have sockets and files of their own, and a batch may be larger than other commands.
  * 4. A volume notes the projects that use it, has the option `group`, and schedules take the volumes of a group at one instant.
  *    A standby notes the options of its primary's volumes.
+ *    New objects of the bucket are sealed by the present authority.
  */
 export const FEATURE_LEVEL: number = 4;
 

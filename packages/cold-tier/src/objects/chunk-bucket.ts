@@ -27,14 +27,22 @@ const RECENT_BYTES_MAX = 64 * 2 ** 20;
 /** What S3 and Azure answer when only the object is missing, and not the bucket. */
 const NO_OBJECT: readonly unknown[] = ['NoSuchKey', 'BlobNotFound'];
 
+/** 32 bytes each, which only the cluster's peers know. */
+export interface BucketSecrets {
+  /** Seals new objects. */
+  readonly present: Uint8Array;
+  /** All that may have sealed an object, the likeliest first. */
+  readonly all: readonly Uint8Array[];
+}
+
 /** What {@link ChunkBucket} works with. */
 export interface ChunkBucketOptions {
   readonly store: Store;
   /** The bucket's address, for messages. */
   readonly place: string;
   readonly clusterId: string;
-  /** 32 bytes that only the cluster's peers know. */
-  readonly secret: Uint8Array;
+  /** Is asked for each object, since they change when the authority is replaced. */
+  readonly secrets: () => BucketSecrets;
   /** Ends all requests. */
   readonly signal: AbortSignal;
 }
@@ -85,8 +93,8 @@ export class ChunkBucket {
 
   /** When it resolves, the bucket has an object that was read back and gave exactly these bytes. A damaged one is overwritten. */
   async keep(chunk: ChunkId, bytes: Uint8Array): Promise<void> {
-    const { secret, signal } = this.#options;
-    const object = await sealChunk(chunk, bytes, secret);
+    const { secrets, signal } = this.#options;
+    const object = await sealChunk(chunk, bytes, secrets().present);
     // It is not deleted first: a deletion that the store gets late would take the good object.
     for (const overwrite of [false, true]) {
       await this.#ask((store) => store.put(this.#folder + chunk, object, { signal, overwrite }));
@@ -222,13 +230,16 @@ export class ChunkBucket {
   }
 
   async #download(chunk: ChunkId): Promise<Uint8Array | 'missing' | 'damaged'> {
-    const { secret, signal } = this.#options;
+    const { secrets, signal } = this.#options;
     const object = await this.#ask((store) =>
       store.get(this.#folder + chunk, undefined, signal).catch(unlessNoObject),
     );
-    return object === undefined
-      ? 'missing'
-      : ((await unsealChunk(chunk, object, secret)) ?? 'damaged');
+    if (object === undefined) return 'missing';
+    for (const secret of secrets().all) {
+      const bytes = await unsealChunk(chunk, object, secret);
+      if (bytes !== undefined) return bytes;
+    }
+    return 'damaged';
   }
 
   async #ask<T>(request: (store: Store) => Promise<T>): Promise<T> {

@@ -23,7 +23,7 @@ export function withKey(cert: string, keys: string): KeyPair | undefined {
   return key === undefined ? undefined : { cert, key };
 }
 
-/** Whether each key in ca-key.pem is whole. Also that of a replaced authority counts: the first one opens the bucket. */
+/** Whether each key in ca-key.pem is whole. Also that of a replaced authority counts: it opens the bucket's objects of its time. */
 export function areKeysWhole(keys: string): boolean {
   const blocks = pemBlocks(keys);
   const text = Buffer.from('whole');

@@ -48,10 +48,12 @@ export class StoppedBucket {
       Promise.all(this.#directories.map((path) => read(path).catch(() => undefined)));
     const access = (await all(readBucketNote)).find((one) => one !== undefined);
     if (access === undefined) return undefined;
-    const { clusterId, authorityKeys } =
-      (await all(readIdentity)).find((one) => one?.authority) ?? {};
-    if (clusterId !== undefined && authorityKeys !== undefined)
-      return openBucket(access, { clusterId, authorityKeys }, this.#signal);
+    const identities = (await all(readIdentity)).filter((one) => one?.authority);
+    const clusterId = identities[0]?.clusterId;
+    // A host that has missed a replacement of the authority lacks the newest key.
+    const authorityKeys = identities.map((one) => one?.authorityKeys).join('');
+    if (clusterId !== undefined)
+      return openBucket(access, () => ({ clusterId, authorityKeys }), this.#signal);
     this.#failure =
       'archived data cannot be read, because no given directory has its identity whole';
     return undefined;
