@@ -1,7 +1,7 @@
 /** Reads the credentials of a store from a file of variables. */
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import { HoldfastError } from '@holdfast/protocol';
-import { savedText } from '@holdfast/protocol/saved-text';
+import { savedBytes, savedText } from '@holdfast/protocol/saved-text';
 import { unseenNote } from '@holdfast/volume-jobs/container-files';
 
 /** One value and perhaps a comment. Only single quotes may hold what a shell would replace. */
@@ -13,7 +13,8 @@ const PAIR = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] as const;
 /** See {@link parseCredentials}. None without a file. */
 export async function credentialsIn(file: string | undefined): Promise<Record<string, string>> {
   if (file === undefined) return {};
-  const bytes = await readFile(file).catch((cause: unknown) => {
+  const bytes = await savedBytes(createReadStream(file), file).catch((cause: unknown) => {
+    if (cause instanceof HoldfastError) throw cause;
     const text = `--credentials-file: cannot read ${file}${unseenNote()}`;
     throw new HoldfastError('BAD_CONFIG', text, { cause });
   });

@@ -1,7 +1,8 @@
 /** Starts the dashboard's server on a host with a peer. */
 
 import { X509Certificate } from 'node:crypto';
-import { chmod, readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { chmod } from 'node:fs/promises';
 import type { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { createSecureContext } from 'node:tls';
@@ -11,6 +12,7 @@ import type { Api, Listening } from '@holdfast/node/http/api';
 import { answerErrors, LIMITED } from '@holdfast/node/http/failures';
 import { readSettings } from '@holdfast/node/identity';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
+import { savedBytes } from '@holdfast/protocol/saved-text';
 import { allAddressesFor, DASHBOARD_PORT_OFFSET, joinAddress, listenFailure } from '@holdfast/rpc';
 import { Rounds } from '@holdfast/runtime';
 import { claimSocket } from '@holdfast/runtime/claim-socket';
@@ -118,8 +120,9 @@ async function placeOf({ dataDirectory, bind, http }: DashboardOptions) {
 async function readCertificate({ dataDirectory, cert, key }: DashboardOptions) {
   const own = (file: 'cert' | 'key'): string => identityPath(dataDirectory, file);
   const paths = { cert: cert ?? own('cert'), key: key ?? cert ?? own('key') };
+  const read = (path: string) => savedBytes(createReadStream(path), path);
   try {
-    const tls = { cert: await readFile(paths.cert), key: await readFile(paths.key) };
+    const tls = { cert: await read(paths.cert), key: await read(paths.key) };
     createSecureContext(tls);
     return tls;
   } catch (cause) {

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { makeDirectory, readIfPresent, writeBytesDurably } from '@holdfast/durable/files';
 import { HoldfastError } from '@holdfast/protocol';
-import { decodeText } from '@holdfast/protocol/saved-text';
+import { decodeText, savedBytes } from '@holdfast/protocol/saved-text';
 import { z } from 'zod';
 import type { KeyIdentifier } from './fscrypt.ts';
 
@@ -75,9 +75,10 @@ let typed: Promise<Buffer> | undefined;
 async function contentOf(file: string): Promise<Buffer> {
   try {
     if (file !== '-') return await buffer(createReadStream(file, { end: KEY_BYTES_MAX }));
-    typed ??= buffer(process.stdin);
+    typed ??= savedBytes(process.stdin, 'the key on standard input');
     return await typed;
   } catch (cause) {
+    if (cause instanceof HoldfastError) throw cause;
     const { code } = cause as NodeJS.ErrnoException;
     throw new HoldfastError('BAD_CONFIG', `cannot read the key file ${file} (${code})`, { cause });
   }

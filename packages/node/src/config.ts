@@ -3,14 +3,14 @@
  * defaults.
  */
 
-import { readFileSync } from 'node:fs';
+import { closeSync, openSync, readSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { TIER_LIMITS } from '@holdfast/chunk-store/tier-limits';
 import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { HoldfastError, parseDuration, parseSize } from '@holdfast/protocol';
 import { forgottenUnit } from '@holdfast/protocol/quantities';
-import { savedText } from '@holdfast/protocol/saved-text';
+import { SAVED_BYTES_MAX, savedText, tooLargeToSave } from '@holdfast/protocol/saved-text';
 import { REPAIR_DEFAULTS } from '@holdfast/repair/limits';
 import { checkOwnAddress, DEFAULT_PORT, splitAddress } from '@holdfast/rpc';
 import { distance } from 'fastest-levenshtein';
@@ -203,11 +203,26 @@ function complete(given: z.infer<typeof SCHEMA>): PeerConfig {
   };
 }
 
+/** Up to `count` bytes of a file, which may be a pipe or endless. */
+function firstBytes(path: string, count: number): Buffer {
+  const descriptor = openSync(path, 'r');
+  try {
+    const bytes = Buffer.allocUnsafeSlow(count);
+    for (let filled = 0; ;) {
+      const read = readSync(descriptor, bytes, filled, count - filled, null);
+      filled += read;
+      if (read === 0 || filled === count) return bytes.subarray(0, filled);
+    }
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 /** `data`: the data directory that is used. The file may repeat it, but not name another. */
 function fromFile(path: string | undefined, data: unknown): Record<string, unknown> {
   let bytes: Buffer;
   try {
-    bytes = readFileSync(path ?? CONFIG_PATH);
+    bytes = firstBytes(path ?? CONFIG_PATH, SAVED_BYTES_MAX + 1);
   } catch (cause) {
     const code = (cause as NodeJS.ErrnoException).code;
     if (path === undefined && code === 'ENOENT') return {};
@@ -217,6 +232,7 @@ function fromFile(path: string | undefined, data: unknown): Record<string, unkno
       { cause },
     );
   }
+  if (bytes.length > SAVED_BYTES_MAX) throw tooLargeToSave(path ?? CONFIG_PATH);
   const parsed = parseFile(savedText(bytes, path ?? CONFIG_PATH), path ?? CONFIG_PATH);
   const misplaced = Object.keys(parsed).find(
     (key) => Object.hasOwn(SET_ELSEWHERE, key) && (key !== 'data' || parsed[key] !== data),

@@ -1,5 +1,8 @@
 /** Finds S3 credentials where users of AWS tools expect them to be found. */
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { HoldfastError } from '@holdfast/protocol';
+import { savedBytes } from '@holdfast/protocol/saved-text';
 
 /** What requests are signed with. */
 export interface S3Credentials {
@@ -53,6 +56,27 @@ export function credentialChain(env: Environment = process.env): CredentialSourc
   };
 }
 
+/** The variables that name files which the SDK reads whole. */
+const SDK_FILES = [
+  'AWS_SHARED_CREDENTIALS_FILE',
+  'AWS_CONFIG_FILE',
+  'AWS_WEB_IDENTITY_TOKEN_FILE',
+  'AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE',
+];
+
+/** Throws BAD_CONFIG if one of them is too large, or endless. One that is missing is the SDK's matter. */
+async function refuseLargeFiles(): Promise<void> {
+  for (const name of SDK_FILES) {
+    const path = process.env[name] ?? '';
+    const found = await stat(path).catch(() => undefined);
+    // A pipe can be read only once.
+    if (found?.isFile() || found?.isCharacterDevice())
+      await savedBytes(createReadStream(path), `${name}=${path}`).catch((error: unknown) => {
+        if (error instanceof HoldfastError) throw error;
+      });
+  }
+}
+
 /** The SDK is large, so only a process that needs it loads it. */
 async function loadDefaultChain(profile: string | undefined): Promise<CredentialSource> {
   const { defaultProvider } = await import('@aws-sdk/credential-provider-node');
@@ -60,6 +84,7 @@ async function loadDefaultChain(profile: string | undefined): Promise<Credential
   const options = { ignoreCache: true, timeout: METADATA_TIMEOUT_MS };
   const provider = defaultProvider({ ...options, ...(profile && { profile }) });
   return async () => {
+    await refuseLargeFiles();
     const { accessKeyId, secretAccessKey, sessionToken } = await provider();
     return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
   };

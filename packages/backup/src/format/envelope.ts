@@ -43,13 +43,17 @@ export async function encodeDocument(value: unknown, version: 1 | 2): Promise<Ui
   return Buffer.concat([Buffer.from([ENCODING_ZSTD]), await compress(text)]);
 }
 
-/** The reverse of {@link encodeDocument}; CORRUPT, or NEWER_FORMAT for an encoding of the future. */
-export async function decodeDocument(plaintext: Uint8Array, what: string): Promise<unknown> {
+/** The reverse of {@link encodeDocument}; CORRUPT, or NEWER_FORMAT for an encoding of the future. `bytesMax`: of its JSON. */
+export async function decodeDocument(
+  plaintext: Uint8Array,
+  what: string,
+  bytesMax = UNPACKED_BYTES_MAX,
+): Promise<unknown> {
   const encoding = plaintext[0];
   if (encoding === 0x5b || encoding === 0x7b) return fromJson(plaintext, what);
   if (encoding !== ENCODING_ZSTD)
     throw new HoldfastError('NEWER_FORMAT', `${what} has an unknown encoding`, {
       detail: { encoding },
     });
-  return fromJson(await decompress(plaintext.subarray(1), UNPACKED_BYTES_MAX), what);
+  return fromJson(await decompress(plaintext.subarray(1), bytesMax), what);
 }

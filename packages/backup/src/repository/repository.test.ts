@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { chmod, mkdtemp, readdir, rm, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectoryStore } from '@holdfast/object-store';
@@ -27,6 +27,28 @@ describe('a repository', () => {
     await expect(openRepository({ store, password: 'third' })).rejects.toMatchObject({
       code: 'EACCES',
     });
+  });
+
+  it.each(['config', 'keys'])('is not opened with an overlarge %s file', async (kind) => {
+    const options = { store: new DirectoryStore(root), password: 'secret', cost: COST };
+    const [key] = await (await initRepository(options)).ids('keys');
+    const path = join(root, kind === 'config' ? kind : `keys/${key}`);
+    await chmod(path, 0o600);
+    await truncate(path, 2 ** 33);
+    await expect(openRepository(options)).rejects.toMatchObject({
+      code: 'CORRUPT',
+      message: expect.stringContaining('too large'),
+    });
+  });
+
+  it('reads no overlarge settings, as they are stored or as they unpack', async () => {
+    const store = new DirectoryStore(root);
+    const repository = await initRepository({ store, password: 'secret', cost: COST });
+    const id = await repository.save('holdfast', { padding: ' '.repeat(65 * 2 ** 20) });
+    await expect(repository.load('holdfast', id)).rejects.toMatchObject({ code: 'CORRUPT' });
+    await chmod(join(root, 'holdfast', id), 0o600);
+    await truncate(join(root, 'holdfast', id), 2 ** 33);
+    await expect(repository.load('holdfast', id)).rejects.toThrow('too large');
   });
 
   it('is not made twice, and is missed where there is none', async () => {

@@ -1,7 +1,7 @@
 /** A repository that is open: its key, its config, and the encrypted objects outside packs. restic knows the first three, and passes over the others. */
 
-import type { Store } from '@holdfast/object-store';
-import { codeOf, HoldfastError } from '@holdfast/protocol';
+import type { Store, StoredObject } from '@holdfast/object-store';
+import { bytesText, codeOf, HoldfastError } from '@holdfast/protocol';
 import {
   CIPHER_KEY_BYTES,
   type CipherKey,
@@ -28,6 +28,11 @@ import { ownSurroundings, type Surroundings } from './surroundings.ts';
 
 /** Key slots that are tried with a password, as many as restic tries. */
 const KEY_SLOTS_MAX = 20;
+
+/** Bytes of a key slot or of the config. restic writes less than a KiB. */
+const SMALL_BYTES_MAX = 2 ** 20;
+/** Bytes of a cluster's saved settings, before compression. A volume takes less than 600, and a cluster has at most 100,000. */
+const SETTINGS_BYTES_MAX = 64 * 2 ** 20;
 
 /** The folders of objects outside packs. */
 export type ObjectFolder = 'index' | 'snapshots' | 'locks' | 'doomed' | 'holdfast';
@@ -74,10 +79,13 @@ export class Repository {
   /** Reads what {@link save} or restic wrote. NOT_FOUND when it is gone, CORRUPT when damaged. */
   async load(folder: ObjectFolder, id: StorageId, signal?: AbortSignal): Promise<unknown> {
     const key = `${folder}/${id}`;
-    const bytes = await this.store.get(key, undefined, signal);
+    const bytesMax = folder === 'holdfast' ? SETTINGS_BYTES_MAX : undefined;
+    const bytes = await (bytesMax === undefined
+      ? this.store.get(key, undefined, signal)
+      : getAtMost(this.store, key, bytesMax, signal));
     if (storageIdOf(bytes) !== id)
       throw new HoldfastError('CORRUPT', `${key} does not match its name`, { detail: { key } });
-    return decodeDocument(unseal(this.key, bytes), key);
+    return decodeDocument(unseal(this.key, bytes), key, bytesMax);
   }
 
   /** The ids of a folder's objects; names that are no ids are passed over. */
@@ -94,6 +102,23 @@ export class Repository {
   async addKey(password: string, cost: ScryptCost = SCRYPT_COST): Promise<StorageId> {
     return addSlot(this, password, cost);
   }
+}
+
+/** Throws CORRUPT for a larger object, of which it reads nothing. */
+async function getAtMost(
+  store: Store,
+  key: string,
+  bytesMax: number,
+  signal: AbortSignal | undefined,
+): Promise<Uint8Array> {
+  refuseLarger({ key, bytes: (await store.size(key, signal)) ?? 0 }, bytesMax);
+  return store.get(key, undefined, signal);
+}
+
+function refuseLarger({ key, bytes }: StoredObject, bytesMax: number): void {
+  if (bytes <= bytesMax) return;
+  const message = `${key} is too large: it has ${bytesText(bytes)}, and may have ${bytesText(bytesMax)}`;
+  throw new HoldfastError('CORRUPT', message, { detail: { key } });
 }
 
 async function addSlot(
@@ -165,14 +190,17 @@ export async function openRepository(
   let slots = 0;
   let keyDamage: HoldfastError | undefined;
   let configDamage: HoldfastError | undefined;
-  for await (const { key: name } of store.list('keys/', signal)) {
+  for await (const { key: name, bytes } of store.list('keys/', signal)) {
     if (!isStorageId(name.slice('keys/'.length))) continue;
     if (slots++ >= KEY_SLOTS_MAX) break;
     let key: CipherKey | undefined;
     try {
+      refuseLarger({ key: name, bytes }, SMALL_BYTES_MAX);
       key = await openSlot(decodeSlot(await store.get(name, undefined, signal)), password);
       if (key === undefined) continue;
-      const config = decodeConfig(unseal(key, await store.get('config', undefined, signal)));
+      const config = decodeConfig(
+        unseal(key, await getAtMost(store, 'config', SMALL_BYTES_MAX, signal)),
+      );
       return new Repository({ store, config, key, surroundings });
     } catch (error) {
       if (key !== undefined && codeOf(error) === 'NOT_FOUND') await refuseLostConfig(store);

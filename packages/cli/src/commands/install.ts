@@ -1,5 +1,4 @@
-import { existsSync, writeFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { createReadStream, existsSync, writeFileSync } from 'node:fs';
 import { stopSignal, withoutInterruption } from '@holdfast/host/stop-signal';
 import {
   CONTAINER_NAME,
@@ -9,7 +8,7 @@ import {
 import { PLUGIN_NAME, startPlugin } from '@holdfast/install/container/managed-plugin';
 import { isUpgradeUnfinished, upgradeContainer } from '@holdfast/install/upgrade/container-upgrade';
 import { HoldfastError } from '@holdfast/protocol';
-import { savedText } from '@holdfast/protocol/saved-text';
+import { savedBytes, savedText } from '@holdfast/protocol/saved-text';
 import { createLog } from '@holdfast/runtime/create-log';
 import { ENGINE_SOCKET, EngineApi } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
@@ -58,7 +57,9 @@ export function addInstall(program: Command): void {
       const api = new EngineApi(options.engine);
       const { tokenFile } = options;
       const token =
-        tokenFile === undefined ? '' : savedText(await readFile(tokenFile), tokenFile).trim();
+        tokenFile === undefined
+          ? ''
+          : savedText(await savedBytes(createReadStream(tokenFile), tokenFile), tokenFile).trim();
       const environment = {
         ...process.env,
         ...(token !== '' && { HOLDFAST_JOIN_TOKEN: token }),

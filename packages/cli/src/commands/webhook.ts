@@ -1,5 +1,4 @@
-import { buffer } from 'node:stream/consumers';
-import { savedText } from '@holdfast/protocol/saved-text';
+import { savedBytes, savedText } from '@holdfast/protocol/saved-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 
@@ -20,7 +19,9 @@ export function addWebhook(program: Command): void {
     .action(async (given: string, options: { test: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);
       const url =
-        given === '-' ? savedText(await buffer(process.stdin), 'the input').trim() : given;
+        given === '-'
+          ? savedText(await savedBytes(process.stdin, 'the input'), 'the input').trim()
+          : given;
       const { origin } = await admin('POST /v1/webhook', { url });
       if (options.test) {
         output.progress('the webhook is set; sending a test message');

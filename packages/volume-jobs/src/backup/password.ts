@@ -1,8 +1,8 @@
 /** Reads the password of a repository as restic 0.18 does (`resolvePassword` in cmd/restic/global.go), so that both open it. */
 import { isUtf8 } from 'node:buffer';
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
-import { decodeText } from '@holdfast/protocol/saved-text';
+import { decodeText, savedBytes } from '@holdfast/protocol/saved-text';
 import { unseenNote } from '../container-files.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -57,7 +57,8 @@ function inVariable(password: string | undefined, env: Environment): Passwords {
 }
 
 async function inFile(file: string): Promise<Passwords> {
-  const bytes = await readFile(file).catch((cause: unknown) => {
+  const bytes = await savedBytes(createReadStream(file), file).catch((cause: unknown) => {
+    if (cause instanceof HoldfastError) throw cause;
     const why = cause instanceof Error ? cause.message : String(cause);
     throw new HoldfastError('BAD_CONFIG', `cannot read the password: ${why}${unseenNote()}`, {
       cause,

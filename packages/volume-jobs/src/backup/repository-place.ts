@@ -1,7 +1,6 @@
 /** Opens backup repositories as the command line names them: place, password, credentials. */
 
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { createReadStream, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { openRepository, ownSurroundings, type Repository } from '@holdfast/backup';
 import { isMember } from '@holdfast/data-directory/names';
@@ -25,7 +24,7 @@ import {
   type RepositoryAccess,
   type RepositoryRecord,
 } from '@holdfast/protocol';
-import { savedText } from '@holdfast/protocol/saved-text';
+import { savedBytes, savedText } from '@holdfast/protocol/saved-text';
 import { refuseContainerPath, unseenNote } from '../container-files.ts';
 import { connectToCluster } from '../this-host.ts';
 import { doubtAboutKept, type Passwords, passwordFileOf, passwordsOf } from './password.ts';
@@ -103,7 +102,8 @@ async function authority({ repo, s3Ca, azureCa }: PlaceOptions): Promise<string 
   if (!isAzure && (!repo.startsWith('s3:') || repo.startsWith('s3:http://'))) return undefined;
   const [option, file] = isAzure ? ['--azure-ca', azureCa] : ['--s3-ca or AWS_CA_BUNDLE', s3Ca];
   if (!file) return undefined;
-  const bytes = await readFile(file).catch((cause: unknown) => {
+  const bytes = await savedBytes(createReadStream(file), file).catch((cause: unknown) => {
+    if (cause instanceof HoldfastError) throw cause;
     throw new HoldfastError('BAD_CONFIG', `${option}: cannot read ${file}${unseenNote()}`, {
       cause,
     });
