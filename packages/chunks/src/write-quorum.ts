@@ -18,14 +18,13 @@ export interface WriteQuorum {
   readonly isEnough: (peers: readonly PeerNumber[]) => boolean;
 }
 
-/** For a chunk whose replicas are `row`. `isRewrite`: see CopyPolicy. */
+/** For a chunk whose replicas are `row`. */
 export function writeQuorum(
   map: ClusterMap,
   minReplicas: number,
   row: readonly PeerNumber[],
-  isRewrite = false,
 ): WriteQuorum {
-  const lone = isRewrite ? undefined : lonePeer(map.peers, minReplicas)?.number;
+  const lone = lonePeer(map.peers, minReplicas)?.number;
   if (lone !== undefined && row.includes(lone))
     return { needed: 1, isEnough: (peers) => peers.includes(lone) };
   const needed = copiesNeeded(map, minReplicas, row);

@@ -46,10 +46,16 @@ export interface ReservationHolder {
 export interface CopyPolicy {
   readonly replicas: number;
   readonly minReplicas: number;
-  /** The bytes are durable elsewhere, and will be dropped there. They must not end up on a lone peer: see `lonePeer`. */
+  /** The bytes are durable elsewhere, and will be dropped there. See `rewritePolicy`. */
   readonly isRewrite?: boolean;
   /** The disks that are to have them. */
   readonly class?: DiskClass | 'auto';
+}
+
+/** For bytes that may have two copies already. They must not end up with one, whatever a new write of the volume may do. */
+export function rewritePolicy(policy: CopyPolicy): CopyPolicy {
+  const minReplicas = Math.max(policy.minReplicas, Math.min(2, policy.replicas));
+  return { ...policy, minReplicas, isRewrite: true };
 }
 
 /** A chunk's bytes, and their `blockChecksums`. */
@@ -134,7 +140,7 @@ export class ChunkWriter {
    * Resolves when the bytes (1 … LIMITS.chunkBytesMax) are flushed on `minReplicas` peers; copies to
    * the others go on in the background, and what they miss is made good by repair. The buffer may be
    * reused at once. Throws ENOSPC as soon as too few peers have space, NO_REPLICA when the bounded wait
-   * is over, EINTR by the signal.
+   * is over, EINTR by the signal, CONFLICT for a rewrite as soon as one peer writes alone.
    */
   async write(
     bytes: Uint8Array,
@@ -164,6 +170,8 @@ export class ChunkWriter {
     let hasFailed = false;
     for (let wanted = chunk; ; wanted = undefined) {
       const { map } = this.#cluster;
+      if (policy.isRewrite === true && lonePeer(map.peers, policy.minReplicas) !== undefined)
+        throw new HoldfastError('CONFLICT', 'these bytes would have one copy while a host is down');
       const isLastResort = usesReservation && noSpace !== undefined;
       const isAfterOutage = hasFailed && noSpace === undefined;
       const place =
@@ -265,7 +273,7 @@ export class ChunkWriter {
    */
   #place(
     map: ClusterMap,
-    { replicas, minReplicas, isRewrite, class: diskClass }: CopyPolicy,
+    { replicas, minReplicas, class: diskClass }: CopyPolicy,
     full: ReadonlySet<PeerNumber>,
     { isLastResort = false, isAfterOutage = false } = {},
   ): Place {
@@ -284,7 +292,7 @@ export class ChunkWriter {
       const alive = row.filter((peer) => up.has(peer));
       // Enough that are up come first, then many that are in time.
       const worth =
-        alive.length < row.length && !writeQuorum(map, minReplicas, row, isRewrite).isEnough(alive)
+        alive.length < row.length && !writeQuorum(map, minReplicas, row).isEnough(alive)
           ? alive.length - replicas
           : this.#promptAmong(alive);
       if (best === undefined || worth > best.worth)
@@ -295,7 +303,7 @@ export class ChunkWriter {
     if (best === undefined || best.row.length === 0) {
       throw new HoldfastError('NO_REPLICA', 'the cluster map places no replica for new chunks');
     }
-    const quorum = writeQuorum(map, minReplicas, best.row, isRewrite);
+    const quorum = writeQuorum(map, minReplicas, best.row);
     return {
       chunk: this.#newChunk(best.partition as PartitionId),
       // A peer that is down would only be waited for; repair gives it its copy when it is back.
@@ -453,10 +461,10 @@ export class ChunkWriter {
 
 /** Where a chunk of this id goes. */
 function placeOf(map: ClusterMap, policy: CopyPolicy, chunk: ChunkId): Place {
-  const { replicas, minReplicas, isRewrite } = policy;
+  const { replicas, minReplicas } = policy;
   const row = placementOf(map, partitionOf(chunk)).replicas.slice(0, replicas);
   const up = row.filter((peer) => map.peers.some((n) => n.number === peer && n.state === 'up'));
-  const quorum = writeQuorum(map, minReplicas, row, isRewrite);
+  const quorum = writeQuorum(map, minReplicas, row);
   return {
     chunk,
     peers: quorum.isEnough(up) ? up : row,

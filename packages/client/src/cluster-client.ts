@@ -358,6 +358,8 @@ export class ClusterClient {
         sink: contents,
         source: contents,
         cacheBytes,
+        sparesLog: ({ shard }) =>
+          cluster.singleSince !== undefined && !volumes.session.hasAmpleSpace(shard),
         usesWriteBack: (volume, node) => {
           const policy = contents.usesWriteBack(volume) && records.recentPolicy(volume.number);
           return policy ? volumes.writeBack.mayGather(node, policy.minReplicas) : false;

@@ -1,6 +1,6 @@
 /** Connects the mover of small writes with the cluster's chunks. */
 
-import { ChunkReader, ChunkWriter } from '@holdfast/chunks';
+import { ChunkReader, ChunkWriter, rewritePolicy } from '@holdfast/chunks';
 import { volumesWithTrash } from '@holdfast/protocol';
 import type { Log } from '@holdfast/runtime';
 import { InlineMetrics } from '@holdfast/shard/inline/metrics';
@@ -33,15 +33,14 @@ export function openInlineDestination(parts: InlineParts): InlineDestination {
   const reader = new ChunkReader(cluster);
   return {
     chunks: {
-      write: (bytes, policy, ...rest) =>
-        writer.write(bytes, { ...policy, isRewrite: true }, ...rest),
+      write: (bytes, policy, ...rest) => writer.write(bytes, rewritePolicy(policy), ...rest),
       fenced: (before) => writer.fenced(before),
       read: (...asked) => reader.read(...asked),
     },
     policyOf: async (volume) => {
       const policy = await policies.of(volume);
       await cluster.ready();
-      return policy && writer.hasPeersFor({ ...policy, isRewrite: true }) ? policy : undefined;
+      return policy && writer.hasPeersFor(rewritePolicy(policy)) ? policy : undefined;
     },
     metrics: new InlineMetrics(metrics),
     onError: (shard, error) => log.warn({ event: 'inline.move.failed', shard, error }),

@@ -58,6 +58,9 @@ const GATHERED_BYTES_MAX = 256 * 1024;
  */
 const WORTH_A_WINDOW_BYTES = HEADER_BYTES;
 
+/** Shorter writes are never worth a chunk of their own. */
+const PAGE_BYTES = 4_096;
+
 /** Limit on files that are being prefetched at once. */
 const FILES_AHEAD_MAX = 64;
 
@@ -98,6 +101,8 @@ export interface FileDataOptions {
   readonly isDelegated?: (node: NodeReference) => boolean;
   /** Whether a write to the file would use write-back now, and the peers have free space for it. */
   readonly usesWriteBack?: (volume: VolumeRecord, node: NodeReference) => boolean;
+  /** Whether whole pages should go into chunks, because the shard's log is short of space and nothing moves them out of it. */
+  readonly sparesLog?: (volume: VolumeRecord) => boolean;
   /** Drops a volume's extents from other caches, so that the next query goes to the shard. */
   readonly refresh?: (volume: VolumeNumber) => Promise<void>;
 }
@@ -113,6 +118,7 @@ export class FileData {
   readonly #isCached: (node: NodeReference) => boolean;
   readonly #isDelegated: FileDataOptions['isDelegated'];
   readonly #usesWriteBack: FileDataOptions['usesWriteBack'];
+  readonly #sparesLog: FileDataOptions['sparesLog'];
   readonly #refresh: FileDataOptions['refresh'];
   readonly #extents = new ExtentCache();
   readonly #readers: Readers;
@@ -130,6 +136,7 @@ export class FileData {
     this.#isCached = options.isCached;
     this.#isDelegated = options.isDelegated;
     this.#usesWriteBack = options.usesWriteBack;
+    this.#sparesLog = options.sparesLog;
     this.#refresh = options.refresh;
     this.#nextFiles = new NextFiles((node) => options.cachedAttributes?.(node));
   }
@@ -426,9 +433,14 @@ export class FileData {
     if (piece === undefined || pieces.length > 1) return undefined;
     const { length } = piece.bytes;
     const isSmall =
-      length <= LIMITS.inlineBytesMax ||
+      this.#goesIntoLog(volume, length) ||
       (length <= GATHERED_BYTES_MAX && this.#usesWriteBack?.(volume, node) === true);
     return isSmall ? inlineExtents(piece, mayKeep) : undefined;
+  }
+
+  #goesIntoLog(volume: VolumeRecord, length: number): boolean {
+    if (length < PAGE_BYTES) return true;
+    return length <= LIMITS.inlineBytesMax && this.#sparesLog?.(volume) !== true;
   }
 
   async #store(
@@ -436,7 +448,7 @@ export class FileData {
     { offset, bytes }: PlacedBytes,
     context: RequestContext,
   ): Promise<ExtentWrite[]> {
-    if (bytes.length <= LIMITS.inlineBytesMax) return inlineExtents({ offset, bytes });
+    if (this.#goesIntoLog(volume, bytes.length)) return inlineExtents({ offset, bytes });
     const parts: Promise<ExtentWrite>[] = [];
     for (let at = 0; at < bytes.length; at += LIMITS.chunkBytesMax) {
       parts.push(

@@ -41,7 +41,10 @@ export interface OpenVolumesOptions {
     'cluster' | 'journal' | 'host' | 'boot' | 'isUpgrading' | 'nowNs'
   >;
   readonly writeBack: Omit<WriteBackOptions, 'session' | 'onLost' | 'beforeOthersRead' | 'nowNs'>;
-  readonly chunks: Pick<FileDataOptions, 'sink' | 'source' | 'cacheBytes' | 'usesWriteBack'>;
+  readonly chunks: Pick<
+    FileDataOptions,
+    'sink' | 'source' | 'cacheBytes' | 'usesWriteBack' | 'sparesLog'
+  >;
   /** Absent for a host that may use all volumes. */
   readonly restriction?: Restriction | undefined;
   /** The volumes' records in the registry. */

@@ -20,7 +20,7 @@ const PACKED_MS_MAX = 3_600_000;
 /** What {@link NextBatch} works with. */
 export interface NextBatchOptions {
   readonly address: VolumeAddress;
-  readonly log: Pick<ChangeLog, 'next'>;
+  readonly log: Pick<ChangeLog, 'next' | 'intended' | 'sending'>;
   readonly contents: Pick<DirtyChunks, 'store' | 'isShort' | 'fenced'>;
   /**
    * If false, small writes should go through the shard's log, which needs fewer peers than chunks.
@@ -36,6 +36,8 @@ export class NextBatch {
   #packed:
     | { readonly request: number; readonly steps: readonly BatchStep[]; readonly atMs: number }
     | undefined;
+  /** Whether the batch that was taken last may be in intent logs, which are two copies. */
+  #mayBeSynced = false;
 
   constructor(options: NextBatchOptions) {
     this.#options = options;
@@ -48,6 +50,8 @@ export class NextBatch {
     const size = new BatchSize(
       contents.isShort || !this.#mayPack ? Number.POSITIVE_INFINITY : undefined,
     );
+    // The log does not tell that of a batch in flight, which an earlier process may have taken.
+    this.#mayBeSynced = log.intended(address.volume) > 0 || log.sending(address.volume) > 0;
     return log.next(address.volume, (step) => size.add(step));
   }
 
@@ -85,10 +89,13 @@ export class NextBatch {
     const atMs = performance.now();
     let known = this.#packed;
     if (known?.request !== request || atMs - known.atMs > PACKED_MS_MAX) {
-      const store = (bytes: Uint8Array): Promise<ChunkId> => contents.store(bytes, address.volume);
       const bytesMax = unpackedBytesMax(this.#options.level?.() ?? FEATURE_LEVEL);
-      const isPacked = this.#mayPack || !fitsUnpacked(steps, bytesMax);
-      const bytesMin = isPacked ? undefined : Number.POSITIVE_INFINITY;
+      const fits = fitsUnpacked(steps, bytesMax);
+      // A batch in intent logs always fits. If its chunks are refused, it goes into the shard's log as it is.
+      const areSynced = this.#mayBeSynced && fits;
+      const store = (bytes: Uint8Array): Promise<ChunkId> =>
+        contents.store(bytes, address.volume, areSynced);
+      const bytesMin = this.#mayPack || !fits ? undefined : Number.POSITIVE_INFINITY;
       known = { request, steps: await packed(steps, store, bytesMax, bytesMin), atMs };
       this.#packed = known;
     }

@@ -1,6 +1,6 @@
 /** Stores chunks in the background, once their bytes are journaled on this host. */
 
-import type { ChunkWriter, CopyPolicy } from '@holdfast/chunks';
+import { type ChunkWriter, type CopyPolicy, rewritePolicy } from '@holdfast/chunks';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import {
   type ChunkId,
@@ -272,10 +272,14 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
     return this.#options.writer.isShort;
   }
 
-  /** Makes acknowledged bytes durable as one chunk. */
-  async store(bytes: Uint8Array, volume: VolumeNumber): Promise<ChunkId> {
+  /** Makes acknowledged bytes durable as one chunk. If they `areSynced`, it gets two copies or is refused with CONFLICT. */
+  async store(bytes: Uint8Array, volume: VolumeNumber, areSynced = false): Promise<ChunkId> {
     const { writer, policyOf } = this.#options;
-    return writer.store(bytes, await policyOf(volume), { usesReservation: true, isUrgent: true });
+    const policy = await policyOf(volume);
+    return writer.store(bytes, areSynced ? rewritePolicy(policy) : policy, {
+      usesReservation: true,
+      isUrgent: true,
+    });
   }
 
   /** Drops the chunks of an operation that the shard has applied, or never will. */

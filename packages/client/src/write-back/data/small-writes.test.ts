@@ -10,7 +10,7 @@ import {
 } from '@holdfast/protocol';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { NextBatch } from '../batches/next-batch.ts';
+import { NextBatch, type NextBatchOptions } from '../batches/next-batch.ts';
 import { INTENDED_BYTES_MAX, unpackedBytesMax } from '../batches/sending-limits.ts';
 import type { LoggedStep } from '../journal/log-records.ts';
 import { BatchSize, packed } from './small-writes.ts';
@@ -196,11 +196,41 @@ it('lays pages into a chunk in the order of their file, and writes them in their
   expect(pages.map((page) => chunks[0]?.[page * PAGE])).toEqual(pages);
 });
 
+/** A change log with these steps, of which the first are in intent logs. */
+function logOf(steps: readonly LoggedStep[], intended: number): NextBatchOptions['log'] {
+  return {
+    next: (_, takes) => ({ request: 1, steps: steps.filter(takes) }),
+    intended: () => intended,
+    sending: () => 0,
+  };
+}
+
+it.each([
+  ['in intent logs', 100, 'inline'],
+  ['not synced', 0, 'chunk'],
+])('while a chunk gets one copy, sends pages that are %s (%i) as %s', async (_, intended, kind) => {
+  const steps = Array.from({ length: 100 }, (_step, at) => write(5, at * PAGE, at));
+  const next = new NextBatch({
+    address: { shard: 1, volume: 7 } as never,
+    log: logOf(steps, intended),
+    contents: {
+      isShort: false,
+      fenced: () => {},
+      store: async (_bytes, _volume, areSynced) => {
+        if (areSynced === true) throw new HoldfastError('CONFLICT');
+        return '1'.repeat(32) as ChunkId;
+      },
+    },
+  });
+  const batch = await next.send(next.take()!, async () => {});
+  expect(batch).toHaveProperty('steps.0.operation.extents.0.source.kind', kind);
+});
+
 it('sends as much as the log takes, and no chunk, for a volume that may not be packed', async () => {
   const steps = Array.from({ length: 200 }, (_, at) => write(5, at * PAGE, at));
   const next = new NextBatch({
     address: { shard: 1, volume: 7 } as never,
-    log: { next: (_, takes) => ({ request: 1, steps: steps.filter(takes) }) },
+    log: logOf(steps, 0),
     contents: {
       isShort: false,
       fenced: () => {},
