@@ -1,4 +1,7 @@
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -9,9 +12,14 @@ import {
   startLocalCluster,
   until,
 } from '../demo/local-cluster.ts';
+import { AttachingHost } from './attaching-host.ts';
 import { fatesOf, forecast } from './what-if.ts';
 
 const WRITER = fileURLToPath(new URL('./acknowledged-writer.ts', import.meta.url));
+
+async function outageSnapshots(peer: LocalPeer, volume: string): Promise<string[]> {
+  return (await peer.holdfast('snapshot', 'ls', volume)).match(/holdfast-outage-\d+/g) ?? [];
+}
 
 describe('two hosts and a witness, under a writer that notes what was acknowledged', () => {
   let cluster: LocalCluster;
@@ -73,8 +81,13 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     await second.killNode();
     await writesOn();
     expect(await reasons()).toContain('copies.single');
+    expect(await outageSnapshots(first, 'v')).toHaveLength(1);
     await bringBack(second);
     await cluster.untilSettled();
+    await until(
+      'the snapshot is gone',
+      async () => (await outageSnapshots(first, 'v')).length === 0,
+    );
     // The whole host dies, with what its mount had in intent logs only.
     await writesOn();
     const lost = Promise.all([first.loseMount(), first.killNode()]);
@@ -131,5 +144,93 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     await cluster.untilSettled();
     await first.killNode();
     await expectComplete(second);
+  });
+});
+
+describe('when the host that wrote alone loses its disk', () => {
+  const PAGE = 4_096;
+  const [old, pages] = [randomBytes(3 * 2 ** 20), randomBytes(200 * PAGE)];
+  let cluster: LocalCluster;
+  let [first, second] = [] as unknown as [AttachingHost, AttachingHost];
+
+  beforeAll(async () => {
+    cluster = await startLocalCluster({ peers: 3, witness: 'h3', mounts: false });
+    [first, second] = [new AttachingHost(cluster.peer(0)), new AttachingHost(cluster.peer(1))];
+    await cluster.untilSettled();
+  });
+  afterAll(async () => {
+    await Promise.all([first?.close(), second?.close()]);
+    await cluster?.close();
+  });
+
+  /** As a database does: so fast that the mount would pack the pages into chunks. */
+  async function syncPages(path: string, from: number, to: number): Promise<void> {
+    await using file = await open(path, 'a');
+    for (let page = from; page < to; page++) {
+      await file.write(pages, page * PAGE, PAGE);
+      await file.datasync();
+    }
+  }
+
+  async function fixOf(code: string): Promise<string> {
+    const find = async () => (await second.peer.status()).reasons.find((one) => one.code === code);
+    await until(`the way out of ${code}`, async () => /rollback/.test((await find())?.fix ?? ''));
+    return (await find())?.fix ?? '';
+  }
+
+  it('the other has all that was synced with two copies, and the status tells the way to it', async () => {
+    const holdfast = second.peer.holdfast.bind(second.peer);
+    await first.start();
+    await first.docker('Create', { Name: 'block', Opts: { type: 'block', size: '256M' } });
+    const image = await first.docker('Mount', { Name: 'block', ID: 'c' });
+    const roots = [image, await cluster.volume('files')];
+    const database = join(await cluster.volume('small'), 'pages');
+    for (const root of roots) await writeFile(join(root, 'old'), old, { flush: true });
+    await syncPages(database, 0, 100);
+
+    await second.peer.killNode();
+    const overwrite = async (root: string): Promise<void> => {
+      await writeFile(join(root, 'old'), randomBytes(2 ** 20), { flag: 'r+', flush: true });
+      await writeFile(join(root, 'new'), randomBytes(2 ** 20), { flush: true });
+    };
+    await Promise.all(roots.map(overwrite));
+    await syncPages(database, 100, 200);
+    const { volumes } = await forecast(first.peer, '--without', 'h1');
+    expect(volumes[0]?.why).toContain('single copy on h1');
+    await first.docker('Unmount', { Name: 'block', ID: 'c' });
+    await first.close();
+    await first.peer.killNode();
+
+    second.peer.startNode();
+    await second.peer.ready();
+    const [name] = await outageSnapshots(second.peer, 'files');
+    for (const volume of ['block', 'files'])
+      expect(await fixOf('data.absent')).toContain(`${volume}@${name}`);
+    await holdfast('node', 'rm', 'h1', '--force');
+    await cluster.rejoin(first.peer);
+    await until('both hosts have all that is left', async () => {
+      const { reasons } = await second.peer.status();
+      return reasons.every(({ code }) => code === 'data.lost');
+    });
+    expect(await fixOf('data.lost')).toContain(`files@${name}`);
+
+    await second.start();
+    expect((await readFile(second.path('small', 'pages'))).equals(pages)).toBe(true);
+    for (const volume of ['block', 'files']) {
+      const snapshot = `${volume}@${name}`;
+      await holdfast('snapshot', 'cp', `${snapshot}/old`, `small:/${volume}`);
+      expect((await readFile(second.path('small', volume))).equals(old)).toBe(true);
+      const archive = join(cluster.root, `${volume}.tar`);
+      await holdfast('volume', 'export', snapshot, '-o', archive);
+      expect(execFileSync('tar', ['-tf', archive], { encoding: 'utf8' })).toMatch(/\bold\n/);
+      const [kept] =
+        /before-rollback-[\w.-]+Z/.exec(await holdfast('snapshot', 'rollback', snapshot)) ?? [];
+      const root = await second.docker('Mount', { Name: volume, ID: 'c' });
+      expect((await readFile(join(root, 'old'))).equals(old)).toBe(true);
+      await writeFile(join(root, 'new'), old, { flush: true });
+      await second.docker('Unmount', { Name: volume, ID: 'c' });
+      await holdfast('snapshot', 'rm', `${volume}@${kept}`);
+    }
+    await cluster.untilSettled();
   });
 });

@@ -381,6 +381,7 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'untrash-volume',
   'stop-caching',
   'resume-caching',
+  'snapshot-before-outage',
 ]);
 
 /** Operations that may address a volume that does not exist yet, or no longer exists. */
@@ -411,6 +412,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<Operation['op']> = new Set<Operation['op']>(
   'release-snapshot',
   'move-inline',
   'resume-caching',
+  'snapshot-before-outage',
 ]);
 
 /** Operations that others may perform during subtree delegations. */

@@ -23,6 +23,7 @@ import {
 import { releaseLocks, setLock } from './operations/locks.ts';
 import { create, link, removeDirectory, unlink } from './operations/names.ts';
 import { resumeCaching, stopCaching } from './operations/no-cache.ts';
+import { snapshotBeforeOutage } from './operations/outage-snapshot.ts';
 import { forOwners } from './operations/owner-rights.ts';
 import { chunksCollected, reclaim } from './operations/reclaim.ts';
 import {
@@ -70,6 +71,7 @@ const OPERATIONS: {
   'trash-volume': trashVolume,
   'untrash-volume': untrashVolume,
   'create-snapshot': createSnapshot,
+  'snapshot-before-outage': snapshotBeforeOutage,
   'remove-snapshot': removeSnapshot,
   'clone-volume': cloneVolume,
   'hold-snapshot': holdForRemoteClone,

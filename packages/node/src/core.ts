@@ -342,6 +342,7 @@ async function openVolumeShards(
     workers,
     incarnation,
     beforeCommand: generations.beforeCommand,
+    map: () => map.current,
     onFatal,
     onDamage: (problem) => stateGuard.damaged(problem),
     isOnlyCopy: () => !stateGuard.isElsewhere(),

@@ -47,6 +47,7 @@ import { TrashKeeper } from '@holdfast/control/jobs/trash-keeper';
 import { spacesOf } from '@holdfast/control/jobs/trash-space';
 import { SpaceSurvey } from '@holdfast/control/space/space-survey';
 import { VolumeGroups } from '@holdfast/control/volumes/groups';
+import { OutageSnapshots } from '@holdfast/control/volumes/outage-snapshots';
 import { ChunkPeers, chunkPeersOf, fsck } from '@holdfast/repair';
 import { isOwnAddress } from '@holdfast/rpc';
 import { certificateDigest } from '@holdfast/rpc/certificates';
@@ -159,13 +160,15 @@ function openJobs(
   const backupJobs = new BackupJobs({ ...common, snapshots, clock });
   const hooks = new HookRequests({ registry, log, clock });
   const badCopies = (): number => badCopiesOf(store);
+  const absent = new AbsentDataWatch({ map, registry, config, workers, findAbsent, badCopies });
   return {
     backupJobs,
     hooks,
     schedules: new SnapshotSchedules({ ...common, snapshots, hooks }),
     backups: new BackupWatch({ registry, now: Date.now, metrics, jobs: backupJobs }),
     trash: new TrashKeeper({ ...common, volumes, queryShard, spaces }),
-    absent: new AbsentDataWatch({ map, registry, config, workers, findAbsent, badCopies }),
+    absent,
+    outages: new OutageSnapshots({ ...core, findAbsent, knownAbsent: () => absent.status() }),
     left: new LeftVolumesWatch({ registry, raft: core.raft, queryStale, queryShard, workers }),
   };
 }

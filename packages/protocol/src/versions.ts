@@ -24,6 +24,7 @@ import { HoldfastError } from './errors/errors.ts';
  * 4. A volume notes the projects that use it, has the option `group`, and schedules take the volumes of a group at one instant.
  *    A standby notes the options of its primary's volumes.
  *    New objects of the bucket are sealed by the present authority.
+ *    While one host writes alone beside a witness, a snapshot keeps each volume's last state with two copies.
  */
 export const FEATURE_LEVEL: number = 4;
 

@@ -49,6 +49,8 @@ export interface ClusterRecord {
   readonly recovery?: ClusterRecovery;
   /** Absent if it was never replaced. Since feature level 3. */
   readonly authority?: ClusterAuthority;
+  /** See ClusterMap.singleSince. Since feature level 4. */
+  readonly singleSince?: Epoch;
   /** The URL to which changes of health are posted. It is a secret. */
   readonly webhook?: string;
   /** Where cold chunks are archived. Its credentials are secrets. */
@@ -311,6 +313,7 @@ export class RegistryRecords {
       revoked: this.revoked,
       ...(this.cluster.recovery && { recovery: this.cluster.recovery }),
       ...(this.cluster.authority && { authority: this.cluster.authority }),
+      ...(this.cluster.singleSince !== undefined && { singleSince: this.cluster.singleSince }),
     };
     return this.#map;
   }

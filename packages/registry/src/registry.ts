@@ -50,7 +50,7 @@ import { putRepository, removeRepository, setUpkeep } from './repositories.ts';
 import { claimRestore, endRestore, noteRestore, noteRestored } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 import { addShard, openShard } from './shard-growth.ts';
-import { awaitSecondCopies } from './single-copies.ts';
+import { awaitSecondCopies, noteOutage } from './single-copies.ts';
 import { changeTrash } from './trash.ts';
 import { beginGroup, endGroup } from './unsettled-groups.ts';
 import * as volumes from './volumes.ts';
@@ -199,7 +199,9 @@ export class RegistryState {
         return this.#newEpoch(changeShards(records, change));
       case 'partitions-synced': {
         const { result, visible } = peers.partitionsSynced(records, change);
-        if (visible) records.advanceEpoch();
+        if (!visible) return result;
+        records.advanceEpoch();
+        noteOutage(records);
         return result;
       }
       case 'create-volume':
@@ -296,6 +298,7 @@ export class RegistryState {
     if (this.#shares() !== before) this.#placePartitions();
     awaitLastKeepers(this.#records);
     awaitSecondCopies(this.#records, peersBefore);
+    noteOutage(this.#records);
     return result;
   }
 

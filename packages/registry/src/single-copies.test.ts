@@ -98,3 +98,32 @@ describe('a peer that has written alone', () => {
     expect(bench.try(removal).ok).toBe(true);
   });
 });
+
+describe('an outage', () => {
+  it('keeps its name while peers come and go, until all has its second copy', () => {
+    const bench = witnessed();
+    bench.do({ op: 'raise-level', level: 4, peers: [A, W, B] });
+    set(bench, W, 'down');
+    set(bench, W, 'up');
+    expect(bench.map.singleSince).toBeUndefined();
+    set(bench, B, 'down');
+    const { epoch } = bench.map;
+    for (const [peer, state] of [
+      [B, 'up'],
+      [A, 'down'],
+      [B, 'down'],
+      [A, 'up'],
+      [B, 'out'],
+    ] as const) {
+      set(bench, peer, state);
+      expect(bench.map.singleSince).toBe(epoch);
+    }
+    sync(bench, [A]);
+    set(bench, B, 'up');
+    expect(bench.map.singleSince).toBe(epoch);
+    sync(bench, [A, B]);
+    expect(bench.map).not.toHaveProperty('singleSince');
+    set(bench, A, 'down');
+    expect(bench.map.singleSince).toBeGreaterThan(epoch);
+  });
+});

@@ -1,5 +1,12 @@
 /** Remembers that chunks may have one copy only, because a peer took them alone while a witness kept the quorum. */
-import { hasWitness, type PeerRecord, takesData } from '@holdfast/protocol';
+import {
+  hasPeerFailed,
+  hasWitness,
+  levelOf,
+  lonePeer,
+  type PeerRecord,
+  takesData,
+} from '@holdfast/protocol';
 import type { RegistryRecords } from './records.ts';
 
 /**
@@ -23,6 +30,26 @@ export function awaitSecondCopies(records: RegistryRecords, before: readonly Pee
     const previous = [...new Set([...(partition.previous ?? []), ...others])];
     const settledOn = partition.settledOn ?? others;
     records.putPartition(index, { replicas, previous, movedAt: epoch, synced: [], settledOn });
+  }
+  records.forgetMap();
+}
+
+/**
+ * Sets and clears ClusterMap.singleSince. An outage lasts through all comings and goings of peers until the partitions have
+ * settled, because no state in between is whole on two of them. To be called last in a new epoch.
+ */
+export function noteOutage(records: RegistryRecords): void {
+  const { singleSince, ...cluster } = records.present;
+  if (levelOf(cluster) < 4) return;
+  const peers = [...records.peers.values()].map(({ record }) => record);
+  if (singleSince === undefined) {
+    if (lonePeer(peers) === undefined) return;
+    records.setCluster({ singleSince: cluster.epoch });
+  } else {
+    if (peers.filter(takesData).length < 2 && peers.some(hasPeerFailed)) return;
+    if (records.partitions.some(({ previous }) => previous !== undefined)) return;
+    records.cluster = cluster;
+    records.setCluster({});
   }
   records.forgetMap();
 }

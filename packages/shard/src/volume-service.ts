@@ -8,6 +8,7 @@ import {
   type FreedPlace,
   intentLogsOf,
   lockHolders,
+  needsOutageSnapshot,
   type PartialClonesParts,
   planAdoption,
   type QueryBase,
@@ -350,6 +351,20 @@ export class VolumeService {
     const awaited = delegation?.granted === true ? this.#lockWaits.awaitedOf(command) : [];
     if (delegation === undefined || awaited.length === 0) return { ok: true, answer };
     return { ok: true, answer: { ...answer, delegation: { ...delegation, awaited } } };
+  }
+
+  /**
+   * To be awaited before a command during an outage (ClusterMap.singleSince). Takes the volume's snapshot if the command is the
+   * first that may name a single copy. Throws as {@link execute}.
+   */
+  async keepTwoCopies(command: Command, outage: number): Promise<void> {
+    if (!needsOutageSnapshot(this.#shard.state, command, outage)) return;
+    const snapshot = this.#internalCommand(
+      { op: 'snapshot-before-outage', outage },
+      command.volume,
+    );
+    // It is refused only if the volume is gone, as the command will be, or the shard is still at a lower feature level.
+    await this.#proposeData(encode(snapshot), {});
   }
 
   /**

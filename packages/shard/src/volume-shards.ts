@@ -15,6 +15,7 @@ import {
 } from '@holdfast/metadata';
 import {
   type ChunkId,
+  type ClusterMap,
   type Command,
   type CommandResult,
   HoldfastError,
@@ -55,6 +56,8 @@ export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'raft'>,
   readonly incarnation?: IncarnationSource;
   /** Told before each command of a client that names a volume. */
   readonly beforeCommand?: () => void;
+  /** This peer's cluster map. Absent: no host ever writes alone. */
+  readonly map?: () => Pick<ClusterMap, 'epoch' | 'singleSince'> | undefined;
   /** Intent logs on this peer. */
   readonly intents?: IntentLogs;
   /** Whether a shard's quorum depends on another peer whose disk is getting full. */
@@ -68,7 +71,9 @@ const SESSION = z.custom<SessionId>(isSessionId, 'a session has an id of 16 hexa
 const VOLUME = z.int().min(0).max(LIMITS.volumesMax) as unknown as z.ZodType<VolumeNumber>;
 // The content of commands and queries is validated later, by the same functions that check it when
 // it is applied.
-const EXECUTE = shapeOf(z.strictObject({ shard: SHARD, command: z.custom<Command>() }));
+const EXECUTE = shapeOf(
+  z.strictObject({ shard: SHARD, command: z.custom<Command>(), singleSince: z.int().optional() }),
+);
 const VIEW = shapeOf(
   z.strictObject({ shard: SHARD, session: SESSION, volume: VOLUME, view: z.custom<View>() }),
 );
@@ -117,6 +122,7 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'reclaim',
   'chunks-collected',
   'move-inline',
+  'snapshot-before-outage',
   'enter-incarnation',
 ]);
 
@@ -385,7 +391,7 @@ export class VolumeShards {
   }
 
   async #execute({
-    header: { shard, command },
+    header: { shard, command, singleSince = 0 },
     peer,
     signal,
   }: WireRequest<ReturnType<typeof EXECUTE>>): Promise<{ header: CommandResult }> {
@@ -406,7 +412,13 @@ export class VolumeShards {
     if (!this.#isOwn(peer, shard, session) && !(await this.#isOwnByNow(peer, shard, session)))
       return { header: NOT_OWN };
     if (volume !== 0) this.#options.beforeCommand?.();
-    return { header: await this.service(shard).execute(command, signal) };
+    const service = this.service(shard);
+    const map = this.#options.map?.();
+    // The sender's chunks may have one copy, and this peer does not know of that outage yet.
+    if (singleSince > (map?.epoch ?? 0))
+      return { header: { ok: false, code: 'OVERLOADED', message: "the leader's map is too old" } };
+    if (map?.singleSince !== undefined) await service.keepTwoCopies(command, map.singleSince);
+    return { header: await service.execute(command, signal) };
   }
 
   /** The state of a shard that this peer leads. Throws as {@link service}. */

@@ -134,6 +134,11 @@ export class Cluster {
     return this.#map;
   }
 
+  /** See ClusterMap.singleSince. */
+  get singleSince(): number | undefined {
+    return this.#map?.singleSince;
+  }
+
   /** The feature level in force, or 1 while no map is known. */
   get level(): number {
     return levelOf(this.#map);

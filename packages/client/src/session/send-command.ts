@@ -5,7 +5,8 @@ import type { CallOutcome, Cluster } from '../cluster/cluster.ts';
 import type { RequestNumbers } from './request-numbers.ts';
 
 /** How a session reaches the leaders of shards. Without `operationWaitMs` it waits for ever. */
-export type ShardLeaders = Pick<Cluster, 'callLeader'> & Partial<Pick<Cluster, 'operationWaitMs'>>;
+export type ShardLeaders = Pick<Cluster, 'callLeader'> &
+  Partial<Pick<Cluster, 'operationWaitMs' | 'singleSince'>>;
 
 /**
  * Returns the result of a command. OVERLOADED is retried, because the shard has applied nothing and
@@ -24,9 +25,12 @@ export async function sendCommand(
   let retried = false;
   for (;;) {
     const command: Command = { ...unsent, ...sender, answeredBelow: numbers.answeredBelow(shard) };
+    // Its chunks may have one copy, so the leader must know of that outage before it applies the command.
+    const { singleSince } = cluster;
     const outcome = await cluster.callLeader<CommandResult>(shard, 'meta.execute', {
       shard,
       command,
+      ...(singleSince !== undefined && { singleSince }),
     });
     const { header } = outcome;
     retried ||= outcome.retried;

@@ -21,7 +21,8 @@ export function unreadableData(
   );
   if (away.length > 0) {
     const message = `no running peer has ${absentText(data)}: reads of that fail`;
-    return [{ code: 'data.absent', message, fix: bringBack(away), volumes }];
+    const fix = [bringBack(away), ...goBack(data).map((way) => `if that is lost for good, ${way}`)];
+    return [{ code: 'data.absent', message, fix: fix.join('; '), volumes }];
   }
   const out = peers.flatMap(({ name, disks = [] }) =>
     disks
@@ -38,8 +39,24 @@ export function unreadableData(
   const trashed = data.find(({ state }) => state === 'trashed')?.name;
   const check = "'holdfast fsck' names the files, and the snapshots and backups that have them";
   const empty = `if you no longer need '${trashed}', delete it for good with 'holdfast trash empty ${trashed}'`;
-  const fix = [...(volumes.length > 0 ? [check] : []), ...(trashed ? [empty] : [])].join('; ');
-  return [{ code: 'data.lost', message, fix, volumes }];
+  const fixes = [
+    ...goBack(data),
+    ...(volumes.length > 0 ? [check] : []),
+    ...(trashed ? [empty] : []),
+  ];
+  return [{ code: 'data.lost', message, fix: fixes.join('; '), volumes }];
+}
+
+/** The way to the last state that had two copies, if a host has written alone. */
+function goBack(data: readonly AbsentData[]): string[] {
+  const [first, ...others] = data.flatMap(({ name, outageSnapshot }) =>
+    outageSnapshot === undefined ? [] : `${name}@${outageSnapshot}`,
+  );
+  if (first === undefined) return [];
+  const likewise = others.length === 0 ? '' : ` (likewise ${others.join(', ')})`;
+  return [
+    `go back to the last state that had two copies with 'holdfast snapshot rollback ${first}'${likewise}, or take files from it with 'holdfast snapshot cp'`,
+  ];
 }
 
 /** For the time until a search has ended: the volumes whose writes wait for no more copies than peers are down. */

@@ -41,6 +41,7 @@ interface Setting {
   readonly stillNeeded?: string;
   /** Voters that are behind with the shard of the volume. */
   readonly late?: string;
+  readonly singleSince?: number;
   readonly copies?: readonly [replicas: number, minReplicas: number];
 }
 
@@ -68,9 +69,10 @@ function ask(without: string, setting: Setting = {}): Forecast {
   );
   const policy = { replicas, minReplicas };
   const volume = { name: 'v', shard: 1, state: 'ready', attachedTo: [], policy };
+  const map = { clusterId: '', epoch: 1 as Epoch, peers: nodes, shards, partitions, revoked: [] };
   return whatIf({
     without: numbers(without),
-    map: { clusterId: '', epoch: 1 as Epoch, peers: nodes, shards, partitions, revoked: [] },
+    map: { ...map, ...(setting.singleSince && { singleSince: setting.singleSince as Epoch }) },
     nodes,
     shards,
     volumes: [volume as unknown as VolumeRecord],
@@ -132,6 +134,18 @@ describe('the fate of a volume', () => {
     ['one of two dies', '2', { peers: '12', rows: ['12'], voters: ['1', '1'] }, 'stops-writing'],
   ])('when %s', (_when, without, setting, fate) => {
     expect(ask(without, setting).volumes[0]?.fate).toBe(fate);
+  });
+
+  it('tells of the single copies that there would be, and of those that would be gone', () => {
+    const why = (without: string, setting: Setting): string | undefined =>
+      ask(without, { ...witnessed, ...setting }).volumes[0]?.why;
+    const alone = { changed: { ...witnessed.changed, 2: { state: 'down' } } } as const;
+    expect(why('2', {})).toContain('what is written then has a single copy, on h1');
+    expect(why('1', alone)).toMatch(/no majority.*single copy on h1/);
+    expect(why('1', { rows: ['12<1'], singleSince: 1 })).toContain('single copy on h1');
+    expect(why('3', {})).not.toContain('single');
+    expect(why('3', alone)).not.toContain('single');
+    expect(why('2', { copies: [3, 3] })).not.toContain('single');
   });
 
   it('tells the share of its data that has no other copy', () => {

@@ -10,6 +10,7 @@ import {
   HoldfastError,
   hasWitness,
   LIMITS,
+  lonePeer,
   type PartitionPlacement,
   type PeerNumber,
   type PeerRecord,
@@ -98,6 +99,10 @@ export function peersNamed(
 /** The input, with the peers that would still run. */
 interface Scene extends WhatIfInput {
   readonly running: ReadonlyMap<PeerNumber, PeerStatus>;
+  /** The peers as they are, whereas `map` has them as they would be. */
+  readonly peersNow: readonly PeerRecord[];
+  /** During an outage: the peers from which others still have to fetch data. */
+  readonly moving: ReadonlySet<PeerNumber>;
 }
 
 /** Peers that are away already count as gone too. In doubt it tells the worse. The worst volumes come first. */
@@ -110,9 +115,12 @@ export function whatIf(input: WhatIfInput): Forecast {
     (peer): PeerRecord =>
       peer.state === 'up' && !running.has(peer.number) ? { ...peer, state: 'down' } : peer,
   );
-  const scene = { ...input, map: { ...map, peers }, running };
-  const stopped = new Map(shards.map((shard) => [shard.shard, whyStopped(scene, shard)]));
   const rows = distinctRows(map.partitions);
+  const moving = new Set(
+    map.singleSince === undefined ? [] : rows.flatMap(({ previous = [] }) => previous),
+  );
+  const scene = { ...input, map: { ...map, peers }, running, peersNow: map.peers, moving };
+  const stopped = new Map(shards.map((shard) => [shard.shard, whyStopped(scene, shard)]));
   const chunkFates = new Map<string, ChunkFate>();
   const inUse = input.volumes.filter(({ state }) => state === 'ready');
   const volumes = inUse.map((volume) => {
@@ -229,11 +237,14 @@ function volumeFate(
   const { copies, copiesLeft, unreadableShare, canWrite } = chunks;
   const { containers = [], services = [] } = scene.users.get(name) ?? {};
   const facts = { name, ...chunks, attachedTo, containers, services, heals: false };
-  if (whyStill !== undefined)
-    return { ...facts, fate: 'stands-still', why: whyStill, canWrite: false };
+  const single = singleCopies(scene, policy);
+  if (whyStill !== undefined) {
+    const why = single === undefined ? whyStill : `${whyStill}; ${single}`;
+    return { ...facts, fate: 'stands-still', why, canWrite: false };
+  }
   if (copiesLeft === 0) {
     const percent = Math.max(1, Math.round(100 * unreadableShare));
-    const why = `about ${percent} % of its data may have no other copy`;
+    const why = single ?? `about ${percent} % of its data may have no other copy`;
     return { ...facts, fate: 'unreadable-data', why };
   }
   const heals = keepersOf(scene).length >= copies;
@@ -241,8 +252,25 @@ function volumeFate(
     const why = `too few peers with space, or zones, are left for min-replicas ${policy.minReplicas}; it can be read`;
     return { ...facts, heals, fate: 'stops-writing', why };
   }
-  const why = `${copiesLeft} of ${countText(copies, 'copy', 'copies')} left`;
-  return { ...facts, heals, fate: copiesLeft < copies ? 'fewer-copies' : 'safe', why };
+  const left = `${copiesLeft} of ${countText(copies, 'copy', 'copies')} left`;
+  const lone = lonePeer(scene.map.peers, policy.minReplicas);
+  if (lone === undefined)
+    return { ...facts, heals, fate: copiesLeft < copies ? 'fewer-copies' : 'safe', why: left };
+  const why = `${left}; what is written then has a single copy, on ${lone.name}`;
+  return { ...facts, heals, fate: 'fewer-copies', why };
+}
+
+/** Tells of data that a peer has written alone, if that peer would be gone. */
+function singleCopies(
+  { peersNow, moving, running }: Scene,
+  { replicas, minReplicas }: VolumePolicy,
+): string | undefined {
+  if (replicas < 2 || minReplicas > 2) return undefined;
+  const lone = lonePeer(peersNow);
+  const writers = peersNow.filter((peer) => peer === lone || moving.has(peer.number));
+  const gone = writers.filter(({ number }) => !running.has(number)).map(({ name }) => name);
+  if (gone.length === 0) return undefined;
+  return `what was written while a host was down may have its single copy on ${gone.join(' or ')}; a snapshot keeps the state from before`;
 }
 
 function healingOf(

@@ -187,6 +187,7 @@ const OPERATIONS: {
     since: optional(generation),
     unlessRestoring: optional(flag),
   },
+  'snapshot-before-outage': { op: FIELD_CHECKS.since(4, any), outage: count },
   'remove-snapshot': { name, generation: optional(generation) },
   'clone-volume': {
     name: latin1(LIMITS.volumeNameBytesMax),

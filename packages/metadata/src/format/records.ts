@@ -81,6 +81,8 @@ export interface ShardVolumeRecord extends VolumeUse {
   readonly isRemoteBase: boolean;
   /** Only a receive may change the volume: seal.ts. Since feature level 3. */
   readonly isStandby: boolean;
+  /** The last outage for which 'snapshot-before-outage' was applied; 0: none. Since feature level 4. */
+  readonly lastOutage: number;
   /** The volume is in the trash and cannot be accessed. */
   readonly isTrashed: boolean;
   /**
@@ -113,6 +115,7 @@ export const NEW_VOLUME = {
   isTrashed: false,
   trashRevision: 0,
   isStandby: false,
+  lastOutage: 0,
   ...FOR_MANY_HOSTS,
   displaced: [],
 } as const;
@@ -147,6 +150,7 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   quotaRevision: { short: 'qt', absent: 0 },
   accessRevision: { short: 'ac', absent: 0 },
   isStandby: { short: 'sb', absent: false },
+  lastOutage: { short: 'lo', absent: 0 },
 });
 
 const KINDS: readonly FileKind[] = [

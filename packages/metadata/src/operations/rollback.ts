@@ -92,6 +92,7 @@ export function rollbackVolume(
     isTrashed: false,
     trashRevision: present.trashRevision,
     isStandby: present.isStandby,
+    lastOutage: present.lastOutage,
     ...useIn(present),
   });
   moveNames(context, tree);

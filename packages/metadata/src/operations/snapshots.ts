@@ -6,6 +6,7 @@ import {
   type OperationAnswer,
   RESTORES_AT,
   ROOT_INODE,
+  type Snapshot,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { pinsKey, snapshotKey, snapshotNameKey } from '../format/keys.ts';
@@ -47,17 +48,30 @@ export function createSnapshot(
   context: Context,
   { name, origin = '', since, unlessRestoring = false }: Of<'create-snapshot'>,
 ): OperationAnswer {
-  const { transaction, volume, nowNs } = context;
+  const { transaction, volume } = context;
   checkSnapshotName(name);
   if (transaction.read(SNAPSHOT_NAME, snapshotNameKey(volume, name)) !== undefined) {
     throw new HoldfastError('EEXIST', 'the volume has a snapshot of this name');
   }
   refuseLateSnapshot(context, since);
   if (unlessRestoring) refuseRestoring(context);
-  const pins = pinsOf(transaction, volume);
-  if (pins.length >= LIMITS.snapshotsMax) {
+  if (pinsOf(transaction, volume).length >= LIMITS.snapshotsMax) {
     throw new HoldfastError('ENOSPC', `a volume has at most ${LIMITS.snapshotsMax} snapshots`);
   }
+  // Diffs recognize a new inode by its number, so numbers granted before the snapshot must not be
+  // used after it.
+  const delegatedDirectories = volumeOf(context).delegatedDirectories.map((delegated) => ({
+    ...delegated,
+    next: delegated.end,
+  }));
+  changeVolume(context, { delegatedDirectories });
+  return { snapshot: pinGeneration(context, name, origin) };
+}
+
+/** Writes the records of a snapshot whose name is free. */
+export function pinGeneration(context: Context, name: string, origin: string): Snapshot {
+  const { transaction, volume, nowNs } = context;
+  const pins = pinsOf(transaction, volume);
   const record = volumeOf(context);
   const { generation } = record;
   transaction.write(SNAPSHOT, snapshotKey(volume, generation), {
@@ -72,18 +86,8 @@ export function createSnapshot(
   });
   transaction.write(SNAPSHOT_NAME, snapshotNameKey(volume, name), { generation });
   transaction.write(PINS, pinsKey(volume), { generations: [...pins, generation] });
-  // Diffs recognize a new inode by its number, so numbers granted before the snapshot must not be
-  // used after it.
-  const delegatedDirectories = record.delegatedDirectories.map((delegated) => ({
-    ...delegated,
-    next: delegated.end,
-  }));
-  changeVolume(context, {
-    generation: generation + 1,
-    newestPin: generation,
-    delegatedDirectories,
-  });
-  return { snapshot: snapshotOf(transaction, volume, generation) };
+  changeVolume(context, { generation: generation + 1, newestPin: generation });
+  return snapshotOf(transaction, volume, generation);
 }
 
 /**

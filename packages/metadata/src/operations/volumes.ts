@@ -7,6 +7,7 @@ import {
   LIMITS,
   type Operation,
   type OperationAnswer,
+  OUTAGE_SNAPSHOTS,
   ROOT_INODE,
   type SessionId,
 } from '@holdfast/protocol';
@@ -124,12 +125,13 @@ export function refuseContent(context: Context, snapshots: number): void {
     );
 }
 
-/** Counts the snapshots in a volume's trees, except those that backups keep for themselves. */
+/** Counts the snapshots in a volume's trees, except those that backups and outages leave. */
 export function snapshotsOfUsers(trees: readonly Context[]): number {
   return trees.flatMap(({ transaction, volume }) =>
     pinsOf(transaction, volume).filter((generation) => {
       const record = transaction.read(SNAPSHOT, snapshotKey(volume, generation));
-      return record?.removed === false && !record.name.startsWith(BACKUP_SNAPSHOTS);
+      if (record?.removed !== false) return false;
+      return ![BACKUP_SNAPSHOTS, OUTAGE_SNAPSHOTS].some((own) => record.name.startsWith(own));
     }),
   ).length;
 }

@@ -14,6 +14,7 @@ import {
   type InodeDifference,
   type InodeNumber,
   LIMITS,
+  OUTAGE_SNAPSHOTS,
   type View,
   type ViewAnswers,
   type VolumeNumber,
@@ -58,10 +59,12 @@ export async function difference(
   const to = at ?? present.generation;
   if (from >= to) throw new HoldfastError('EINVAL', 'a difference goes from older to newer');
   const before = treeAt(transaction, home, from);
-  if (before !== volume) {
+  const older = snapshotRecordOf(transaction, before, from);
+  // An outage's snapshot ends no grant of inode numbers, so newer inodes may have lower ones.
+  if (before !== volume || older.name.startsWith(OUTAGE_SNAPSHOTS)) {
     return differenceOfTrees(state, context, { before, from, to, after, count });
   }
-  const first = snapshotRecordOf(transaction, volume, from).nextInode;
+  const first = older.nextInode;
   const last =
     at === undefined ? present.nextInode : snapshotRecordOf(transaction, volume, at).nextInode;
   const span: Span = { state, volume, from, to, young: [first, last] };

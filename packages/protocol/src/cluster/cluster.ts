@@ -255,6 +255,11 @@ export interface ClusterMap {
   readonly recovery?: ClusterRecovery;
   /** Absent if the certificate authority was never replaced. Since feature level 3. */
   readonly authority?: ClusterAuthority;
+  /**
+   * The epoch in which a {@link lonePeer} began to write alone. It names that outage, and is absent again when all that
+   * can be copied has its second copy. Since feature level 4.
+   */
+  readonly singleSince?: Epoch;
 }
 
 /**

@@ -86,6 +86,11 @@ export type Operation =
       readonly unlessRestoring?: boolean;
     }
   /**
+   * Takes the snapshot that keeps the volume's last state with two copies, once for each `outage` (ClusterMap.singleSince).
+   * It recalls nothing, because what holders would write back may have one copy. Since feature level 4.
+   */
+  | { readonly op: 'snapshot-before-outage'; readonly outage: number }
+  /**
    * Removes a snapshot. Space that only it used is freed incrementally. Refused with ENOENT if the
    * name is unknown or belongs to another `generation`, so that a late retry cannot remove a newer
    * snapshot.

@@ -32,6 +32,9 @@ export const BACKUP_SNAPSHOTS = 'holdfast-backup-';
 /** The name prefix of the snapshot to which a volume is rolled back after an unfinished receive. */
 export const RECEIVE_SNAPSHOTS = 'holdfast-receive-';
 
+/** The name prefix of a volume's last state with two copies. ClusterMap.singleSince follows it. */
+export const OUTAGE_SNAPSHOTS = 'holdfast-outage-';
+
 /** The name prefix of the snapshot that keeps a volume's state from before a rollback. */
 export const ROLLBACK_SNAPSHOTS = 'before-rollback-';
 

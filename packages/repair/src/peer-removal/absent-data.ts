@@ -10,6 +10,7 @@ import {
   countText,
   HoldfastError,
   LIMITS,
+  OUTAGE_SNAPSHOTS,
   type PeerNumber,
   type PeerRecord,
   partitionOf,
@@ -28,6 +29,8 @@ import type { PeerCall } from '../peers.ts';
 /** How much of a volume and its snapshots is absent. Chunks count whole. */
 export interface AbsentData extends Pick<VolumeRecord, 'name' | 'state'> {
   readonly bytes: number;
+  /** The snapshot with its last state that had two copies, if one host has written alone. */
+  readonly outageSnapshot?: string;
 }
 
 /** What {@link absentDataFinder} works with. */
@@ -93,11 +96,33 @@ export function absentDataFinder(parts: AbsentDataParts): FindAbsentData {
     const absent: AbsentData[] = [];
     for (const volume of volumes) {
       const bytes = await absentBytes(search, volume);
-      if (bytes > 0) absent.push({ name: volume.name, state: volume.state, bytes });
+      if (bytes === 0) continue;
+      const { name, state } = volume;
+      const outageSnapshot = await outageSnapshotOf(search, volume);
+      absent.push({ name, state, bytes, ...(outageSnapshot !== undefined && { outageSnapshot }) });
     }
     signal.throwIfAborted();
     return absent.sort((a, b) => b.bytes - a.bytes);
   };
+}
+
+/** The oldest: it is still there because data has been absent since its outage, which later ones lack too. */
+async function outageSnapshotOf(
+  { queryShard }: Search,
+  { shard, number, state }: VolumeRecord,
+): Promise<string | undefined> {
+  if (state !== 'ready') return undefined;
+  for (let after = 0; ;) {
+    const view = { view: 'snapshots', after, count: LIMITS.snapshotsMax } as const;
+    const page = await queryShard(shard, number, view).catch((error: unknown) => {
+      // Removed meanwhile.
+      if (codeOf(error) !== 'ENOENT') throw error;
+    });
+    const found = page?.snapshots.find(({ name }) => name.startsWith(OUTAGE_SNAPSHOTS));
+    const last = page?.snapshots.at(-1);
+    if (found !== undefined || last === undefined || page?.end === true) return found?.name;
+    after = last.generation;
+  }
 }
 
 async function absentBytes(search: Search, volume: VolumeRecord): Promise<number> {

@@ -73,6 +73,7 @@ const OPERATION_NEEDS: Readonly<Record<OperationName, VolumeRight | 'session' | 
   'enter-volume': 'never',
   'stop-caching': 'never',
   'resume-caching': 'never',
+  'snapshot-before-outage': 'never',
   'move-inline': 'never',
   'expire-session': 'never',
   'note-absence': 'never',

@@ -48,6 +48,7 @@ const OPERATIONS: readonly object[] = [
   { op: 'use-alone' },
   { op: 'stop-caching', ino: 1, isTree: true },
   { op: 'resume-caching', ino: 1 },
+  { op: 'snapshot-before-outage', outage: 1 },
   { op: 'acknowledge-rollback' },
   { op: 'close-session' },
   { op: 'init-volume', name: 'v', ...OWNER, ...QUOTAS },
