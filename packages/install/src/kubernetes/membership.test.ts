@@ -61,3 +61,50 @@ it('begins no second cluster beside members whose Secrets were made anew', async
   expect(initCluster).not.toHaveBeenCalled();
   expect(joinCluster).toHaveBeenCalledOnce();
 });
+
+/** Kubernetes with the Secret of a cluster that h0 has begun, and whose peers do not answer. */
+async function afterOutage(names: readonly string[]): Promise<NodeMembership['api']> {
+  const api = kubernetesOf(names);
+  await api.setInSecret('holdfast-peer-token', { founder: 'h0', token: 'old' });
+  vi.mocked(joinCluster).mockImplementation(async ({ token }) => {
+    if (token === 'old') throw new HoldfastError('UNREACHABLE');
+    return {} as never;
+  });
+  return api;
+}
+
+it('begins one new cluster when the Secret has outlived all nodes', async () => {
+  const api = await afterOutage(['h1', 'h2']);
+  await Promise.all(['h1', 'h2'].map((name) => startNew(api, name)));
+  expect(initCluster).toHaveBeenCalledOnce();
+  expect((await api.secret('holdfast-peer-token')).values['token']).toBe('for peers');
+  expect((await api.secret('holdfast-client-token')).values['token']).toBe('for clients');
+}, 20_000);
+
+it.each([
+  ['a node has not started without data', ['member', 'h1'], 'h1', /delete the nodes that are gone/],
+  ['the node that began it has no data', ['h0'], 'h0', /mount the disks/],
+])(
+  'keeps the token of a silent cluster while %s',
+  async (_, nodes, name, advice) => {
+    const api = await afterOutage(nodes);
+    const advised = Promise.withResolvers<void>();
+    const started = startNew(
+      api,
+      name,
+      (reason) => advice.test(String(reason)) && advised.resolve(),
+    );
+    await Promise.race([started, advised.promise]);
+    expect(initCluster).not.toHaveBeenCalled();
+    api.nodes = kubernetesOf(['member', name]).nodes;
+    vi.mocked(joinCluster).mockResolvedValue({} as never);
+    await started;
+    expect(initCluster).not.toHaveBeenCalled();
+    expect((await api.secret('holdfast-peer-token')).values).toEqual({
+      founder: 'h0',
+      token: 'old',
+      [`stranded.${name}`]: '',
+    });
+  },
+  20_000,
+);

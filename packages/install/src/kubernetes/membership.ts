@@ -1,8 +1,10 @@
 /**
  * Makes a node of Kubernetes a member of the cluster. Once all storage nodes have said in a Secret that they are new, the first that
  * writes its name there begins the cluster, and puts the join tokens there. So no race, lost disk or lost Secret makes two.
+ * The same goes for a Secret that has outlived all nodes of its cluster.
  */
 
+import { createHash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,6 +21,8 @@ const ZONE_LABEL = 'topology.kubernetes.io/zone';
 const SECRETS = { node: 'holdfast-peer-token', client: 'holdfast-client-token' } as const;
 /** The way out when a cluster exists and the Secrets lack its tokens. */
 const TOKEN_ADVICE = `put what 'holdfast token create --expires never' prints on a peer into the Secret ${SECRETS.node}, as 'token', and one with '--role client' into ${SECRETS.client}`;
+/** The way out when the cluster of the Secrets' tokens is gone for good. */
+const LOST_ADVICE = `if all its nodes are gone for good, delete the Secrets ${SECRETS.node} and ${SECRETS.client} and apply the chart again; see docs/how-to/rebuild.md`;
 /** Milliseconds between two looks whether the cluster has begun. */
 const LOOK_MS = 2_000;
 
@@ -64,17 +68,18 @@ async function repeat(step: () => Promise<string | undefined>, log: Log): Promis
 
 /** Resolves to what has to be waited for, or to undefined when the host is a member. */
 async function tryOnce(membership: NodeMembership): Promise<string | undefined> {
-  const { api, role, log } = membership;
+  const { api, role } = membership;
   const [secret, nodes] = await Promise.all([api.secret(SECRETS[role]), api.nodes(STORAGE_NODES)]);
   const { token, founder } = secret.values;
   const host = withZone(membership.host, nodes);
-  if (token !== undefined) {
-    const peer = nodes.flatMap(({ name, address }) =>
-      address === undefined || name === host.name ? [] : withPort(address, host.port),
-    );
-    if (peer.length === 0) return `no other node has the label ${STORAGE_NODES}`;
-    const { clusterId, name } = await joinCluster({ ...host, token, peer, role });
-    log.info({ event: 'host.joined', clusterId, name });
+  if (token) {
+    const failure = await tryToJoin({ ...membership, host }, token, nodes);
+    if (role === 'client') return failure;
+    if (failure !== undefined) return `${failure}; ${await giveUpIfLost(membership, token, nodes)}`;
+    const key = strandedKeyOf(host.name);
+    const retract = async (): Promise<undefined> =>
+      void (await api.setInSecret(SECRETS.node, { [key]: '' }));
+    if (secret.values[key]) await repeat(retract, membership.log);
     return undefined;
   }
   if (role === 'client')
@@ -96,6 +101,65 @@ async function tryOnce(membership: NodeMembership): Promise<string | undefined> 
   }
   await begin({ ...membership, host });
   return undefined;
+}
+
+/** Resolves to why no peer of the token's cluster can be reached, or to undefined when the host is a member. */
+async function tryToJoin(
+  { host, role, log }: NodeMembership,
+  token: string,
+  nodes: readonly KubernetesNode[],
+): Promise<string | undefined> {
+  const peer = nodes.flatMap(({ name, address }) =>
+    address === undefined || name === host.name ? [] : withPort(address, host.port),
+  );
+  if (peer.length === 0) return `no other node has the label ${STORAGE_NODES}`;
+  try {
+    const { clusterId, name } = await joinCluster({ ...host, token, peer, role });
+    log.info({ event: 'host.joined', clusterId, name });
+    return undefined;
+  } catch (error) {
+    if (error instanceof HoldfastError && error.kind === 'outage') return error.message;
+    throw error;
+  }
+}
+
+/**
+ * Says in the Secret that this node has not reached the token's cluster. Once all storage nodes say so, none is a member, and this one
+ * sets the token aside to begin anew. Resolves to how things stand, for people.
+ */
+async function giveUpIfLost(
+  { api, host }: NodeMembership,
+  token: string,
+  nodes: readonly KubernetesNode[],
+): Promise<string> {
+  const digest = createHash('sha256').update(token).digest('hex');
+  const { values, version } = await api.secret(SECRETS.node);
+  if (values['token'] !== token) return 'the Secret has changed';
+  if (values[strandedKeyOf(host.name)] !== digest)
+    await api.setInSecret(SECRETS.node, { [strandedKeyOf(host.name)]: digest });
+  const names = nodes.map(({ name }) => name);
+  const unknown = names.filter((name) => values[strandedKeyOf(name)] !== digest);
+  if (unknown.length > 0 || !names.includes(host.name))
+    return `a new cluster begins when all nodes with the label ${STORAGE_NODES} have started without data; delete the nodes that are gone for good`;
+  // These are the same machines, whose disks may only be unmounted.
+  const { founder = '' } = values;
+  if (names.includes(founder))
+    return `node ${founder} has begun the cluster, and has no data now: mount the disks of the storage nodes, or, ${LOST_ADVICE}`;
+  try {
+    await api.setInSecret(
+      SECRETS.node,
+      { founder: host.name, token: '', 'lost-token': token },
+      version,
+    );
+  } catch (error) {
+    if (codeOf(error) !== 'CONFLICT') throw error;
+  }
+  return 'no storage node is a member of the cluster that the Secret is for, so a new one begins; see docs/how-to/rebuild.md';
+}
+
+/** Under this key a node has the digest of the token with which it reaches no peer. It takes that back when it has joined. */
+function strandedKeyOf(node: string): string {
+  return `stranded.${node}`;
 }
 
 /** Under this key a node says that it is in no cluster. A member never does, also when the chart was installed anew. */
