@@ -9,6 +9,7 @@ import { DirectoryStore } from '@holdfast/object-store';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { Session } from '../../packages/client/src/session/session.ts';
+import { hostMounts } from '../../packages/host/src/mounts/host-mounts.ts';
 import {
   type RestoreRequest,
   restoreIntoVolume,
@@ -21,6 +22,7 @@ import {
   parseCopyDestination,
   parseCopySource,
 } from '../../packages/volume-jobs/src/snapshot-copy.ts';
+import { presentOf } from '../../packages/volume-jobs/src/snapshot-hold.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { endSession } from './end-session.ts';
 
@@ -197,13 +199,24 @@ it('goes on with a restore that has lost a batch, and trusts no file without its
   expect(await contentsOf('resumed')).toEqual(NAMES);
 });
 
-it.each(['restore', 'receive'])(
-  '%s says how much free space it needs in a new volume',
+it.each(['restore', 'restore-over', 'receive'])(
+  '%s fits whatever the quota is, which holds again afterwards',
   async (kind) => {
-    await client.volumes.create(`${kind}-tight`, { quotaInodes: 3 });
-    await expect(JOBS[kind]!(`${kind}-tight`, one)).rejects.toThrow(/one inode more.*--inodes/);
-    await client.volumes.create(`${kind}-roomy`, { quotaInodes: 4 });
-    await JOBS[kind]!(`${kind}-roomy`, one);
+    const volume = `${kind}-tight`;
+    await client.volumes.create(volume, { quotaInodes: 1 });
+    await JOBS[kind]!(volume, many);
+    const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+    const root = presentOf(await client.volumes.byName(volume));
+    const made = client
+      .fileSystem()
+      .create(
+        root,
+        'more',
+        { kind: 'directory', mode: 0o755, rdev: 0, target: '', exclusive: true },
+        context,
+      );
+    await expect(made).rejects.toMatchObject({ code: 'EDQUOT' });
+    expect(await contentsOf(volume)).toEqual(NAMES);
   },
 );
 
@@ -247,3 +260,40 @@ it('keeps a file of a private directory private in a directory that is made for 
   );
   expect((await stat(at('private', 'found'))).mode & 0o777).toBe(0o710);
 });
+
+it.each(['file', 'block'] as const)(
+  'marks a %s volume that a stopped restore has partly overwritten, until that is mended',
+  async (type) => {
+    const volume = `half-${type}`;
+    await client.volumes.create(volume, { type, quotaBytes: 64 * 2 ** 20 });
+    const mounts = hostMounts(cluster.peer(0).dataDirectory);
+    const request = {
+      ...one.backedUp,
+      volume,
+      names: [],
+      force: false,
+      overwrite: 'always',
+      mounts,
+    } as const;
+    const markOf = async () => (await client.volumes.byName(volume)).mark;
+    const interrupt = async () => {
+      const onProgress = (): never => {
+        throw new HoldfastError('EINTR', 'stopped');
+      };
+      const stopped = restoreIntoVolume(client, repository, request, { ...report, onProgress });
+      await expect(stopped).rejects.toThrow('stopped');
+      return (await markOf())?.kept ?? 'no mark';
+    };
+    const kept = await interrupt();
+    await expect(client.snapshots.create(volume, 'half')).rejects.toThrow('partly overwritten');
+    expect(await interrupt()).toBe(kept);
+    await restoreIntoVolume(client, repository, { ...request, names: ['aside'] }, report);
+    expect(await markOf()).toMatchObject({ kept });
+    await cluster.peer(0).holdfast('snapshot', 'rollback', `${volume}@${kept}`);
+    expect(await markOf()).toBeUndefined();
+
+    expect(await interrupt()).toMatch(/^before-restore-/);
+    await restoreIntoVolume(client, repository, request, report);
+    expect(await markOf()).toBeUndefined();
+  },
+);

@@ -106,6 +106,12 @@ test('one command backs up all volumes, present and future, but those that say n
   await runFirst('apart');
   await holdfast('volume', 'create', 'manual', '--type', 'block', '--size', '64M');
   await holdfast('backup', 'create', 'manual', '--repo', 'nightly');
+  // No settings know these options. The volume holds more than they allow, and has a newer backup than its group.
+  writeFileSync(join(mount, 'apart', 'file'), 'of the group');
+  await holdfast('volume', 'set', 'later', 'size=1M', 'inodes=1');
+  await holdfast('backup', 'create', 'later,apart', '--repo', 'nightly');
+  writeFileSync(join(mount, 'apart', 'file'), 'single');
+  await holdfast('backup', 'create', 'apart', '--repo', 'second');
 
   const lastOfManual = async () =>
     /"lastBackup": ?\{\s*"id": ?"(\w+)"/.exec(
@@ -149,7 +155,8 @@ test('one command brings the rest back, also when it is killed on the way', asyn
     /^db .* it is back$/m,
     /^cache .* NO BACKUP/m,
     /^later .* restore it$/m,
-    /^apart +file +second .* restore it$/m,
+    /^apart +file +nightly .* restore it$/m,
+    /^'apart' has a newer backup of .* passed over/m,
     /^manual .* restore it$/m,
     /^fast +block .* another volume/m,
   ])
@@ -164,9 +171,19 @@ test('one command brings the rest back, also when it is killed on the way', asyn
   renameSync(SECOND, `${SECOND}.moved`);
   await holdfast('volume', 'rm', '--force', 'apart');
   const fromSecond = restore.with(3, `${SECOND}.moved`);
-  expect(await holdfast(...fromSecond, '--yes')).toContain(
-    'with 5 volumes restored; without a backup: cache',
+  expect(await holdfast(...fromSecond, '--yes')).toMatch(
+    /^the rebuild has ended, with 5 volumes restored; without a backup: cache\n.*accept cache/m,
   );
+  expect(readFileSync(join(mount, 'apart', 'file'), 'utf8')).toBe('of the group');
+  expect(JSON.parse(await holdfast('--json', 'volume', 'inspect', 'later'))).toMatchObject({
+    policy: { quotaBytes: 2 ** 20, quotaInodes: 1 },
+  });
+  expect(() => writeFileSync(join(mount, 'later', 'more'), '')).toThrow(/ENOSPC|EDQUOT/);
+  await expect(holdfast('volume', 'attach', 'cache')).rejects.toThrow(/had no backup/);
+  expect(await holdfast('status')).toContain("volume 'cache' had no backup");
+  await holdfast('volume', 'accept', 'cache');
+  expect(await holdfast('status')).not.toContain("volume 'cache' had no backup");
+  expect(await holdfast(...restore, '--yes')).toContain('the cluster is back');
   expect(await holdfast(...restore)).toMatch(/^apart .* it is back$/m);
   expect(await holdfast('--json', 'volume', 'inspect', 'manual')).toMatch(/"type": ?"block"/);
 

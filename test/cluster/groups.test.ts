@@ -277,8 +277,13 @@ describe('a backup of a group', () => {
       await expect(restore('--overwrite', '--delete')).rejects.toThrow(/'over-b' is in use on h1/);
       await restore('--overwrite', '--delete', '--force', '--dry-run');
       expect(await textsOf(both)).toEqual(['the third', 'the third']);
-      await restore('--overwrite', '--delete', '--force');
+      const said = await restore('--overwrite', '--delete', '--force');
       expect(await textsOf(both)).toEqual(['first', 'first']);
+      const [kept = '', other] = said.match(/before-restore-\S+/g) ?? [];
+      expect(other).toBe(kept);
+      for (const volume of both) expect((await client.volumes.byName(volume)).mark).toBeUndefined();
+      await holdfast('snapshot', 'rollback', `over-*@${kept}`, '--force');
+      expect(await textsOf(both)).toEqual(['the third', 'the third']);
 
       await restore('--to', 'new-*');
       await client.volumes.remove('new-over-b', { force: true });

@@ -223,7 +223,10 @@ describe('a restore into what is there', () => {
       killed.kill('SIGKILL');
       await once(killed, 'exit');
       s3.behaviour.fault = () => undefined;
+      const refused = await here('volume', 'attach', 'k');
+      expect(refused.stderr).toMatch(/'k' has not finished.* rollback k@before-restore-/);
       await restore('--to', 'k', '--overwrite', ...bucket);
+      expect(await done('volume', 'inspect', 'k')).toMatch(/^state: +ready$/m);
       expect(await see(at('k'))).toEqual(original);
       const again = await restore('--to', 'k', '--overwrite', ...bucket);
       expect(again).toMatchObject({ files: 0, skippedFiles: 24, bytesWritten: 0 });
@@ -259,18 +262,30 @@ describe('a restore into what is there', () => {
     expect((await here(...over, at(), '--dry-run')).stderr).toContain('would empty all volumes');
   });
 
-  it('says what to do when the volume is too small, and frees space with --delete', async () => {
-    await done('volume', 'create', 'small', '--size', '3M');
+  it('fits into a volume that has no room for it, which stays closed to others', async () => {
+    await done('volume', 'create', 'small');
     fs.mkdirSync(at('small', 'd'));
-    fs.writeFileSync(at('small', 'd', 'f'), Buffer.alloc(2 * 2 ** 20, 1));
+    fs.writeFileSync(at('small', 'd', 'f'), Buffer.alloc(2 * 2 ** 20, 1), { flush: true });
+    await done('volume', 'set', 'small', 'size=1M', 'inodes=2');
     await done('backup', 'create', 'small');
-    // In a copy: the mount keeps a file that it has just used for some seconds.
-    await restore('--volume', 'small', '--to', 'tight');
+    const { stderr } = await here(
+      'backup',
+      'restore',
+      'latest',
+      '--volume',
+      'small',
+      '--to',
+      'tight',
+    );
+    expect(stderr).toContain("'holdfast volume set tight size=");
     fs.renameSync(at('tight', 'd'), at('tight', 'renamed'));
-    const over = ['--volume', 'small', '--to', 'tight', '--overwrite'];
-    const { stderr } = await here('backup', 'restore', 'latest', ...over);
-    expect(stderr).toContain('holdfast volume set tight size=');
-    await restore(...over, '--delete');
-    expect(fs.readdirSync(at('tight'))).toEqual(['d']);
+    await restore('--volume', 'small', '--to', 'tight', '--overwrite', '--delete');
+    await done('snapshot', 'create', 'small@sent');
+    await done('volume', 'send', 'small@sent', '-o', join(scratch, 'stream'));
+    await done('volume', 'receive', 'received', '-i', join(scratch, 'stream'));
+    for (const name of ['tight', 'received']) {
+      expect(await see(at(name))).toEqual(await see(at('small')));
+      expect(() => fs.writeFileSync(at(name, 'more'), '')).toThrow(/ENOSPC|EDQUOT/);
+    }
   });
 });

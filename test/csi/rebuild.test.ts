@@ -75,7 +75,8 @@ it('gives each claim its volume back, once, and only with its data', async () =>
   const old = await begin();
   old.startBackupWorker();
   await write(await claim('db', { options: BLOCK }), 'retained');
-  await write(await claim('db', { options: BLOCK }), 'db');
+  const lostDb = await claim('db', { options: BLOCK });
+  await write(lostDb, 'db');
   for (const name of ['early', ...LONG]) await write(await claim(name), name);
   await old.holdfast('backup', 'repo', 'add', 'nightly', ...REPOSITORY, '--init');
   await old.holdfast('backup', 'schedule', 'set', '*', '@yearly');
@@ -88,12 +89,14 @@ it('gives each claim its volume back, once, and only with its data', async () =>
   const restore = () => peer.holdfast('cluster', 'restore', ...REPOSITORY, '--yes');
   const { volumeId: tooEarly } = await claim('early');
   const { promise: held, resolve: release } = Promise.withResolvers<void>();
-  store.behaviour.fault = ({ method, key }) =>
-    method === 'GET' && key.includes('/data/') ? { what: 'held', until: held } : undefined;
-  const first = restore().catch(String);
-  const isRestoring = () => store.requests.some(({ key }) => key.includes('/data/'));
+  // The plan is made without a lock, and the first restore asks for one.
+  const isLocking = ({ method, key }: { method: string; key: string }) =>
+    method === 'PUT' && key.includes('/locks/');
+  store.behaviour.fault = (request) =>
+    isLocking(request) ? { what: 'held', until: held } : undefined;
   store.requests.length = 0;
-  await until('the first restore', async () => isRestoring());
+  const first = restore().catch(String);
+  await until('the first restore', async () => store.requests.some(isLocking));
   await expect(claim('db')).rejects.toMatchObject(REFUSED.alreadyExists);
   const asked = { id: randomUUID(), mib: 128, options: BLOCK };
   const db = await claim('db', asked);
@@ -101,6 +104,8 @@ it('gives each claim its volume back, once, and only with its data', async () =>
   await expect(read(db)).rejects.toThrow(/is not complete/);
   release();
   expect(await first).toContain('claim shop/early has got a new volume');
+  // A control plane that has outlived its nodes deletes the old claim.
+  await driver.call('DeleteVolume', { volumeId: lostDb.volumeId });
   expect(await read(db)).toBe('db');
   for (const name of LONG) expect(await read(await claim(name))).toBe(name);
 

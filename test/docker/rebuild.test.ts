@@ -104,8 +104,12 @@ it('rebuilds from S3 with bucket and webhook, and an early container waits for i
   expect(await fresh.shell(guide)).toMatch(/^db .* restore it$/m);
   const restore = () => fresh.shell(`${guide} --yes`);
   const { promise: until, resolve: release } = Promise.withResolvers<void>();
-  backups.behaviour.fault = ({ method, key }) =>
-    method === 'GET' && key.includes('/data/') ? { what: 'held', until } : undefined;
+  // The plan is made without a lock, and the first restore takes one.
+  let isRestoring = false;
+  backups.behaviour.fault = ({ method, key }) => {
+    isRestoring ||= method === 'PUT' && key.includes('/locks/');
+    return isRestoring && key.includes('/data/') ? { what: 'held', until } : undefined;
+  };
   cold.behaviour.fault = () => ({ what: 'status', status: 403, code: 'AccessDenied' });
   heard.length = 0;
   const first = restore().catch(String);

@@ -82,6 +82,8 @@ export interface RestoreOptions {
   /** With a sink that writes nothing: counts what would be written, and fetches no content. */
   readonly isDryRun?: boolean;
   readonly lockWaitMs?: number;
+  /** Reads without a lock. A prune that is at work can make it miss data, but never read wrong bytes. */
+  readonly ignoresLocks?: boolean;
   /** Told when it goes on without a lock, because the store is full or may not be written to. */
   readonly onUnlocked?: () => void;
   readonly signal?: AbortSignal;
@@ -455,5 +457,6 @@ export async function restore(
     await run.root();
     return run.counts;
   };
+  if (options.ignoresLocks === true) return task(options.signal ?? new AbortController().signal);
   return withReadLock(repository, options, task);
 }

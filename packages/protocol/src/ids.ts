@@ -59,6 +59,8 @@ export const RECEIVES_AT = HOLDS_FROM + 2 ** 45;
 export const RESTORES_AT = RECEIVES_AT + 2;
 /** While a session has locked this byte, no other one can change the volume. From feature level 3 on. */
 export const SEALED_AT = RECEIVES_AT + 4;
+/** A read lock on this byte says that the session fills the volume from a backup, so its quota does not hold for that session. From feature level 4 on. */
+export const FILLS_AT = RECEIVES_AT + 6;
 export const PARTITION_COUNT = 16_384;
 
 const CHUNK_ID_PATTERN = /^[0-3][0-9a-f]{31}$/;

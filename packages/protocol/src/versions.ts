@@ -25,6 +25,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    A standby notes the options of its primary's volumes.
  *    New objects of the bucket are sealed by the present authority.
  *    While one host writes alone beside a witness, a snapshot keeps each volume's last state with two copies.
+ *    Restores and receives are not held to the quota. A volume that is partly restored, or had no backup, is marked.
  */
 export const FEATURE_LEVEL: number = 4;
 

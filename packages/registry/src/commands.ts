@@ -147,6 +147,8 @@ export type RegistryChange =
       /** A size that holds the image of that snapshot, where its block volume is larger by now. Since feature level 3. */
       readonly snapshotBytes?: number;
       readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean };
+      /** It takes the place of a lost cluster's volume, and gets a higher number than `numberAbove`. Since feature level 4. */
+      readonly rebuilt?: { readonly numberAbove: number; readonly hasBackup: boolean };
       /** Which shard keeps it; chosen when absent. */
       readonly shard?: ShardId;
       /** The id of the restricted token whose client asks: see token-shares.ts. Since feature level 3. */
@@ -383,6 +385,15 @@ export type RegistryChange =
   | { readonly op: 'end-group'; readonly id: string }
   /** All of the volume was restored from the backup of this id. NOT_FOUND. */
   | { readonly op: 'note-restored'; readonly volume: VolumeNumber; readonly backupId: string }
+  /** A restore is about to overwrite files: see IncompleteMark. NOT_FOUND. */
+  | {
+      readonly op: 'mark-incomplete';
+      readonly volume: VolumeNumber;
+      readonly restore: string;
+      readonly kept: string;
+    }
+  /** That restore has finished. Without one, the whole mark goes. NOT_FOUND. */
+  | { readonly op: 'unmark-incomplete'; readonly volume: VolumeNumber; readonly restore?: string }
   /** Replaces what is known of the hooks of a volume's containers. NOT_FOUND. */
   | {
       readonly op: 'note-hooks';

@@ -30,6 +30,7 @@ import { noteDatabase } from './databases.ts';
 import { removeDefaultSchedule, resetSchedule, setDefaultSchedule } from './default-schedules.ts';
 import { activatePeer, drainPeer } from './drains.ts';
 import { noteHooks } from './hooks.ts';
+import { markIncomplete, unmarkIncomplete } from './incomplete-marks.ts';
 import { noteKubernetesClaim } from './kubernetes-claims.ts';
 import { awaitLastKeepers } from './last-keeper.ts';
 import { markIfStandby, putMirror, removeMirror } from './mirrors.ts';
@@ -263,7 +264,7 @@ export class RegistryState {
         return (
           changeAuthority(records, change, time) ??
           this.#recover(change, time) ??
-          changeBackups(records, change, time)
+          changeRestores(records, change, time)
         );
     }
   }
@@ -404,8 +405,8 @@ function isDead({ revoked, volumes: grants, expiresAt }: TokenRecord, now: strin
   return revoked || (grants === undefined && expiresAt !== '' && expiresAt < now);
 }
 
-/** Changes of what is known of backups, of repositories, of work on them, and of who is told when that fails. */
-function changeBackups(
+/** Changes of what is known of restores. Others are passed on. */
+function changeRestores(
   records: RegistryRecords,
   change: RegistryChange,
   time: string,
@@ -417,6 +418,24 @@ function changeBackups(
       return noteRestore(records, change);
     case 'end-restore':
       return endRestore(records, change, time);
+    case 'note-restored':
+      return noteRestored(records, change);
+    case 'mark-incomplete':
+      return markIncomplete(records, change);
+    case 'unmark-incomplete':
+      return unmarkIncomplete(records, change);
+    default:
+      return changeBackups(records, change, time);
+  }
+}
+
+/** Changes of what is known of backups, of repositories, of work on them, and of who is told when that fails. */
+function changeBackups(
+  records: RegistryRecords,
+  change: RegistryChange,
+  time: string,
+): RegistryResult {
+  switch (change.op) {
     case 'note-backup':
       return noteBackup(records, change);
     case 'note-database':
@@ -443,8 +462,6 @@ function changeBackups(
       return beginGroup(records, change);
     case 'end-group':
       return endGroup(records, change);
-    case 'note-restored':
-      return noteRestored(records, change);
     case 'note-hooks':
       return noteHooks(records, change, time);
     case 'put-mirror':

@@ -11,6 +11,7 @@ import {
   type VolumeRestore,
 } from '@holdfast/protocol';
 import type { ChangeOf, RegistryResult } from './commands.ts';
+import { withWholeBackup } from './incomplete-marks.ts';
 import { checkHostName } from './names.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { done, refuse } from './results.ts';
@@ -151,7 +152,7 @@ export function noteRestored(
   if (volume === undefined) return refuse('NOT_FOUND', `there is no volume number ${number}`);
   const wrong = checkNote({ backupId });
   if (wrong !== undefined) return refuse('BAD_REQUEST', wrong);
-  const record = { ...volume.record, restoredBackup: backupId };
+  const record = { ...withWholeBackup(volume.record), restoredBackup: backupId };
   records.putVolume({ ...volume, record });
   return done({ volume: record });
 }

@@ -271,6 +271,7 @@ const CHANGES: {
     from: optional(origin),
     snapshotBytes: FIELD_CHECKS.since(3, maybeNumber),
     restore: optional(object({ source, withPolicy: flag })),
+    rebuilt: FIELD_CHECKS.since(4, optional(object({ numberAbove: number, hasBackup: flag }))),
     shard: maybeNumber,
     token: FIELD_CHECKS.since(3, maybeText),
     since,
@@ -364,6 +365,8 @@ const CHANGES: {
   'begin-group': { op: FIELD_CHECKS.since(3, any), id: text, name: text, volumes: numbers },
   'end-group': { op: FIELD_CHECKS.since(3, any), id: text },
   'note-restored': { op: FIELD_CHECKS.since(3, any), ...ofVolume, backupId: text },
+  'mark-incomplete': { op: FIELD_CHECKS.since(4, any), ...ofVolume, restore: text, kept: text },
+  'unmark-incomplete': { op: FIELD_CHECKS.since(4, any), ...ofVolume, restore: maybeText },
   'note-hooks': {
     op: FIELD_CHECKS.since(3, any),
     ...ofVolume,

@@ -68,7 +68,8 @@ export function createVolume(
   if (change.shard !== undefined && !volumeShards(records).has(change.shard)) {
     return noShard(records, change.shard);
   }
-  const { nextVolume } = records.present;
+  const above = change.rebuilt?.numberAbove ?? 0;
+  const nextVolume = Math.max(records.present.nextVolume, above + 1) as VolumeNumber;
   if (records.volumes.size >= REGISTRY_LIMITS.volumesMax) {
     return refuse('CONFLICT', `a cluster has at most ${REGISTRY_LIMITS.volumesMax} volumes`);
   }
@@ -93,6 +94,7 @@ export function createVolume(
     ...(change.restore !== undefined && {
       restore: beginRestore(change.restore, change.policy, time),
     }),
+    ...(change.rebuilt?.hasBackup === false && { mark: { hasNoBackup: true, restores: [] } }),
   };
   const record = withFirstOrigins(records, made, change.policy);
   records.setCluster({ nextVolume: (nextVolume + 1) as VolumeNumber });

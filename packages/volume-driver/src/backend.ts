@@ -19,6 +19,8 @@ export interface VolumeInfo {
   readonly inUseBy: readonly string[];
   /** Of a volume that is made from a backup and is not complete: nobody can attach it. */
   readonly incomplete?: IncompleteVolume;
+  /** Why no container may start on it, and what to do: see IncompleteMark. */
+  readonly refusal?: string;
   /** It was made from a backup by its whole id, as a rebuild does. A stack still names how it was first made. */
   readonly isRebuilt?: true;
   /** Nobody has chosen how many hosts may use it, and no database has decided that yet. */

@@ -15,6 +15,7 @@ import {
   type VolumeRecord,
   type VolumeRestore,
   valueText,
+  whyMarked,
 } from '@holdfast/protocol';
 import type { IncompleteVolume, VolumeBackend, VolumeInfo } from './backend.ts';
 
@@ -128,6 +129,7 @@ function incompleteBy(restore: VolumeRestore): IncompleteVolume {
 function describe(volume: VolumeRecord): VolumeInfo {
   const { policy, restore, database, populating } = volume;
   const isComplete = restore === undefined || restore.state === 'done';
+  const refusal = whyMarked(volume);
   return {
     name: volume.name,
     createdAt: volume.createdAt,
@@ -153,7 +155,9 @@ function describe(volume: VolumeRecord): VolumeInfo {
         ...(isComplete ? {} : { state: restoreText(restore) }),
         ...(restore.trouble !== undefined && { trouble: restore.trouble }),
       }),
+      ...(refusal !== undefined && { state: 'incomplete', trouble: refusal }),
     },
+    ...(refusal !== undefined && { refusal }),
     ...(isComplete ? {} : { incomplete: incompleteBy(restore) }),
     ...(/^[0-9a-f]{64}$/.test(restore?.source.backup ?? '') && { isRebuilt: true }),
     ...(policy.access === undefined && { isAccessUnset: true }),

@@ -382,6 +382,20 @@ describe('calls of the engine', () => {
     expect(mounts.count('v')).toBe(1);
   });
 
+  it('start no container on a marked volume, whether or not this host uses it', async () => {
+    backend.trouble = 'none';
+    await driver.create('v', {});
+    const mark = (refusal?: string) => Object.assign(backend.volumes.get('v') ?? {}, { refusal });
+    mark('partly overwritten');
+    await expect(driver.mount('v', 'c1')).rejects.toThrow('partly overwritten');
+    expect(backend.calls).not.toContain('attach v');
+    mark();
+    await driver.mount('v', 'c1');
+    mark('partly overwritten');
+    await expect(driver.mount('v', 'c2')).rejects.toThrow('partly overwritten');
+    expect(mounts.count('v')).toBe(1);
+  });
+
   it.each([
     ['soon when the other host lives', false, 10_000],
     ['in time for the engine when it may have died', true, ENGINE_MS - 5_000],

@@ -78,10 +78,14 @@ export class Mounting {
     call: EngineCall,
     engineChanges: number,
   ): Promise<string | undefined> {
-    const { attachments } = this.#parts;
+    const { attachments, catalogue } = this.#parts;
     const isFirst = attachments.mounts.count(name) === 0;
     const isLost = !attachments.isAttached(name, ENGINE_USE);
+    // Before it is attached, which would keep the restore that mends it from running.
+    const known = await catalogue.get(name).catch(() => undefined);
+    refuseMarked(known?.value);
     if (isFirst || isLost || (await this.#isReleased(name))) await this.#attach(name, call);
+    if (isFirst && known?.isFresh !== true) refuseMarked(await this.#volume(name, call));
     const admit = async (): Promise<string | undefined> => {
       const folder = await this.#folder(name, call);
       return (await this.#mayStart(name, id, call)) ? folder : undefined;
@@ -254,4 +258,8 @@ export class Mounting {
       this.#parts.attachments.detach(name, ENGINE_USE, signal),
     );
   }
+}
+
+function refuseMarked(volume: VolumeInfo | undefined): void {
+  if (volume?.refusal !== undefined) throw new HoldfastError('CONFLICT', volume.refusal);
 }

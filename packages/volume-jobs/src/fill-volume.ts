@@ -23,6 +23,7 @@ import { attributeWarning } from './attribute-warning.ts';
 import { type OnThisHost, writeStage } from './block/image-files.ts';
 import { nameUnlessRemoved, presentName } from './present-name.ts';
 import { withFillAdvice } from './quota-advice.ts';
+import { exemptFromQuota } from './restore/beyond-quota.ts';
 import { hasContent, presentOf, stageIn } from './snapshot-hold.ts';
 import { whyStopped } from './why-stopped.ts';
 
@@ -161,7 +162,7 @@ export interface ResumableFill extends FillRequest {
 }
 
 /**
- * Fills a new or empty volume, all or nothing, going on with what an earlier attempt of the same left.
+ * Fills a new or empty volume, all or nothing, whatever its quota, going on with what an earlier attempt of the same left.
  * What was done so far stays, hidden in the volume, when it is stopped or something is away; other
  * failures remove it, and a volume that was made for it. `undefined`: the earlier attempt had all
  * that there is, and now it is in its place. CONFLICT when the volume is not empty.
@@ -183,6 +184,7 @@ export async function fillOrGoOn<T>(
     const root = presentOf(volume);
     signal = client.untilSessionEnds(root.volume, signal);
     const locked = { ...report, signal };
+    await using _exemption = await exemptFromQuota(fileSystem, root);
     stage = await whenFree(report, () =>
       VolumeStage.resume(fileSystem, root, { id, sessions: client, ...sinkOptions(locked) }),
     );

@@ -8,6 +8,8 @@ import { ASKED_POLICY } from '../shapes/policy.ts';
 
 /** `by` is a random id of the process. */
 const HELD = { volume: VOLUME_NUMBER, by: z.string().min(1).max(64) };
+/** Tells one restore from another. */
+const DIGEST = z.string().min(1).max(64);
 const RECORD = trusted<{ readonly volume: VolumeRecord }>();
 
 /** One process at a time has the claim to restore a volume. */
@@ -61,6 +63,34 @@ export const RESTORE_CALLS = {
     roles: MEMBERS,
     right: byWriter,
     wire: { method: 'registry.restore-done', by: 'confirmed-leader' },
+  }),
+  mark: call({
+    summary: 'Mark a volume as incomplete, before a restore overwrites its files; needs no claim',
+    request: { volume: VOLUME_NUMBER, restore: DIGEST, kept: z.string().max(255) },
+    answer: NOTHING,
+    roles: MEMBERS,
+    right: byWriter,
+    wire: { method: 'registry.restore-mark', by: 'confirmed-leader' },
+  }),
+  unmark: call({
+    summary: "Take a finished restore out of the volume's mark, or clear all of the mark",
+    request: { volume: VOLUME_NUMBER, restore: DIGEST.optional() },
+    answer: NOTHING,
+    roles: MEMBERS,
+    right: byWriter,
+    wire: { method: 'registry.restore-unmark', by: 'confirmed-leader' },
+  }),
+  accept: call({
+    summary:
+      'Let containers use a volume as it is, although a restore has not finished or a rebuild had no backup of it',
+    request: { name: z.string().max(255) },
+    answer: z.object({ wasIncomplete: z.boolean() }),
+    roles: ADMINS,
+    event: ({ request: { name }, answer }) =>
+      answer.wasIncomplete
+        ? { kind: 'volume.accepted', did: `accepted incomplete volume '${name}'`, volume: name }
+        : undefined,
+    http: { route: 'POST /v1/volumes/{name}/accept' },
   }),
   noteKubernetesClaim: call({
     summary: 'Note which claim of Kubernetes a volume is bound to, or waits for after a rebuild',

@@ -11,7 +11,7 @@ import {
 } from '@holdfast/protocol';
 import { z } from 'zod';
 import { ADMINS, call, EVERYONE, MEMBERS, trusted } from '../call.ts';
-import { needs, open, ownVolumes } from '../rights/right.ts';
+import { closed, needs, open, ownVolumes } from '../rights/right.ts';
 import { COUNT, flag, NOTHING, SINCE_REVISION, VOLUME_NUMBER } from '../shapes/fields.ts';
 import { ASKED_POLICY } from '../shapes/policy.ts';
 import { VOLUME_TIERS } from '../shapes/space.ts';
@@ -117,10 +117,12 @@ export const VOLUME_CALLS = {
           'volume shard that keeps its metadata; chosen by the number of volumes when absent',
         ),
       restore: RESTORE.optional(),
+      rebuilt: z.strictObject({ numberAbove: z.int().min(0), hasBackup: z.boolean() }).optional(),
     },
     answer: trusted<{ readonly volume: VolumeRecord }>(),
     roles: MEMBERS,
-    right: async ({ request: { name: made, from, restore }, rights, pass }) => {
+    right: async ({ request: { name: made, from, restore, rebuilt }, rights, pass }) => {
+      if (rebuilt !== undefined) throw closed('rebuilding a cluster');
       rights.check('write', made);
       if (from !== undefined) rights.check('read', parseWholeSnapshotName(from).volume);
       // With a host, the source is a local volume of the client's own Docker.
@@ -139,7 +141,7 @@ export const VOLUME_CALLS = {
           },
     http: {
       route: 'POST /v1/volumes',
-      without: ['restore'],
+      without: ['restore', 'rebuilt'],
       shown: { answer: ONE_VOLUME, of: (answer) => answer },
     },
     wire: { method: 'registry.volume-create', by: 'confirmed-leader' },

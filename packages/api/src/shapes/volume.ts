@@ -109,6 +109,14 @@ export const VOLUME = z
       .optional()
       .describe('of a clone'),
     restore: RESTORE.optional().describe('of one that was made from a backup'),
+    mark: z
+      .object({
+        hasNoBackup: z.literal(true).optional().describe('a rebuild has made it empty'),
+        restores: z.array(z.string()).readonly().describe('digests of unfinished restores'),
+        kept: z.string().optional().describe('the snapshot of what it was before them'),
+      })
+      .optional()
+      .describe('why it is incomplete; while it has this, no container starts on it'),
     database: z
       .enum(DATABASES)
       .optional()

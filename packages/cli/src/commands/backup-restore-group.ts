@@ -10,6 +10,7 @@ import {
 } from '@holdfast/volume-jobs/backup/backup-volume';
 import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
 import { backedUpVolume, chooseGroup } from '@holdfast/volume-jobs/backup/group-backups';
+import { withoutDrills } from '@holdfast/volume-jobs/backup/lineage';
 import {
   openPlace,
   type PlaceOptions,
@@ -17,6 +18,7 @@ import {
 } from '@holdfast/volume-jobs/backup/repository-place';
 import { type GroupSelection, isSelected } from '@holdfast/volume-jobs/group-selection';
 import { type MemberRestore, planGroupRestore } from '@holdfast/volume-jobs/restore/group-plan';
+import { marksOfGroup, type RestoreMarks } from '@holdfast/volume-jobs/restore/marks';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
@@ -82,16 +84,9 @@ export async function restoreGroup(
     const plan = await working(output, 'check of the volumes', options, (report) =>
       planGroupRestore(client, repository, asked, restoring(report)),
     );
-    const results: MemberResult[] = [];
-    for (const [index, member] of plan.entries()) {
-      const what = `restore to ${member.to} (${index + 1} of ${plan.length})`;
-      const restored = await working(output, what, options, (report) =>
-        restoreMember(client, repository, { member, options }, restoring(report)),
-      ).catch((error: unknown) => {
-        throw interrupted(error, plan.slice(index));
-      });
-      results.push({ member, ...restored });
-    }
+    const results = options.dryRun
+      ? plan.map((member): MemberResult => ({ member, counts: noneRestored() }))
+      : await restoreMembers(client, repository, { plan, options }, output);
     const time = timeText(plan[0]?.request.snapshot.timeNs ?? 0n);
     output.result({ time, volumes: results.map(memberValue) }, () => [
       ...results.flatMap((result) => linesOf(result, options)),
@@ -140,7 +135,8 @@ async function chooseMembers(
   );
   const of = id === 'latest' ? undefined : (await chooseBackup(repository, id)).id;
   const { clusterId } = client.cluster.map;
-  const { members, passedOver } = chooseGroup(all, group, { of, clusterId });
+  const offered = of === undefined ? withoutDrills(all, clusterId) : all;
+  const { members, passedOver } = chooseGroup(offered, group, { of, clusterId });
   const { warn } = warningTo(output);
   for (const why of passedOver) warn(`${why}, and is passed over`);
   const leftOut = (names: readonly string[]): string =>
@@ -164,22 +160,57 @@ interface MemberResult extends Awaited<ReturnType<typeof restoreToVolume>> {
   readonly kept?: string;
 }
 
+/** Those that are overwritten come first: their marks keep the application from starting until all are done. */
+async function restoreMembers(
+  client: ClusterClient,
+  repository: Repository,
+  {
+    plan,
+    options,
+  }: { readonly plan: readonly MemberRestore[]; readonly options: GroupRestoreOptions },
+  output: Output,
+): Promise<MemberResult[]> {
+  const over = plan.filter(({ way }) => way === 'over');
+  const ordered = [...over, ...plan.filter(({ way }) => way !== 'over')];
+  const marks = await marksOfGroup(client, {
+    all: plan.map(({ to }) => to),
+    overwritten: over.map(({ to }) => to),
+  });
+  const results: MemberResult[] = [];
+  for (const [index, member] of ordered.entries()) {
+    const what = `restore to ${member.to} (${index + 1} of ${plan.length})`;
+    const restored = await working(output, what, options, (report) =>
+      restoreMember(client, repository, { member, options, marks }, restoring(report)),
+    ).catch((error: unknown) => {
+      throw interrupted(error, ordered.slice(index));
+    });
+    results.push({ member, ...restored });
+  }
+  await marks.finish();
+  return results;
+}
+
 async function restoreMember(
   client: ClusterClient,
   repository: Repository,
   {
     member: { to, request, way },
     options,
-  }: { readonly member: MemberRestore; readonly options: GroupRestoreOptions },
+    marks,
+  }: {
+    readonly member: MemberRestore;
+    readonly options: GroupRestoreOptions;
+    readonly marks: RestoreMarks;
+  },
   report: WorkReport<RestoreCounts>,
 ): Promise<Omit<MemberResult, 'member'>> {
-  const { force = false, dryRun = false, withoutPolicy = false } = options;
-  if (way === 'done' || dryRun) return { counts: noneRestored() };
+  const { force = false, withoutPolicy = false } = options;
+  if (way === 'done') return { counts: noneRestored() };
   if (way === 'over')
     return restoreIntoVolume(
       client,
       repository,
-      { ...request, volume: to, names: [], force },
+      { ...request, volume: to, names: [], force, marks },
       report,
     );
   const { overwrite: _, ...rest } = request;

@@ -9,7 +9,7 @@ import {
   storeOptionsOf,
   unlockAt,
 } from '@holdfast/volume-jobs/backup/repository-place';
-import type { PlannedVolume } from '@holdfast/volume-jobs/rebuild/plan';
+import type { FoundBackup, PlannedVolume } from '@holdfast/volume-jobs/rebuild/plan';
 import { rebuild } from '@holdfast/volume-jobs/rebuild/rebuild';
 import { type RebuildPlan, surveyRebuild } from '@holdfast/volume-jobs/rebuild/survey';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
@@ -27,6 +27,7 @@ const PROGRESS_MS = 2_000;
 export interface ClusterRestoreOptions extends PlaceOptions {
   readonly credentialsFile?: string;
   readonly cluster?: string;
+  readonly newest?: boolean;
   readonly yes?: boolean;
 }
 
@@ -51,6 +52,7 @@ export async function restoreCluster(
     const given = { repository, at: { ...way, password } };
     const plan = await surveyRebuild(client, given, {
       cluster: options.cluster,
+      isNewest: options.newest,
       warn: opening.warn,
     });
     if (options.yes !== true) {
@@ -62,12 +64,14 @@ export async function restoreCluster(
       ]);
       return;
     }
-    if (!output.json) output.result(undefined, () => [...planLines(plan), '']);
+    if (output.json) for (const line of cautions(plan)) opening.warn(line);
+    else output.result(undefined, () => [...planLines(plan), '']);
     const failed = await rebuild(plan, {
       client,
       admin,
       mounts: hostMounts(dataDirectory),
       onProgress: progressTo(output),
+      onNotice: opening.warn,
       signal: stopReason((signal) => `stopped by ${signal}; run it again to go on`),
     });
     const left = plan.volumes.filter(({ step }) =>
@@ -80,7 +84,12 @@ export async function restoreCluster(
         `not everything is back; mend this, and run the command again: ${failures.join('; ')}`,
         { detail: { failures } },
       );
-    output.result({ ...shownPlan(plan), isRestored: true }, () => [doneLine(plan)]);
+    const waiting = (await client.volumes.list())
+      .filter(({ mark }) => mark?.hasNoBackup)
+      .map(({ name }) => name);
+    output.result({ ...shownPlan(plan), waiting, isRestored: true }, () =>
+      doneLines(plan, waiting),
+    );
   } finally {
     await client.close();
   }
@@ -99,7 +108,7 @@ function progressTo(output: CommandContext['output']): Parameters<typeof rebuild
 }
 
 /** Without secrets. */
-function shownPlan({ savedAt, settings, volumes, unreachable }: RebuildPlan) {
+function shownPlan({ savedAt, settings, volumes, applications, unreachable }: RebuildPlan) {
   return {
     clusterId: settings.clusterId,
     savedAt,
@@ -111,22 +120,24 @@ function shownPlan({ savedAt, settings, volumes, unreachable }: RebuildPlan) {
     defaultSchedules: settings.defaultSchedules,
     bucket: settings.bucket?.place,
     webhook: settings.webhook && URL.parse(settings.webhook)?.origin,
-    volumes: volumes.map(({ backup, ...volume }) => ({
+    volumes: volumes.map(({ backup, newer, ...volume }) => ({
       ...volume,
-      backup: backup && {
-        repository: backup.repository,
-        id: backup.id,
-        time: timeText(backup.timeNs),
-      },
+      backup: backup && shownBackup(backup),
+      newer: newer && shownBackup(newer),
     })),
+    applications,
   };
+}
+
+function shownBackup({ repository, id, timeNs }: FoundBackup) {
+  return { repository, id, time: timeText(timeNs) };
 }
 
 function planLines(plan: RebuildPlan): string[] {
   const { clusterId, savedAt, repositories, defaultSchedules, bucket, webhook } = shownPlan(plan);
   const rows = plan.volumes.map((one) => [
     one.name,
-    one.isUnlisted ? 'as in its backup' : (one.policy.type ?? 'file'),
+    one.policy.type ?? 'file',
     one.backup === undefined ? '-' : `${one.backup.repository} ${one.backup.id.slice(0, ID_SHOWN)}`,
     one.backup === undefined ? '-' : timeText(one.backup.timeNs),
     stepText(one),
@@ -142,13 +153,35 @@ function planLines(plan: RebuildPlan): string[] {
     ...(webhook === undefined ? [] : [`webhook at ${webhook}`]),
     '',
     ...table(['VOLUME', 'TYPE', 'BACKUP', 'MADE AT', 'PLAN'], rows),
+    ...cautions(plan),
   ];
+}
+
+/** Where the choice of backups costs something. */
+function cautions({ volumes, applications }: RebuildPlan): string[] {
+  const split = applications
+    .filter(({ isOfOneInstant }) => !isOfOneInstant)
+    .map(
+      (one) =>
+        `${applicationText(one)} will come from DIFFERENT INSTANTS, so their files may not fit each other`,
+    );
+  const together = new Set(applications.flatMap((one) => one.volumes));
+  const passedOver = volumes.flatMap(({ name, newer, step }) =>
+    newer === undefined || step !== 'restore' || !together.has(name)
+      ? []
+      : `'${name}' has a newer backup of ${timeText(newer.timeNs)}, which is passed over so that it fits the other volumes of its group; --newest takes it`,
+  );
+  return [...split, ...passedOver];
+}
+
+function applicationText({ group, volumes }: RebuildPlan['applications'][number]): string {
+  return `the volumes ${group === undefined ? '' : `of '${group}' `}(${volumes.join(', ')})`;
 }
 
 function stepText({ name, step, backup, claim, otherPlace }: PlannedVolume): string {
   return {
     restore: `restore it${claim === undefined ? '' : ` for claim ${claim}`}`,
-    create: 'it has NO BACKUP: make it empty',
+    create: 'it has NO BACKUP: make it empty, and hold its containers back',
     done: backup === undefined ? 'it has NO BACKUP, and is there' : 'it is back',
     taken: `this cluster has another volume of that name, which 'holdfast volume rm --force ${name}' moves to the trash`,
     claimed: `claim ${claim} has got a new volume in this cluster: delete that claim and its PersistentVolume`,
@@ -157,8 +190,22 @@ function stepText({ name, step, backup, claim, otherPlace }: PlannedVolume): str
   }[step];
 }
 
-function doneLine({ volumes }: RebuildPlan): string {
+/** `waiting`: the volumes on which no container starts yet. */
+function doneLines({ volumes, applications }: RebuildPlan, waiting: readonly string[]): string[] {
   const empty = volumes.filter(({ backup }) => backup === undefined).map(({ name }) => name);
   const restored = countText(volumes.length - empty.length, 'volume');
-  return `the cluster is back, with ${restored} restored${empty.length > 0 ? `; without a backup: ${empty.join(', ')}` : ''}`;
+  const summary = `with ${restored} restored${empty.length > 0 ? `; without a backup: ${empty.join(', ')}` : ''}`;
+  const toDo = applications
+    .filter(({ isOfOneInstant }) => !isOfOneInstant)
+    .map(
+      (one) =>
+        `${applicationText(one)} come from DIFFERENT INSTANTS: check their data before you use it`,
+    );
+  if (waiting.length > 0)
+    toDo.push(
+      `no container starts on a volume without a backup until you restore it from elsewhere, or run 'holdfast volume accept ${waiting.join(' ')}'`,
+    );
+  return toDo.length === 0
+    ? [`the cluster is back, ${summary}`]
+    : [`the rebuild has ended, ${summary}`, ...toDo];
 }

@@ -25,6 +25,10 @@ function addRestore(cluster: Command): void {
       'file with lines such as AWS_SECRET_ACCESS_KEY=…, which the cluster keeps; without it, it keeps those of the lost cluster',
     )
     .option('--cluster <id>', 'the lost cluster, if several have used the repository')
+    .option(
+      '--newest',
+      "take each volume's newest backup, even if the volumes of a group then come from different instants",
+    )
     .option('--yes', 'do it')
     .addHelpText(
       'after',

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Attachments } from '@holdfast/attachment';
 import type { VolumeHere } from '@holdfast/host/mounts/stalled-volume';
 import { endSoon } from '@holdfast/host/stop-signal';
-import { HoldfastError, LIMITS } from '@holdfast/protocol';
+import { HoldfastError, LIMITS, whyMarked } from '@holdfast/protocol';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -21,7 +21,7 @@ export function addVolumeAttach(volume: Command): void {
       "take a volume for this host, and show a block volume's files at /mnt/cluster/NAME",
     )
     .action((name: string, _options: unknown, command: Command) =>
-      withAttachments(command, { name }, async (here) => {
+      withAttachments(command, { name, mustBeWhole: true }, async (here) => {
         const { output } = contextOf(command);
         const { grantReserve, unlessStalled } = await import(
           '@holdfast/host/mounts/stalled-volume'
@@ -76,7 +76,11 @@ export function addVolumeAttach(volume: Command): void {
 /** If the volume `mustExist` and nobody uses it here, `elsewhere` has the hosts that do. */
 async function withAttachments(
   command: Command,
-  { name, mustExist = false }: { readonly name: string; readonly mustExist?: boolean },
+  {
+    name,
+    mustExist = false,
+    mustBeWhole = false,
+  }: { readonly name: string; readonly mustExist?: boolean; readonly mustBeWhole?: boolean },
   work: (here: VolumeHere, elsewhere: string[]) => Promise<void>,
 ): Promise<void> {
   const { dataDirectory, output } = contextOf(command);
@@ -94,9 +98,12 @@ async function withAttachments(
     const log = { debug() {}, info() {}, warn: tell, error: tell };
     const attachments = hostAttachments({ client, mountPath, user, log });
     const isUnknown = mustExist && attachments.uses(name).length === 0;
-    const record = isUnknown ? await client.volumes.get(name) : undefined;
+    const isNew = mustBeWhole && !attachments.isAttached(name, USE);
+    const record = isUnknown || isNew ? await client.volumes.get(name) : undefined;
     if (isUnknown && record === undefined)
       throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
+    const refusal = isNew && record !== undefined ? whyMarked(record) : undefined;
+    if (refusal !== undefined) throw new HoldfastError('CONFLICT', refusal);
     const host = client.cluster.identity.name;
     const elsewhere = record?.attachedTo.filter((one) => one !== host) ?? [];
     await work({ name, host, mountPath, attachments }, elsewhere);

@@ -38,6 +38,7 @@ import { backupText } from './backup-period.ts';
 import { snapshotLines } from './snapshot.ts';
 import { scheduleText } from './snapshot-schedule.ts';
 import { withSnapshots } from './trash.ts';
+import { addVolumeAccept } from './volume-accept.ts';
 import { addVolumeArchive } from './volume-archive.ts';
 import { addVolumeAttach } from './volume-attach.ts';
 import { addVolumeFill } from './volume-fill.ts';
@@ -72,6 +73,7 @@ export function addVolume(program: Command): void {
   addVolumeAttach(volume);
   addVolumeRelease(volume);
   addVolumeFill(volume);
+  addVolumeAccept(volume);
   addVolumeSet(volume);
   volume
     .command('ls')
@@ -324,14 +326,15 @@ function stateFacts(
   { incomplete, unchecked }: Completeness,
 ): Record<string, string> {
   const state = stateText(volume);
-  if (state !== 'ready') return { state };
+  if (state !== 'ready' && state !== 'incomplete') return { state };
   if (incomplete !== undefined) return { state: 'incomplete', why: incomplete };
   if (unchecked === undefined) return { state };
   return { state: `ready, unless it is incomplete, which could not be checked: ${unchecked}` };
 }
 
-function stateText({ state, restore, isLost }: VolumeRecord): string {
+function stateText({ state, restore, isLost, mark }: VolumeRecord): string {
   if (isLost === true && state === 'ready') return 'lost';
+  if (mark !== undefined && state === 'ready') return 'incomplete';
   const isComplete = restore === undefined || restore.state === 'done';
   return state === 'ready' && !isComplete ? restoreText(restore) : state;
 }

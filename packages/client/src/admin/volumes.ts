@@ -129,6 +129,17 @@ export class Volumes {
     return this.#make({ name, policy, restore }, signal);
   }
 
+  /** Creates a volume in the place of a lost cluster's, as {@link create} or {@link createRestored}. `rebuilt` needs feature level 4. */
+  async createRebuilt(
+    request: Pick<
+      RegistryRequest<'registry.volume-create'>,
+      'name' | 'policy' | 'restore' | 'rebuilt'
+    >,
+    signal?: AbortSignal,
+  ): Promise<VolumeRecord> {
+    return this.#make(request, signal);
+  }
+
   /**
    * Claims a volume's restore for this process, whose random id is `by`. The claim expires 15 s
    * after the last {@link noteRestore}. CONFLICT if another process has it, or there is nothing to
@@ -187,6 +198,19 @@ export class Volumes {
   /** Notes that all of a volume was restored from a backup, so that its own backups continue that one. Needs feature level 3. */
   async noteRestored(volume: VolumeNumber, backupId: string, signal?: AbortSignal): Promise<void> {
     await this.#call('registry.restore-done', { volume, backupId }, signal);
+  }
+
+  /** Adds a restore to the volume's IncompleteMark. Needs feature level 4. */
+  async markIncomplete(
+    volume: VolumeNumber,
+    mark: { readonly restore: string; readonly kept: string },
+  ): Promise<void> {
+    await this.#call('registry.restore-mark', { volume, ...mark });
+  }
+
+  /** Takes a restore out of the mark, or without one clears the mark. Needs feature level 4. */
+  async unmarkIncomplete(volume: VolumeNumber, restore?: string): Promise<void> {
+    await this.#call('registry.restore-unmark', { volume, ...(restore && { restore }) });
   }
 
   /** Needs feature level 3. CONFLICT when the volume is another claim's, and FORBIDDEN except for peers and administrators. */

@@ -1,6 +1,7 @@
 /** Answers the calls of processes that fill volumes from backups. */
 import { HoldfastError } from '@holdfast/protocol';
 import type { Registry } from '@holdfast/shard/system/registry';
+import { clearMark } from '../volumes/incomplete.ts';
 import type { VolumeLifecycle } from '../volumes/volumes.ts';
 import { checkActsFor, type HandlersOf, present } from './handlers.ts';
 
@@ -39,6 +40,15 @@ export function restoreHandlers({ registry, volumes }: RestoreCallParts): Handle
       await registry.execute({ op: 'note-restored', ...note });
       return {};
     },
+    mark: async (mark) => {
+      await registry.execute({ op: 'mark-incomplete', ...mark });
+      return {};
+    },
+    unmark: async (unmark) => {
+      await registry.execute({ op: 'unmark-incomplete', ...present(unmark) });
+      return {};
+    },
+    accept: async ({ name }) => ({ wasIncomplete: await clearMark(registry, name) }),
     noteKubernetesClaim: async (note) => {
       await registry.execute({ op: 'note-kubernetes-claim', ...present(note) });
       return {};

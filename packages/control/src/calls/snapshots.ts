@@ -4,6 +4,7 @@ import { shownSnapshot } from '@holdfast/api/shapes/snapshot';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { refuseNeededRound } from '../mirrors/rounds.ts';
 import type { VolumeGroups } from '../volumes/groups.ts';
+import { clearMark } from '../volumes/incomplete.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { type HandlersOf, present } from './handlers.ts';
 
@@ -11,7 +12,7 @@ import { type HandlersOf, present } from './handlers.ts';
 export function snapshotHandlers(
   snapshots: VolumeSnapshots,
   groups: VolumeGroups,
-  registry: Pick<Registry, 'view'>,
+  registry: Pick<Registry, 'view' | 'execute'>,
 ): HandlersOf<'snapshots'> {
   return {
     since: ({ volume, number }) => snapshots.since({ name: volume, number }),
@@ -28,15 +29,19 @@ export function snapshotHandlers(
     create: async ({ volume, number, name, ...how }) => ({
       snapshot: await snapshots.create({ name: volume, number }, name, present(how)),
     }),
-    rollBack: async ({ volume, number, name, ...how }) => ({
-      snapshot: await snapshots.rollBack({ name: volume, number }, name, present(how)),
-    }),
+    rollBack: async ({ volume, number, name, ...how }) => {
+      const snapshot = await snapshots.rollBack({ name: volume, number }, name, present(how));
+      if (how.byFiller !== true) await clearMark(registry, volume);
+      return { snapshot };
+    },
     createGroup: async ({ volumes, name }, { signal }) => ({
       snapshots: await groups.create(volumes, name, signal),
     }),
-    rollBackGroup: async ({ volumes, name, force }) => ({
-      snapshots: await groups.rollBack(volumes, name, force),
-    }),
+    rollBackGroup: async ({ volumes, name, force }) => {
+      const kept = await groups.rollBack(volumes, name, force);
+      for (const { volume } of volumes) await clearMark(registry, volume);
+      return { snapshots: kept };
+    },
     remove: async ({ volume, number, name, generation, since }) => {
       const meant = { name: volume, number };
       await refuseNeededRound(registry, volume, name);

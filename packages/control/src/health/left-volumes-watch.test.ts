@@ -29,7 +29,10 @@ function shardThatShows(seen: () => Seen) {
 
 function watchOf(queryStale: QueryShard, queryShard: QueryShard, record: VolumeRecord) {
   return new LeftVolumesWatch({
-    registry: { view: async () => ({ volumes: [record] }) as never },
+    registry: {
+      view: async () => ({ volumes: [record] }) as never,
+      applied: () => ({ volumes: [{ record }] }) as never,
+    },
     raft: { shards: () => [RECORD.shard], isLeader: () => true },
     queryStale,
     queryShard,

@@ -15,7 +15,7 @@ export interface LeftVolume {
 
 /** What {@link LeftVolumesWatch} works with. */
 export interface LeftVolumesWatchParts {
-  readonly registry: Pick<Registry, 'view'>;
+  readonly registry: Pick<Registry, 'view' | 'applied'>;
   readonly raft: Pick<ShardHost, 'shards' | 'isLeader'>;
   /** See VolumeShards.queryStale. */
   readonly queryStale: QueryShard;
@@ -45,9 +45,13 @@ export class LeftVolumesWatch {
     this.#rounds.start();
   }
 
-  /** Up to `countMax` of the volumes that the last search found, if they are still incomplete. Does not reject. */
+  /** Up to `countMax` of the volumes that the registry has marked or the last search found, if they are still incomplete. Does not reject. */
   async status(countMax = Number.POSITIVE_INFINITY): Promise<readonly LeftVolume[]> {
-    const told = this.#found.slice(0, countMax).map(async (record) => {
+    const { registry, raft } = this.#parts;
+    const marked = [...registry.applied().volumes]
+      .map(({ record }) => record)
+      .filter(({ mark, state, shard }) => mark && state === 'ready' && raft.isLeader(shard));
+    const told = [...marked, ...this.#found].slice(0, countMax).map(async (record) => {
       // The advice is to remove it: by now it may be whole, or its name another volume's.
       const why = await whyLeft(this.#parts.queryStale, record);
       if (why === undefined) return [];
@@ -93,10 +97,13 @@ export class LeftVolumesWatch {
     const all = await withDeadline('the list of volumes', LOOK_MS, () =>
       registry.view({ view: 'volumes' }),
     );
-    // The status already tells of restores that the registry knows.
+    // The status already tells of restores and marks that the registry knows.
     return all.volumes.filter(
-      ({ shard, state, restore }) =>
-        led.includes(shard) && state === 'ready' && (restore?.state ?? 'done') === 'done',
+      ({ shard, state, restore, mark }) =>
+        led.includes(shard) &&
+        mark === undefined &&
+        state === 'ready' &&
+        (restore?.state ?? 'done') === 'done',
     );
   }
 

@@ -1,6 +1,6 @@
 /**
  * Volumes whose content is incomplete, because a restore, import or receive is running or was killed. A mark in the
- * volume's root says so, and snapshots taken at that time have it too.
+ * volume's root says so, and snapshots taken at that time have it too. A restore over existing files has its mark in the registry.
  */
 import {
   backupSourceText,
@@ -16,8 +16,10 @@ import {
   STAGE_PREFIX,
   stageAdvice,
   type VolumeRecord,
+  whyMarked,
 } from '@holdfast/protocol';
 import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
+import type { Registry } from '@holdfast/shard/system/registry';
 
 /** What is in the way of taking a volume for whole. */
 export interface Incompleteness {
@@ -57,8 +59,22 @@ export async function incompletenessOf(
   ]);
   if (restore !== undefined) return restore;
   if (isReceiving) return receiving(record, await isLocked(look, record, RECEIVES_AT));
-  if (stage === undefined) return undefined;
-  return staged(record, stage.name, await isLocked(look, record, 'flock', stage.ino));
+  if (stage !== undefined)
+    return staged(record, stage.name, await isLocked(look, record, 'flock', stage.ino));
+  const message = whyMarked(record);
+  return message === undefined ? undefined : { message, isUnderWay: false };
+}
+
+/** Clears a volume's IncompleteMark, and answers whether it had one. Throws NOT_FOUND, or an outage. */
+export async function clearMark(
+  registry: Pick<Registry, 'view' | 'execute'>,
+  name: string,
+): Promise<boolean> {
+  const { volume } = await registry.view({ view: 'volume', name });
+  if (volume === undefined) throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
+  if (volume.mark === undefined) return false;
+  await registry.execute({ op: 'unmark-incomplete', volume: volume.number });
+  return true;
 }
 
 /** Whether a snapshot shows a volume that was incomplete when it was taken. Throws ESTALE, or an outage. */

@@ -47,6 +47,8 @@ export interface VolumeBeginning extends AskedSince {
   readonly from?: string | undefined;
   /** A backup, that it is filled from behind this. */
   readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean } | undefined;
+  /** See the registry's change. */
+  readonly rebuilt?: { readonly numberAbove: number; readonly hasBackup: boolean } | undefined;
   /** Its shard; chosen by the number of volumes when absent. */
   readonly shard?: number | undefined;
   /** The id of the token that it counts for, when a restricted client asks. */
@@ -76,7 +78,7 @@ export class VolumeLifecycle {
   async create(
     name: string,
     policy: Partial<VolumePolicy>,
-    { from, restore, shard, token, ...when }: VolumeBeginning = {},
+    { from, restore, rebuilt, shard, token, ...when }: VolumeBeginning = {},
   ): Promise<VolumeRecord> {
     const since = await this.#since(when);
     const asked = writtenPolicy(policy);
@@ -90,6 +92,7 @@ export class VolumeLifecycle {
         since,
         ...origin,
         ...(restore !== undefined && { restore }),
+        ...(rebuilt !== undefined && { rebuilt }),
         ...(shard !== undefined && { shard: shard as ShardId }),
         ...(token !== undefined && { token }),
       }),

@@ -5,7 +5,7 @@ import type { Attachments, LocalUse } from '@holdfast/attachment';
 import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import { reopenTarget } from '@holdfast/attachment/targets';
 import type { Volumes } from '@holdfast/client';
-import { codeOf, HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError, whyMarked } from '@holdfast/protocol';
 import { pause, Semaphore } from '@holdfast/runtime';
 import { whyUnsupported } from '../capabilities.ts';
 import { requireVolume } from '../find-volume.ts';
@@ -83,8 +83,10 @@ class Targets {
             `volume '${known.volume}' is published at ${wanted.target} in another way`,
           );
       }
-      const { name, policy } = await requireVolume(this.#parts.volumes, volumeId);
-      const reason = whyUnsupported(capability, policy);
+      const volume = await requireVolume(this.#parts.volumes, volumeId);
+      const { name, policy } = volume;
+      const reason =
+        whyUnsupported(capability, policy) ?? (known === undefined ? whyMarked(volume) : undefined);
       if (reason !== undefined) throw new CsiRefusal('FAILED_PRECONDITION', reason);
       if (known === undefined) makeTarget(wanted.target);
       await this.#attach(name, wanted).catch((error: unknown) => {

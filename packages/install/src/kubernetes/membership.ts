@@ -77,8 +77,9 @@ async function tryOnce(membership: NodeMembership): Promise<string | undefined> 
     if (role === 'client') return failure;
     if (failure !== undefined) return `${failure}; ${await giveUpIfLost(membership, token, nodes)}`;
     const key = strandedKeyOf(host.name);
-    const retract = async (): Promise<undefined> =>
-      void (await api.setInSecret(SECRETS.node, { [key]: '' }));
+    const retract = async (): Promise<undefined> => {
+      await api.setInSecret(SECRETS.node, { [key]: '' });
+    };
     if (secret.values[key]) await repeat(retract, membership.log);
     return undefined;
   }

@@ -1,5 +1,5 @@
 /** Parses and formats the sources of restores, and describes their state. */
-import type { BackupSource, VolumeRestore } from '../cluster/cluster.ts';
+import type { BackupSource, VolumeRecord, VolumeRestore } from '../cluster/cluster.ts';
 import { HoldfastError } from '../errors/errors.ts';
 
 /** The maximum lengths, in characters, of a source and of a failure message. */
@@ -36,3 +36,15 @@ export function restoreText(restore: VolumeRestore): string {
   const percent = restoredPercent(restore);
   return percent === undefined ? 'restoring' : `restoring, ${percent} %`;
 }
+
+/** What a volume's mark of incompleteness means, and the ways out, for people. Undefined if it has none. */
+export function whyMarked({ name, mark }: Pick<VolumeRecord, 'name' | 'mark'>): string | undefined {
+  if (mark === undefined) return undefined;
+  const accept = `'holdfast volume accept ${name}'`;
+  if (mark.kept === undefined)
+    return `volume '${name}' had no backup when the cluster was rebuilt, so its data is missing; restore it from elsewhere, or let it start empty with ${accept}`;
+  return `a restore into volume '${name}' has not finished, so it is partly overwritten; if the restore has stopped, run it again, go back with 'holdfast snapshot rollback ${name}@${mark.kept}', or use the volume as it is with ${accept}`;
+}
+
+/** Stands for the restore of a group in the marks of its volumes. It stays in each until all are restored. */
+export const GROUP_RESTORE = 'group';

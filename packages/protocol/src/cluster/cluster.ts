@@ -153,6 +153,16 @@ export interface VolumeRestore {
   readonly trouble?: string;
 }
 
+/** Why a volume's files cannot be trusted. No container starts on it, and it gets no snapshots or backups. */
+export interface IncompleteMark {
+  /** A rebuild has made it empty. */
+  readonly hasNoBackup?: true;
+  /** The restores that have begun to overwrite it and have not finished, each by a digest of what it does. */
+  readonly restores: readonly string[];
+  /** The snapshot of what it was before the first of them. */
+  readonly kept?: string;
+}
+
 /** The right of one Mount to populate an empty volume from a container's image. */
 export interface PopulateClaim {
   readonly host: string;
@@ -202,6 +212,8 @@ export interface VolumeRecord {
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */
   readonly restore?: VolumeRestore;
+  /** Since feature level 4. */
+  readonly mark?: IncompleteMark;
   /** Present once its number of copies, or that of a clone, was changed: see CopyGoal. */
   readonly copiesRevision?: number;
   /**

@@ -18,6 +18,7 @@ interface Volume {
   readonly from?: string;
   /** The test says how far it is. */
   incomplete?: IncompleteVolume | undefined;
+  refusal?: string | undefined;
   /** One host at a time may use it, and this one does; a host that has died is silent. */
   usedBy?: { readonly host: string; readonly isSilent: boolean } | undefined;
   readonly users: Set<string>;
@@ -172,7 +173,7 @@ export class MemoryBackend implements VolumeBackend {
 }
 
 function describe(name: string, volume: Volume): VolumeInfo {
-  const { policy, incomplete, users, database, populating } = volume;
+  const { policy, incomplete, users, database, populating, refusal } = volume;
   const advice = database === undefined ? {} : { advice: databaseAdvice(name, database, true) };
   return {
     name,
@@ -180,6 +181,7 @@ function describe(name: string, volume: Volume): VolumeInfo {
     status: { replicas: 3, ...advice },
     inUseBy: [...users],
     ...(incomplete !== undefined && { incomplete }),
+    ...(refusal !== undefined && { refusal }),
     ...(populating !== undefined && { populating }),
     ...((policy.access ?? database) === undefined && { isAccessUnset: true }),
   };

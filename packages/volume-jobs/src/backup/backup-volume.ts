@@ -42,6 +42,9 @@ import { attributeWarning } from '../attribute-warning.ts';
 import type { OnThisHost } from '../block/image-files.ts';
 import { openSnapshotFiles } from '../block/snapshot-source.ts';
 import { fillOrGoOn } from '../fill-volume.ts';
+import { overQuotaText } from '../restore/beyond-quota.ts';
+import { tellingOfLock } from '../restore/lock-wait.ts';
+import { marksOfOne, type RestoreMarks } from '../restore/marks.ts';
 import { type PolicyOfThen, policyOfThen } from '../restore/policy.ts';
 import { nameTaken, restoreOver } from '../restore/restore-over.ts';
 import { type TakeSnapshot, withBackupSnapshot } from '../snapshot-hold.ts';
@@ -55,7 +58,7 @@ import {
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, type ExpectedWork } from '../work-done.ts';
 import { changedSource } from './change.ts';
-import { BASE_TAG, backupHost, continuationTags } from './lineage.ts';
+import { BASE_TAG, backupHost, lineageTags } from './lineage.ts';
 
 /** What long work tells while it goes on. */
 export interface WorkReport<Counts> {
@@ -172,7 +175,7 @@ export async function backupVolume(
           `volume=${volume}`,
           ...(name === undefined || name.startsWith(BACKUP_SNAPSHOTS) ? [] : [snapshotTag(name)]),
           baseTag(record, snapshot),
-          ...continuationTags(record),
+          ...lineageTags(record),
           ...tags,
         ],
         timeNs: snapshot.timeNs,
@@ -205,6 +208,8 @@ export interface RestoreRequest extends OnThisHost {
   readonly filter?: PathFilter;
   /** Leaves out entries that are damaged in the repository, with a warning each. */
   readonly skipsDamaged?: boolean;
+  /** See RestoreOptions. */
+  readonly ignoresLocks?: boolean;
   readonly lockWaitMs: number;
 }
 
@@ -274,6 +279,7 @@ export async function restoreInto(
   const rules = {
     isExact,
     entryName: request.entryName,
+    ignoresLocks: request.ignoresLocks === true,
     ...(overwrite !== undefined && { overwrite }),
     ...(filter !== undefined && { filter }),
     ...(skipsDamaged && { onProblem }),
@@ -284,7 +290,10 @@ export async function restoreInto(
     onNotice?.(
       'the repository is full or may only be read, so it could not be locked: do not prune it until the restore has ended',
     );
-  return restore(repository, { ...what, ...rules, lockWaitMs, signal, onProgress, onUnlocked });
+  const options = { ...what, ...rules, signal, onProgress, onUnlocked };
+  return tellingOfLock(lockWaitMs, onNotice, (waitMs) =>
+    restore(repository, { ...options, lockWaitMs: waitMs }),
+  );
 }
 
 /** The same for every attempt to restore the same: what one of them did is of use to the next. */
@@ -340,7 +349,7 @@ export async function restoreToVolume(
     const counts = await fillOrGoOn(client, fill, report, (sink) =>
       restoreInto(repository, sink, { request, found, isNewRoot: true }, report),
     );
-    await noteIfWhole(client, name, request, counts, report);
+    await noteIfWhole(client, name, { ...request, found }, counts, report);
     return { counts: counts ?? noneRestored(), ...(ofThen !== undefined && { policy: ofThen }) };
   } catch (error) {
     throw whyStopped(error, report.signal);
@@ -358,19 +367,24 @@ export async function restoreIntoVolume(
     readonly volume: string;
     readonly names: readonly string[];
     readonly force: boolean;
+    /** Of its group, whose restore finishes them. */
+    readonly marks?: RestoreMarks;
   },
   report: WorkReport<RestoreCounts>,
 ): Promise<{ readonly counts: RestoreCounts; readonly kept: string }> {
   const { volume, names, entryName, force, mounts, overwrite } = request;
-  const over = { volume, names, entryName, force, mounts, mayOverwrite: overwrite !== undefined };
+  const { finish, ...marking } = request.marks ?? marksOfOne(client, request);
+  const mayOverwrite = overwrite !== undefined;
+  const over = { volume, names, entryName, force, mounts, mayOverwrite, ...marking };
   try {
     const found = await lookInto(repository, request, report.signal);
     const { result, kept } = await restoreOver(client, over, report, (sink, isNewRoot) =>
       restoreInto(repository, sink, { request, found, isNewRoot, canBeUndone: true }, report),
     );
+    if (request.marks === undefined) await finish();
     const isReplaced = request.isExact && ['if-changed', 'always'].includes(overwrite ?? '');
     if (isReplaced && names.length === 0)
-      await noteIfWhole(client, volume, request, result, report);
+      await noteIfWhole(client, volume, { ...request, found }, result, report);
     return { counts: result, kept };
   } catch (error) {
     throw whyStopped(error, report.signal);
@@ -423,14 +437,17 @@ export async function restoreToDirectory(
 async function noteIfWhole(
   { volumes, cluster }: ClusterClient,
   name: string,
-  { snapshot, path, filter }: RestoreRequest,
+  { snapshot, path, filter, found }: RestoreRequest & { readonly found: BackupContent },
   counts: RestoreCounts | undefined,
   { onNotice, signal }: WorkReport<RestoreCounts>,
 ): Promise<void> {
   const isWhole = path === undefined && filter === undefined && !counts?.problems;
   if (!isWhole || levelOf(cluster.map) < 3) return;
   try {
-    await volumes.noteRestored((await volumes.byName(name, signal)).number, snapshot.id, signal);
+    const volume = await volumes.byName(name, signal);
+    const over = overQuotaText(volume, found.record);
+    if (over !== undefined) onNotice?.(over);
+    await volumes.noteRestored(volume.number, snapshot.id, signal);
   } catch (error) {
     onNotice?.(`the cluster has not noted which backup '${name}' has: ${describeFailure(error)}`);
   }

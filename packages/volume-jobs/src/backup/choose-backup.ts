@@ -9,7 +9,7 @@ import {
 } from '@holdfast/backup';
 import { type BackupSource, codeOf, HoldfastError } from '@holdfast/protocol';
 import { snapshotTag, volumePath } from './backup-volume.ts';
-import { newestOf } from './lineage.ts';
+import { newestOf, withoutDrills } from './lineage.ts';
 
 /** Whose backup is wanted, and the cluster that asks, if any. */
 interface BackupAsked {
@@ -47,7 +47,8 @@ export async function chooseSource(
   clusterId: string,
   onDamaged: ReportDamaged,
 ): Promise<BackupSnapshot> {
-  const named = (await listSnapshots(repository, undefined, onDamaged)).filter(
+  const all = await listSnapshots(repository, undefined, onDamaged);
+  const named = withoutDrills(all, clusterId).filter(
     ({ paths, tags }) => paths.includes(volumePath(volume)) && tags.includes(snapshotTag(backup)),
   );
   return newestOf(named, clusterId) ?? chooseBackup(repository, backup, { volume, clusterId });
@@ -67,7 +68,9 @@ async function latestOf(
       `the repository has backups of ${[...paths].sort().join(' and ')}; say which with --volume, or give an id`,
     );
   return newestOf(
-    all.filter((backup) => path === undefined || backup.paths.includes(path)),
+    withoutDrills(all, clusterId).filter(
+      (backup) => path === undefined || backup.paths.includes(path),
+    ),
     clusterId,
   );
 }

@@ -97,7 +97,8 @@ function lackOf(
   return names.length < count ? `has only ${names.length} of its ${count} backups` : undefined;
 }
 
-function groupTagOf({ tags }: Backup): string | undefined {
+/** What the backups of one group have in common; undefined for a single backup. */
+export function groupTagOf({ tags }: Backup): string | undefined {
   return tags.find((tag) => GROUP_TAG.test(tag));
 }
 

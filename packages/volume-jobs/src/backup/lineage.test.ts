@@ -1,12 +1,14 @@
 import type { BackupSnapshot } from '@holdfast/backup';
 import type { VolumeRecord } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
-import { backupHost, continuationTags, newestOf } from './lineage.ts';
+import { backupHost, lineageTags, newestOf, withoutDrills } from './lineage.ts';
 
 /** A backup of the volume of this number in a cluster. `restoredBackup`: with which that volume began. */
 function backup(id: string, cluster: string, volume: number, restoredBackup?: string) {
-  const record: Partial<VolumeRecord> = restoredBackup === undefined ? {} : { restoredBackup };
-  const tags = [`holdfast-base=${volume}/1`, ...continuationTags(record as VolumeRecord)];
+  // The volumes of cluster a are the oldest, and those of c the youngest.
+  const createdAt = new Date(cluster.charCodeAt(0)).toISOString();
+  const record: Partial<VolumeRecord> = { createdAt, ...(restoredBackup && { restoredBackup }) };
+  const tags = [`holdfast-base=${volume}/1`, ...lineageTags(record as VolumeRecord)];
   return { id: id as BackupSnapshot['id'], hostname: backupHost(cluster), tags, timeNs: 0n };
 }
 
@@ -29,9 +31,18 @@ describe('the newest backup of a name', () => {
     expect(newestOf(all, 'b')?.id).toBe('b2');
   });
 
-  it('is refused when the first volume has gone on after a drill', () => {
-    const all = [...BURNT, backup('b1', 'b', 1, 'a2'), backup('a3', 'a', 1)];
-    for (const asking of ['a', 'b']) expect(() => newestOf(all, asking)).toThrow(/a3 .* b1/);
+  it('is its own for a cluster that has gone on after a drill, and is refused to the drill', () => {
+    const all = [...BURNT, backup('a3', 'a', 1), backup('b1', 'b', 1, 'a2')];
+    expect(newestOf(withoutDrills(all, 'a'), 'a')?.id).toBe('a3');
+    expect(() => newestOf(withoutDrills(all, 'b'), 'b')).toThrow(/a3 .* b1/);
+  });
+
+  it('is still its own when the backup with which the drill began is forgotten', () => {
+    const drill = backup('b1', 'b', 1, 'a2');
+    expect(withoutDrills([drill, backup('a9', 'a', 1)], 'a')).toMatchObject([{ id: 'a9' }]);
+    // The same backups to a cluster that has replaced b, and has an empty volume.
+    expect(withoutDrills([drill, backup('c1', 'c', 1)], 'c')).toHaveLength(2);
+    expect(withoutDrills([drill], 'a')).toEqual([drill]);
   });
 
   it('is refused to a third cluster, which cannot tell a successor from a drill', () => {

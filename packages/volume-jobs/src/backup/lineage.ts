@@ -6,6 +6,8 @@ import { timeText } from '../time-text.ts';
 /** Binds a backup to its volume's number, and to the generation of the snapshot that it was made of. */
 export const BASE_TAG = /^holdfast-base=(\d+)\/(\d+)$/;
 const CONTINUES_TAG = 'holdfast-continues=';
+/** When the volume was made, in milliseconds since 1970. Unlike its first backup, this is never forgotten. */
+const CREATED_TAG = 'holdfast-created=';
 
 /** The host under which a cluster's backups appear. */
 export function backupHost(clusterId: string): string {
@@ -17,13 +19,54 @@ export function continuedBackup({ restoredBackup, restore }: VolumeRecord): stri
   return restoredBackup ?? restore?.backupId;
 }
 
-/** For the backups of a volume that was restored: the tag that names the backup with which it began. */
-export function continuationTags(volume: VolumeRecord): string[] {
+/** The tags of a volume's backups that say when it began, and with which backup if it was restored. */
+export function lineageTags(volume: VolumeRecord): string[] {
   const id = continuedBackup(volume);
-  return id === undefined ? [] : [`${CONTINUES_TAG}${id}`];
+  const created = `${CREATED_TAG}${Date.parse(volume.createdAt)}`;
+  return id === undefined ? [created] : [created, `${CONTINUES_TAG}${id}`];
 }
 
 type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs'>;
+
+/**
+ * The backups without those that drills have made of the asking cluster's volumes. A drill is another cluster that has restored this one's
+ * backups. It counts only where this cluster's volume of that name is the older, since a younger one may be empty by mistake.
+ */
+export function withoutDrills<T extends Backup>(
+  backups: readonly T[],
+  clusterId: string | undefined,
+): readonly T[] {
+  if (clusterId === undefined) return backups;
+  const own = backupHost(clusterId);
+  const hostOf = new Map<string | undefined, string>(backups.map((one) => [one.id, one.hostname]));
+  const drills = new Set(
+    backups
+      .filter((one) => hostOf.get(tagValue(one, CONTINUES_TAG)) === own)
+      .map((one) => one.hostname),
+  );
+  const key = (hostname: string, backup: Backup): string =>
+    `${hostname} ${tagValue(backup, 'volume=')}`;
+  const sinceMs = new Map<string, number>();
+  for (const one of backups) {
+    const createdMs = Number(tagValue(one, CREATED_TAG) ?? one.timeNs / 1_000_000n);
+    const of = key(one.hostname, one);
+    sinceMs.set(of, Math.min(createdMs, sinceMs.get(of) ?? createdMs));
+  }
+  return backups.filter((one) => {
+    const continued = tagValue(one, CONTINUES_TAG);
+    // The rules of what to keep forget the backup with which a drill began.
+    const mayBeDrill =
+      drills.has(one.hostname) || (continued !== undefined && !hostOf.has(continued));
+    const [ownMs = Number.POSITIVE_INFINITY, otherMs = 0] = [own, one.hostname].map((host) =>
+      sinceMs.get(key(host, one)),
+    );
+    return !(mayBeDrill && ownMs < otherMs);
+  });
+}
+
+function tagValue({ tags }: Backup, prefix: string): string | undefined {
+  return tags.find((tag) => tag.startsWith(prefix))?.slice(prefix.length);
+}
 
 /**
  * The newest of the backups of one name, which are given oldest first. Another volume of that name may be the successor of the

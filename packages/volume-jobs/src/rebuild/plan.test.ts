@@ -1,6 +1,7 @@
 import type { BackupSnapshot } from '@holdfast/backup';
 import type { VolumeNumber, VolumeRestore } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
+import { groupTags } from '../backup/group-backups.ts';
 import { backupHost } from '../backup/lineage.ts';
 import { planVolumes } from './plan.ts';
 import type { SavedSettings } from './saved-settings.ts';
@@ -21,6 +22,12 @@ function backup(id: string, day: number, cluster: string, volume: number) {
   };
 }
 
+/** A backup of the lost cluster that is one of a group. */
+function member(day: number, volume: number) {
+  const single = backup(`group-${day}-${volume}`, day, 'old', volume);
+  return { ...single, tags: [...single.tags, ...groupTags(BigInt(day), 2, undefined)] };
+}
+
 const BACKUPS = [
   backup('own-1', 1, 'old', 2),
   backup('own-2', 2, 'old', 2),
@@ -29,11 +36,8 @@ const BACKUPS = [
 ];
 
 function planOf(volume: Saved, present: Parameters<typeof planVolumes>[2] = []) {
-  return planVolumes(
-    { clusterId: 'old', volumes: [volume], savedAt: '2027-01-01T00:00:00Z' },
-    new Map([['r', BACKUPS]]),
-    present,
-  )[0];
+  return planVolumes({ clusterId: 'old', volumes: [volume] }, new Map([['r', BACKUPS]]), present)
+    .volumes[0];
 }
 
 function restoredFrom(id: string, state: VolumeRestore['state']) {
@@ -72,15 +76,6 @@ describe('a volume of the lost cluster', () => {
     expect(planOf(DB, restoredFrom('own-1', 'done'))?.step).toBe('done');
   });
 
-  it('comes back if it is younger than the settings, and then keeps the name of an earlier one', () => {
-    const lost = { clusterId: 'old', volumes: [DB], savedAt: '1970-01-01T00:00:00.000000004Z' };
-    const backups = new Map([['r', [...BACKUPS, backup('by-hand', 5, 'old', 3)]]]);
-    expect(planVolumes(lost, backups, [])).toMatchObject([
-      { name: 'db-2', step: 'restore', backup: { id: 'own-2' } },
-      { name: 'db', step: 'restore', backup: { id: 'by-hand' }, isUnlisted: true },
-    ]);
-  });
-
   it('never replaces another volume of its name', () => {
     for (const present of [[PRESENT], restoredFrom('earlier-volume', 'done')])
       expect(planOf(DB, present)?.step).toBe('taken');
@@ -93,8 +88,10 @@ describe('a volume of the lost cluster', () => {
       { ...DB, name: 'shop.long-0123456789ab', number: 8, claim: 'shop/longer' },
       { ...DB, name: 'shop.gone-0123abcd.deleted-9', number: 9 },
     ];
-    const lost = { clusterId: 'old', volumes, savedAt: '2027-01-01T00:00:00Z' };
-    const claims = planVolumes(lost, new Map([['r', BACKUPS]]), []).map(({ claim }) => claim);
+    const lost = { clusterId: 'old', volumes };
+    const claims = planVolumes(lost, new Map([['r', BACKUPS]]), []).volumes.map(
+      ({ claim }) => claim,
+    );
     expect(claims).toEqual(['shop/db.a', undefined, 'shop/longer', undefined]);
   });
 
@@ -105,5 +102,64 @@ describe('a volume of the lost cluster', () => {
       type: 'block',
       snapshotSchedule: '',
     });
+  });
+});
+
+describe('the volumes of an application', () => {
+  /** Volume N is called vN, and has the Nth of the groups. */
+  function plan(
+    groups: readonly string[],
+    backups: readonly ReturnType<typeof backup>[],
+    { isNewest = false, present = [] as Parameters<typeof planVolumes>[2] } = {},
+  ) {
+    const volumes = groups.map((group, at) => ({
+      ...DB,
+      name: `v${at + 1}`,
+      number: at + 1,
+      policy: { group },
+    }));
+    const all = new Map([['r', backups]]);
+    const made = planVolumes({ clusterId: 'old', volumes }, all, present, { isNewest });
+    return { ...made, days: made.volumes.map((one) => Number(one.backup?.timeNs)) };
+  }
+  const PAIR = [member(1, 1), member(1, 2)];
+  const SINGLES = [backup('a', 5, 'old', 1), backup('b', 6, 'old', 2)];
+
+  it.each(['shop', ''])("with group '%s' pass over newer backups of single volumes", (group) => {
+    const { days, volumes, applications } = plan([group, group], [...PAIR, ...SINGLES]);
+    expect(days).toEqual([1, 1]);
+    expect(volumes.map(({ newer }) => newer?.id)).toEqual(['a', 'b']);
+    expect(applications).toMatchObject([{ volumes: ['v1', 'v2'], isOfOneInstant: true }]);
+  });
+
+  it('pass over a group that was interrupted, or has only some of them', () => {
+    expect(plan(['', ''], [...PAIR, member(2, 1)]).days).toEqual([1, 1]);
+    const three = [...PAIR, member(1, 3), member(2, 1), member(2, 2)];
+    expect(plan(['', '', ''], three).days).toEqual([1, 1, 1]);
+  });
+
+  it('are said to come from different instants if they have no common one, or the newest are asked for', () => {
+    const split = [{ group: 'shop', volumes: ['v1', 'v2'], isOfOneInstant: false }];
+    expect(plan(['shop', 'shop'], SINGLES)).toMatchObject({ days: [5, 6], applications: split });
+    const newest = plan(['shop', 'shop'], [...PAIR, ...SINGLES], { isNewest: true });
+    expect(newest).toMatchObject({ days: [5, 6], applications: split });
+  });
+
+  it('keep the instant of most of them when one has joined later', () => {
+    const backups = [...PAIR, ...SINGLES, backup('c', 7, 'old', 3)];
+    const { days, applications } = plan(['shop', 'shop', 'shop'], backups);
+    expect([days, applications[0]?.isOfOneInstant]).toEqual([[1, 1, 7], false]);
+  });
+
+  it('are not held back by an old backup together with other applications or a former member', () => {
+    expect(plan(['shop', 'blog'], [...PAIR, ...SINGLES]).days).toEqual([5, 6]);
+    const backups = [...PAIR, member(1, 3), member(2, 1), member(2, 2), backup('c', 7, 'old', 3)];
+    expect(plan(['shop', 'shop', ''], backups).days).toEqual([2, 2, 7]);
+  });
+
+  it('go on with the instant that an earlier run has begun with', () => {
+    const present = [{ ...PRESENT, name: 'v1', restoredBackup: 'group-1-1' }];
+    const backups = [...PAIR, member(2, 1), member(2, 2)];
+    expect(plan(['shop', 'shop'], backups, { present }).days).toEqual([1, 1]);
   });
 });

@@ -9,10 +9,11 @@ import {
 } from '@holdfast/protocol';
 import { readablePolicy } from '@holdfast/volume-options';
 import { backupHost, volumeNumberOf } from '../backup/lineage.ts';
+import { chooseBackups, type RebuiltApplication } from './applications.ts';
 import { claimInName, notedClaim } from './claims.ts';
+import type { LostVolume } from './lost-volumes.ts';
 import type { SavedSettings } from './saved-settings.ts';
 
-type SavedVolume = SavedSettings['volumes'][number] & Pick<PlannedVolume, 'isUnlisted'>;
 type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs' | 'paths'>;
 
 /** A backup, and the name of the repository that has it. */
@@ -25,7 +26,7 @@ export interface FoundBackup {
 }
 
 /**
- * `restore`: it is filled from `backup`, or that goes on. `create`: it has no backup, and is made empty. `done`: an earlier run has
+ * `restore`: it is filled from `backup`, or that goes on. `create`: it has no backup, and is made empty and marked. `done`: an earlier run has
  * done either. `taken`: another volume has its name, and stays as it is. `unreachable`: the repository of its schedule cannot be opened.
  * `claimed`: its claim of Kubernetes came too early, and has another volume. `elsewhere`: its only backup is at `otherPlace`.
  */
@@ -39,10 +40,10 @@ export interface PlannedVolume {
   /** To be asked for when it is made. */
   readonly policy: Partial<VolumePolicy>;
   readonly backup?: FoundBackup;
+  /** Its newest backup, if that is passed over. */
+  readonly newer?: FoundBackup;
   /** Of a repository that the lost cluster had no name and no password for. */
   readonly otherPlace?: string;
-  /** It is younger than the settings, so its options are those in its backup. */
-  readonly isUnlisted?: true;
   /** NAMESPACE/NAME of the claim of Kubernetes that is to get it. */
   readonly claim?: string;
 }
@@ -52,62 +53,71 @@ type PresentVolume = Pick<
   'name' | 'number' | 'restore' | 'restoredBackup' | 'kubernetesClaim'
 >;
 
-/** What the plan needs of the settings. `savedAt`: ISO 8601. */
-type LostCluster = Pick<SavedSettings, 'clusterId' | 'volumes'> & { readonly savedAt: string };
+/** What becomes of the volumes. */
+export interface VolumesPlan {
+  readonly volumes: readonly PlannedVolume[];
+  readonly applications: readonly RebuiltApplication[];
+}
 
 /**
  * @param backups Of each repository that could be opened, by its name.
  * @param present The volumes that the new cluster has.
+ * @param choice See {@link chooseBackups}.
  */
 export function planVolumes(
-  lost: LostCluster,
+  { clusterId, volumes }: Pick<SavedSettings, 'clusterId' | 'volumes'>,
   backups: ReadonlyMap<string, readonly Backup[]>,
   present: readonly PresentVolume[],
-): PlannedVolume[] {
+  choice = { isNewest: false },
+): VolumesPlan {
   const all = [...backups]
     .flatMap(([repository, some]) =>
       some.map((one) => ({ ...one, repository, volume: basename(one.paths[0] ?? '') })),
     )
     .sort((one, other) => Number(one.timeNs - other.timeNs));
-  const ofCluster = all.filter(({ hostname }) => hostname === backupHost(lost.clusterId));
+  const ofCluster = all.filter(({ hostname }) => hostname === backupHost(clusterId));
   // By number, since a name may have been another volume's before, and a volume may have had another name.
-  const newest = new Map(ofCluster.map((one) => [volumeNumberOf(one), one]));
-  const byId = new Map<string | undefined, FoundBackup>(all.map((one) => [one.id, one]));
+  const byNumber = Map.groupBy(ofCluster, volumeNumberOf);
+  const byId = new Map<string | undefined, (typeof all)[number]>(all.map((one) => [one.id, one]));
   const existing = new Map(present.map((volume) => [volume.name, volume]));
-  const volumes = allVolumes(lost, newest);
-  const claims = claimsOf(volumes);
-  const plans = volumes.map((volume): PlannedVolume => {
-    const { name, number, continues, isUnlisted, otherPlace } = volume;
+  const candidates = volumes.map((volume) => {
+    const { name, number, continues, policy } = volume;
     const there = existing.get(name);
+    const origin = byId.get(continues);
+    const own = byNumber.get(number) ?? (origin === undefined ? [] : [origin]);
     // What an earlier run has begun with goes on, even if the old cluster still makes backups.
-    const begun = byId.get(there?.restoredBackup ?? there?.restore?.source.backup);
-    const isOwn = begun !== undefined && (begun.id === continues || isOf(begun, ofCluster, number));
-    const found = isOwn ? begun : (newest.get(number) ?? byId.get(continues));
+    const last = byId.get(there?.restoredBackup ?? there?.restore?.source.backup);
+    const begun = last === origin || own.some(({ id }) => id === last?.id) ? last : undefined;
+    return { volume, there, name, group: String(policy['group'] ?? ''), backups: own, begun };
+  });
+  const backedUp = candidates.filter((one) => one.backups.length > 0);
+  const { chosen, applications } = chooseBackups(backedUp, choice);
+  const claims = claimsOf(volumes);
+  const plans = candidates.map(({ volume, there, name, backups: own, begun }): PlannedVolume => {
+    const found = chosen.get(name);
     const policy = policyOf(volume, found !== undefined);
-    const planned = {
-      name,
-      policy,
-      ...(found && { backup: found }),
-      ...(isUnlisted && { isUnlisted }),
-    };
-    if (isOwn)
+    const newer = own.slice(-1).find(({ timeNs }) => timeNs > (found?.timeNs ?? 0n));
+    const planned = { name, policy, ...(found && { backup: found }), ...(newer && { newer }) };
+    if (begun !== undefined)
       return {
         ...planned,
         step: (there?.restore?.state ?? 'done') === 'done' ? 'done' : 'restore',
       };
-    const { backupRepository: own } = volume.policy;
-    if (own !== undefined && !backups.has(String(own)))
+    const { backupRepository } = volume.policy;
+    if (backupRepository !== undefined && !backups.has(String(backupRepository)))
       return { name, policy, step: 'unreachable' };
+    const { otherPlace } = volume;
     if (found === undefined && otherPlace !== undefined && !there)
       return { name, policy, otherPlace, step: 'elsewhere' };
     if (found === undefined) return { ...planned, step: there ? 'done' : 'create' };
     return { ...planned, step: there ? 'taken' : 'restore' };
   });
-  return plans.map((plan) => withClaim(plan, claims.get(plan.name), present));
+  const claimed = plans.map((plan) => withClaim(plan, claims.get(plan.name), present));
+  return { volumes: claimed, applications };
 }
 
 /** By the name of the volume. Of the volumes that a claim has had, and that a storage class has retained, it gets the last. */
-function claimsOf(volumes: readonly SavedVolume[]): Map<string, string> {
+function claimsOf(volumes: readonly LostVolume[]): Map<string, string> {
   const last = new Map<string, string>();
   for (const { name, claim = claimInName(name) } of volumes.toSorted((a, b) => a.number - b.number))
     if (claim !== undefined) last.set(claim, name);
@@ -128,33 +138,9 @@ function withClaim(
     : { ...plan, claim, step: 'claimed' };
 }
 
-/**
- * Only scheduled backups save the settings, so these lack a volume that was made and backed up by hand since. Of two volumes that had
- * one name, the later keeps it, and the earlier gets its number appended.
- */
-function allVolumes(
-  { volumes, savedAt }: LostCluster,
-  newest: ReadonlyMap<number | undefined, FoundBackup>,
-): SavedVolume[] {
-  const savedNs = Temporal.Instant.from(savedAt).epochNanoseconds;
-  const listed = new Set(volumes.map(({ number }) => number));
-  const all: SavedVolume[] = [...volumes];
-  for (const [number, { volume: name, timeNs }] of newest)
-    if (number !== undefined && !listed.has(number) && timeNs > savedNs)
-      all.push({ name, number, policy: {}, scheduleOrigins: {}, isUnlisted: true });
-  const lastOfName = new Map(all.map((one) => [one.name, one]));
-  return all.map((one) =>
-    lastOfName.get(one.name) === one ? one : { ...one, name: `${one.name}-${one.number}` },
-  );
-}
-
-function isOf({ id }: FoundBackup, backups: readonly Backup[], volume: number): boolean {
-  return backups.some((one) => one.id === id && volumeNumberOf(one) === volume);
-}
-
 /** A schedule that came from a pattern comes from it again, and a restore brings the owner and mode of the root along. */
 function policyOf(
-  { policy, scheduleOrigins }: SavedVolume,
+  { policy, scheduleOrigins }: LostVolume,
   isRestored: boolean,
 ): Partial<VolumePolicy> {
   const left = new Set<string>(isRestored ? ['uid', 'gid', 'mode'] : []);

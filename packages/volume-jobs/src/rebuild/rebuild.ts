@@ -1,21 +1,25 @@
 /** Carries out the plan of a rebuild. Each step leaves alone what is there already, so it can be interrupted and repeated. */
+import { crc32 } from 'node:zlib';
 import type { Admin } from '@holdfast/api/client';
 import type { ClusterClient } from '@holdfast/client';
 import {
   describeFailure,
   HoldfastError,
+  levelOf,
   type RestoreProgress,
   valueText,
 } from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
 import type { OnThisHost } from '../block/image-files.ts';
-import { restoreClaimed } from '../restore/volume-restorer.ts';
+import { type RestorerOptions, restoreClaimed } from '../restore/volume-restorer.ts';
 import type { PlannedVolume } from './plan.ts';
 import type { SavedSettings } from './saved-settings.ts';
 import type { RebuildPlan } from './survey.ts';
 
 /** Milliseconds between two tries to claim a restore that another process has. */
 const CLAIM_RETRY_MS = 2_000;
+/** The least gap to the lost cluster's volume numbers: it may have gone on counting after it saved its settings. */
+const SKIPPED_NUMBERS = 10_000;
 
 /** What {@link rebuild} works with. */
 export interface RebuildParts extends OnThisHost {
@@ -26,6 +30,8 @@ export interface RebuildParts extends OnThisHost {
     volume: { readonly name: string; readonly position: number; readonly count: number },
     progress?: RestoreProgress,
   ) => void;
+  /** Told what holds a volume up, such as a lock. */
+  readonly onNotice: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -60,7 +66,7 @@ export async function rebuild(plan: RebuildPlan, parts: RebuildParts): Promise<s
     const isLeftOut = !hasBucket && archiveAfterMs > 0 && step !== 'done';
     const isMade = await attempt(`volume '${name}'`, async () => {
       if (step !== 'done')
-        await make(client, isLeftOut ? { ...volume, policy: unarchived } : volume, signal);
+        await make(client, isLeftOut ? { ...volume, policy: unarchived } : volume, plan, signal);
       await awaitClaim(client, volume, signal);
     });
     if (isMade && step === 'restore') begun.push(name);
@@ -116,20 +122,38 @@ async function addDefaultSchedules(
   }
 }
 
+/**
+ * The number above which the new volumes get theirs. CSI knows a volume by its name and number, so a PersistentVolume of the lost
+ * cluster must not name a restored volume. Nor must one of another cluster that was rebuilt from the same settings.
+ */
+function numberAbove({ volumes }: SavedSettings, clusterId: string): number {
+  const highest = volumes.reduce((most, { number }) => Math.max(most, number), 0);
+  return highest + SKIPPED_NUMBERS + (crc32(clusterId) % SKIPPED_NUMBERS);
+}
+
 async function make(
-  { volumes }: ClusterClient,
-  { name, policy, backup, isUnlisted }: PlannedVolume,
+  { volumes, cluster }: ClusterClient,
+  { name, policy, backup }: PlannedVolume,
+  { settings }: RebuildPlan,
   signal: AbortSignal,
 ): Promise<void> {
-  if (backup === undefined) {
-    await volumes.create(name, policy, signal);
-    return;
-  }
-  const source = { repository: backup.repository, volume: backup.volume, backup: backup.id };
+  const source = backup && {
+    repository: backup.repository,
+    volume: backup.volume,
+    backup: backup.id,
+  };
+  const above = numberAbove(settings, cluster.map.clusterId);
   // Asking again restarts a restore that has failed. The options may have been changed since.
   const isNew = (await volumes.get(name, signal)) === undefined;
-  const withPolicy = isUnlisted === true;
-  await volumes.createRestored(name, { source, withPolicy }, isNew ? policy : {}, signal);
+  const request = {
+    name,
+    policy: isNew ? policy : {},
+    ...(source && { restore: { source, withPolicy: false } }),
+    ...(levelOf(cluster.map) >= 4 && {
+      rebuilt: { numberAbove: above, hasBackup: backup !== undefined },
+    }),
+  };
+  await volumes.createRebuilt(request, signal);
 }
 
 /** Has the next claim of that name get the volume, unless one has got it already. */
@@ -149,13 +173,18 @@ async function awaitClaim(
 /** Waits while another process fills the volume, as the volume driver does for a container that needs it. */
 async function fill(
   volume: Parameters<RebuildParts['onProgress']>[0],
-  { client, mounts, onProgress, signal }: RebuildParts,
+  { client, mounts, onProgress, onNotice, signal }: RebuildParts,
 ): Promise<void> {
   const { name } = volume;
-  const options = {
+  let told: unknown;
+  const tell = (text: unknown): void => {
+    if (typeof text === 'string' && text !== told) onNotice(`volume '${name}': ${text}`);
+    told = text ?? told;
+  };
+  const options: RestorerOptions = {
     mounts,
     signal,
-    report: () => {},
+    report: (event, { text, reason }) => tell(event === 'restore.trouble' ? reason : text),
     localVolume: () => Promise.reject(new HoldfastError('INTERNAL', 'a rebuild imports nothing')),
     onProgress: (progress: RestoreProgress) => onProgress(volume, progress),
   };
@@ -166,6 +195,7 @@ async function fill(
     if (restore?.state !== 'restoring' || outcome === 'left')
       throw new HoldfastError('CONFLICT', restore?.trouble ?? 'its restore has stopped');
     onProgress(volume, restore.progress);
+    tell(restore.trouble);
     outcome = await restoreClaimed(client, name, options).catch(async (error: unknown) => {
       if (!(error instanceof HoldfastError && error.code === 'CONFLICT')) throw error;
       await pause(CLAIM_RETRY_MS, signal);

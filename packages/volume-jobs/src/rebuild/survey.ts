@@ -1,9 +1,16 @@
 /** Finds out what a repository can bring back of a lost cluster. It changes nothing. */
-import { type BackupSnapshot, listSnapshots, type Repository } from '@holdfast/backup';
+import {
+  type BackupSnapshot,
+  listSnapshots,
+  type Repository,
+  SnapshotContent,
+} from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
-import { describeFailure, HoldfastError } from '@holdfast/protocol';
+import { codeOf, describeFailure, HoldfastError } from '@holdfast/protocol';
 import { openAt, type RepositoryPlace } from '../backup/repository-place.ts';
-import { type PlannedVolume, planVolumes } from './plan.ts';
+import { decodeRecord, RECORD_BYTES_MAX, RECORD_PATH } from '../volume-record.ts';
+import { backupsSince, type LaterBackup, lostVolumes } from './lost-volumes.ts';
+import { planVolumes, type VolumesPlan } from './plan.ts';
 import {
   type DatedSettings,
   loadSettings,
@@ -18,20 +25,24 @@ export interface GivenRepository {
 }
 
 /** What a rebuild will do. */
-export interface RebuildPlan extends DatedSettings {
-  readonly volumes: readonly PlannedVolume[];
+export interface RebuildPlan extends DatedSettings, VolumesPlan {
   /** Why, by the name of each repository that cannot be opened. */
   readonly unreachable: ReadonlyMap<string, string>;
 }
 
 /**
- * `cluster`: the beginning of the lost cluster's id, if several have used the repository. Throws NOT_FOUND, BAD_REQUEST with the
+ * `cluster`: the beginning of the lost cluster's id, if several have used the repository. `isNewest`: each volume gets its newest
+ * backup, even if its application then comes from several instants. Throws NOT_FOUND, BAD_REQUEST with the
  * choices, CONFLICT if this cluster has another repository under one of the names, and outages.
  */
 export async function surveyRebuild(
   client: ClusterClient,
   given: GivenRepository,
-  { cluster = '', warn }: { cluster?: string | undefined; warn: (text: string) => void },
+  {
+    cluster = '',
+    isNewest = false,
+    warn,
+  }: { cluster?: string | undefined; isNewest?: boolean | undefined; warn: (text: string) => void },
 ): Promise<RebuildPlan> {
   const others = (await loadSettings(given.repository, warn)).filter(
     ({ settings }) => settings.clusterId !== client.cluster.map.clusterId,
@@ -40,13 +51,19 @@ export async function surveyRebuild(
   for (let dated = chosen(others, cluster); ;) {
     const { savedAt, settings: saved } = dated;
     const settings = { ...saved, repositories: await asReachedNow(client, saved, given) };
-    const { backups, unreachable, allSettings } = await readRepositories(settings, given, warn);
+    const { backups, opened, unreachable, allSettings } = await readRepositories(
+      settings,
+      given,
+      warn,
+    );
     const newer = allSettings.find(
       (one) => one.settings.clusterId === saved.clusterId && one.savedAt > savedAt,
     );
     if (newer === undefined) {
-      const volumes = planVolumes({ ...settings, savedAt }, backups, await client.volumes.list());
-      return { savedAt, settings, volumes, unreachable };
+      const later = await readLater(opened, { ...settings, savedAt }, warn);
+      const lost = { ...settings, volumes: lostVolumes(settings, later) };
+      const plan = planVolumes(lost, backups, await client.volumes.list(), { isNewest });
+      return { savedAt, settings: lost, ...plan, unreachable };
     }
     dated = newer;
   }
@@ -58,6 +75,7 @@ async function readRepositories(
   warn: (text: string) => void,
 ) {
   const backups = new Map<string, readonly BackupSnapshot[]>();
+  const opened: OpenedBackup[] = [];
   const unreachable = new Map<string, string>();
   const allSettings: DatedSettings[] = [];
   for (const one of repositories) {
@@ -65,12 +83,43 @@ async function readRepositories(
       const isGiven = one.id === given.repository.config.id;
       const repository = isGiven ? given.repository : await openAt(one, { warn });
       if (!isGiven) allSettings.push(...(await loadSettings(repository, warn)));
-      backups.set(one.name, await listSnapshots(repository, undefined, (_, text) => warn(text)));
+      const listed = await listSnapshots(repository, undefined, (_, text) => warn(text));
+      backups.set(one.name, listed);
+      for (const backup of listed) opened.push({ ...backup, repository });
     } catch (error) {
       unreachable.set(one.name, describeFailure(error));
     }
   }
-  return { backups, unreachable, allSettings };
+  return { backups, opened, unreachable, allSettings };
+}
+
+type OpenedBackup = BackupSnapshot & { readonly repository: Repository };
+
+/** Reads the options in the backups that are later than the settings. */
+async function readLater(
+  backups: readonly OpenedBackup[],
+  lost: Parameters<typeof backupsSince>[1],
+  warn: (text: string) => void,
+): Promise<LaterBackup[]> {
+  const later: LaterBackup[] = [];
+  const newest = [...backupsSince(backups, lost)];
+  for (const [repository, some] of Map.groupBy(newest, ([, backup]) => backup.repository)) {
+    let content: SnapshotContent | undefined;
+    for (const [number, backup] of some) {
+      try {
+        content = content?.of(backup) ?? (await SnapshotContent.open(repository, backup));
+        const bytes = await content.file(`/${RECORD_PATH}`, RECORD_BYTES_MAX);
+        later.push({ number, backup, policy: bytes && decodeRecord(bytes).policy });
+      } catch (error) {
+        if (codeOf(error) !== 'CORRUPT') throw error;
+        warn(
+          `the options in backup ${backup.id.slice(0, 8)} cannot be read: ${describeFailure(error)}`,
+        );
+        later.push({ number, backup, policy: undefined });
+      }
+    }
+  }
+  return later;
 }
 
 function chosen(all: readonly DatedSettings[], cluster: string): DatedSettings {

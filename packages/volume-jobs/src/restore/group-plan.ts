@@ -1,7 +1,7 @@
 /** Decides how each volume of a group is restored, and finds what is in the way before any of them changes. */
 import type { BackupSnapshot, Repository, RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
-import { bytesText, checkVolumeName, HoldfastError, type VolumeRecord } from '@holdfast/protocol';
+import { checkVolumeName, HoldfastError, type VolumeRecord } from '@holdfast/protocol';
 import { lookInto, type RestoreRequest, type WorkReport } from '../backup/backup-volume.ts';
 import { continuedBackup } from '../backup/lineage.ts';
 import { requireMount } from '../block/image-files.ts';
@@ -32,7 +32,7 @@ export interface GroupRestore {
   readonly dataDirectory: string;
 }
 
-/** Changes nothing. Throws BAD_REQUEST for a target's name, CONFLICT, EDQUOT, and CORRUPT for a backup that cannot be opened. */
+/** Changes nothing. Throws BAD_REQUEST for a target's name, CONFLICT, and CORRUPT for a backup that cannot be opened. */
 export async function planGroupRestore(
   client: ClusterClient,
   repository: Repository,
@@ -49,7 +49,7 @@ export async function planGroupRestore(
     const { record: then } = await lookInto(repository, request, report.signal);
     const volume = await client.volumes.get(to);
     if ((volume ?? then)?.policy.type === 'block') requireMount({ name: to }, request);
-    if (volume !== undefined) refuseUnfit(volume, then?.usedBytes ?? 0, force);
+    if (volume !== undefined) refuseUnfit(volume, force);
     const target = { where: 'volume', volume: to, names: [] } as const;
     if (volume === undefined || (await isToBeFilled(client, volume))) {
       plan.push({ to, request, way: 'fill' });
@@ -75,11 +75,7 @@ async function isToBeFilled(client: ClusterClient, volume: VolumeRecord): Promis
   return (await stageIn(fileSystem, root)) !== undefined || !(await hasContent(fileSystem, root));
 }
 
-function refuseUnfit(
-  { name, attachedTo, policy, restore }: VolumeRecord,
-  usedBytes: number,
-  force: boolean,
-): void {
+function refuseUnfit({ name, attachedTo, policy, restore }: VolumeRecord, force: boolean): void {
   if (restore !== undefined && restore.state !== 'done')
     throw new HoldfastError(
       'CONFLICT',
@@ -91,11 +87,6 @@ function refuseUnfit(
       'CONFLICT',
       `volume '${name}' is in use on ${attachedTo.join(', ')}; stop what uses it first${isBlock ? '' : ', or force it (--force)'}`,
       { detail: { attachedTo } },
-    );
-  if (!isBlock && policy.quotaBytes > 0 && usedBytes > policy.quotaBytes)
-    throw new HoldfastError(
-      'EDQUOT',
-      `volume '${name}' may hold ${bytesText(policy.quotaBytes)}, and its backup has ${bytesText(usedBytes)}; raise its size with 'holdfast volume set'`,
     );
 }
 

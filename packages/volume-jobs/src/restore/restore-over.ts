@@ -104,6 +104,15 @@ export interface OverRequest extends OnThisHost {
   readonly mayOverwrite: boolean;
   /** Also while hosts have it attached. */
   readonly force: boolean;
+  /** Of a snapshot that keeps what the volume is now. Without it, one is taken. */
+  readonly keptAs?: string | undefined;
+  /** Awaited before anything is written to a place that exists. `kept`: the name of the snapshot to go back to. */
+  readonly beforeChange?: ((volume: VolumeRecord, kept: string) => Promise<void>) | undefined;
+}
+
+/** A name for snapshots of what volumes are before a restore. */
+export function keptNameNow(): string {
+  return `before-restore-${new Date().toISOString().replaceAll(':', '-')}`;
 }
 
 /**
@@ -127,10 +136,18 @@ export async function restoreOver<T>(
   const root = presentOf(record);
   const signal = client.untilSessionEnds(record.number, report.signal);
   const onAttributeProblem = attributeWarning(report.onWarning);
-  const keeping = async (restore: () => Promise<T>): Promise<{ result: T; kept: string }> => {
-    const kept = await begin(client, { volume: record, fileSystem, root }, report.signal);
+  const keeping = async (restore: (into: typeof write) => Promise<T>) => {
+    const { keptAs, beforeChange } = request;
+    const taken = await begin(client, { volume: record, fileSystem, root, keptAs }, report.signal);
+    const kept = record.mark?.kept ?? taken;
+    const guarded = (sink: TreeSink): TreeSink => ({
+      async root() {
+        await beforeChange?.(record, kept);
+        return sink.root();
+      },
+    });
     try {
-      const result = await restore();
+      const result = await restore((sink, isNew) => write(isNew ? sink : guarded(sink), isNew));
       return { result, kept: `${await presentName(client, record)}@${kept}` };
     } catch (error) {
       const name = await presentName(client, record);
@@ -146,19 +163,19 @@ export async function restoreOver<T>(
         ? await withDirectory(folder, path, (place) => readdir(place, 'latin1'))
         : undefined;
       refuseLoss(request, record, there);
-      return keeping(async () => {
+      return keeping(async (into) => {
         const isNewRoot = await makePlace(folder, names);
         return withDirectory(folder, path, (place) =>
-          write(new DirectorySink(place, onAttributeProblem, { syncsFiles: true }), isNewRoot),
+          into(new DirectorySink(place, onAttributeProblem, { syncsFiles: true }), isNewRoot),
         );
       });
     });
   }
   const sink = new VolumeSink(fileSystem, root, { signal, linksFrom: names, onAttributeProblem });
   refuseLoss(request, record, await namesAt(sink, request));
-  return keeping(async () => {
+  return keeping(async (into) => {
     const isNewRoot = (await directoryAt(sink, names)) === undefined;
-    return client.inBulk(record.number, () => write(new PlaceInVolume(sink, names), isNewRoot));
+    return client.inBulk(record.number, () => into(new PlaceInVolume(sink, names), isNewRoot));
   });
 }
 
@@ -172,20 +189,28 @@ async function begin(
     volume,
     fileSystem,
     root,
+    keptAs,
   }: {
     readonly volume: VolumeRecord;
     readonly fileSystem: FileSystem;
     readonly root: NodeReference;
+    readonly keptAs: string | undefined;
   },
   signal: AbortSignal,
 ): Promise<string> {
   const untilMs = performance.now() + DEAD_WAIT_MS;
   for (;;) {
-    const time = new Date().toISOString().replaceAll(':', '-');
     try {
-      const { name } = await client.snapshots.create(volume, `before-restore-${time}`);
+      // A marked volume gets no other snapshots, but somebody may have written to it since.
+      const how = volume.mark === undefined ? {} : { byFiller: true };
+      const name = keptAs ?? (await client.snapshots.create(volume, keptNameNow(), how)).name;
       if (await isTaken(fileSystem, root)) return name;
-      await client.snapshots.remove(volume, name);
+      if (keptAs === undefined) await client.snapshots.remove(volume, name);
+      throw new HoldfastError(
+        'CONFLICT',
+        `something is being restored into volume '${volume.name}'; try again when that has ended`,
+        { detail: { incomplete: true } },
+      );
     } catch (error) {
       if (!isIncompleteError(error) || performance.now() > untilMs) throw error;
     }

@@ -6,6 +6,7 @@ import type { Repository, RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { isBeingFilled, type TreeSink, VolumeStage } from '@holdfast/file-tree';
 import {
+  codeOf,
   describeFailure,
   HoldfastError,
   isRefusal,
@@ -23,7 +24,9 @@ import { withCreateAdvice } from '../quota-advice.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, restoredSoFar } from '../work-done.ts';
+import { exemptFromQuota, overQuotaText } from './beyond-quota.ts';
 import { copyDirectory, directoryStamp } from './directory-copy.ts';
+import { isLockedOut } from './lock-wait.ts';
 import { policyOfThen } from './policy.ts';
 
 /** Milliseconds between two heartbeats. */
@@ -35,8 +38,8 @@ const PAUSE_MS_MAX = 15_000;
 const PATIENCE_MS = 10 * 60_000;
 /** Names the stage in the volume: it is the same for all who go on with it. */
 const STAGE_ID = 'restore';
-/** Milliseconds to wait for others that have the repository locked. */
-const LOCK_WAIT_MS = 60_000;
+/** Milliseconds to wait for others that have the repository locked. A lock of a lost cluster would stay for 30 minutes. */
+const LOCK_WAIT_MS = 10_000;
 
 /** What a restorer tells; `fields` are JSON values. */
 export type RestorerReport = (event: string, fields: Readonly<Record<string, unknown>>) => void;
@@ -121,6 +124,8 @@ class Restorer {
   readonly #stop = new AbortController();
   #progress: RestoreProgress | undefined;
   #trouble = '';
+  /** Reading without a lock has missed data, so whoever has the repository locked may be alive. */
+  #needsLock = false;
   /** When something was last written, on the clock of `performance`. */
   #movedAtMs = performance.now();
 
@@ -194,6 +199,7 @@ class Restorer {
     // A backup that has all arrived may have been forgotten since.
     const opened =
       isComplete && isResumable ? undefined : await open(this, { ...restore, isComplete }, signal);
+    await using _exemption = isResumable ? await exemptFromQuota(fileSystem, root) : undefined;
     const stage = await this.#stage(fileSystem, root, { isComplete, isResumable, signal });
     if (stage === undefined) return;
     try {
@@ -226,8 +232,33 @@ class Restorer {
       const onNotice = (text: string): void =>
         this.#report('restore.notice', { volume: this.#volume.name, text });
       const report = { onExpected: () => {}, onWarning: () => {}, onNotice, onProgress, signal };
-      await restoreInto(repository, sink, { request, found }, report);
+      await this.#pastLock(onNotice, (ignoresLocks) =>
+        restoreInto(repository, sink, { request: { ...request, ignoresLocks }, found }, report),
+      );
+      const over = overQuotaText(
+        await this.#client.volumes.byNumber(this.#volume.number),
+        found.record,
+      );
+      if (over !== undefined) onNotice(over);
     };
+  }
+
+  /** Nobody sees the volume before it is complete, so a try without the repository's lock risks nothing. */
+  async #pastLock(
+    onNotice: (text: string) => void,
+    restore: (ignoresLocks: boolean) => Promise<unknown>,
+  ): Promise<unknown> {
+    try {
+      return await restore(false);
+    } catch (locked) {
+      if (!isLockedOut(locked) || this.#needsLock) throw locked;
+      onNotice('the repository is still locked, so it is read without a lock');
+      return restore(true).catch((error: unknown) => {
+        if (codeOf(error) !== 'CORRUPT' && codeOf(error) !== 'NOT_FOUND') throw error;
+        this.#needsLock = true;
+        throw locked;
+      });
+    }
   }
 
   async openLocal(find: FindLocalVolume, restore: VolumeRestore): Promise<WriteContent> {

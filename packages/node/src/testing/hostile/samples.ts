@@ -136,6 +136,16 @@ const OF_SNAPSHOTS: readonly Sample[] = [
   { method: 'registry.snapshot-remove', header: { volume: VOLUME, name: 's' } },
 ];
 
+const OF_RESTORES: readonly Sample[] = [
+  { method: 'registry.restore-claim', header: { ...BY, host: 'h' } },
+  { method: 'registry.restore-note', header: { ...BY, progress: counted } },
+  { method: 'registry.restore-done', header: { volume: BY.volume, backupId: 'ab'.repeat(32) } },
+  { method: 'registry.restore-mark', header: { volume: BY.volume, restore: 'ab', kept: 's' } },
+  { method: 'registry.restore-unmark', header: { volume: BY.volume, restore: 'ab' } },
+  { method: 'registry.restore-end', header: { ...BY, outcome: 'done' } },
+  { method: 'registry.restore-policy', header: { ...BY, policy: { quotaBytes: 1 } } },
+];
+
 /** Samples of the framed protocol; a method has one or more. */
 export function wireSamples(volume: number): readonly Sample[] {
   const command = { v: 1, session: SESSION, sequence: 1, answeredBelow: 0, timeNs: 1n, volume };
@@ -188,12 +198,8 @@ export function wireSamples(volume: number): readonly Sample[] {
       repository: 'r',
       verification: { at: AT, readShare: 1, problems: 0 },
     }),
-    on('registry.restore-claim', { ...BY, host: 'h' }),
-    on('registry.restore-note', { ...BY, progress: counted }),
     on('registry.settings', {}),
-    on('registry.restore-done', { volume: BY.volume, backupId: 'ab'.repeat(32) }),
-    on('registry.restore-end', { ...BY, outcome: 'done' }),
-    on('registry.restore-policy', { ...BY, policy: { quotaBytes: 1 } }),
+    ...OF_RESTORES,
     on('registry.mirror-describe', {}),
     on('registry.mirror-exchange', {
       side: { clusterId: 'ab'.repeat(16), role: 'standby', problem: '' },
