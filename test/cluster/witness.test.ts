@@ -187,12 +187,15 @@ describe('when the host that wrote alone loses its disk', () => {
     const database = join(await cluster.volume('small'), 'pages');
     for (const root of roots) await writeFile(join(root, 'old'), old, { flush: true });
     await syncPages(database, 0, 100);
+    // These are still in intent logs when the host dies.
+    await Promise.all(roots.map((root) => syncPages(join(root, 'pages'), 0, 100)));
 
     await second.peer.killNode();
     const overwrite = async (root: string): Promise<void> => {
-      await writeFile(join(root, 'old'), randomBytes(2 ** 20), { flag: 'r+', flush: true });
-      await writeFile(join(root, 'new'), randomBytes(2 ** 20), { flush: true });
+      await writeFile(join(root, 'old'), '', { flush: true });
+      await writeFile(join(root, 'old'), randomBytes(2 ** 20), { flush: true });
     };
+    await until('h2 is down', async () => (await first.peer.status()).nodes[1]?.state === 'down');
     await Promise.all(roots.map(overwrite));
     await syncPages(database, 100, 200);
     const { volumes } = await forecast(first.peer, '--without', 'h1');
@@ -227,6 +230,9 @@ describe('when the host that wrote alone loses its disk', () => {
         /before-rollback-[\w.-]+Z/.exec(await holdfast('snapshot', 'rollback', snapshot)) ?? [];
       const root = await second.docker('Mount', { Name: volume, ID: 'c' });
       expect((await readFile(join(root, 'old'))).equals(old)).toBe(true);
+      expect((await readFile(join(root, 'pages'))).equals(pages.subarray(0, 100 * PAGE))).toBe(
+        true,
+      );
       await writeFile(join(root, 'new'), old, { flush: true });
       await second.docker('Unmount', { Name: volume, ID: 'c' });
       await holdfast('snapshot', 'rm', `${volume}@${kept}`);

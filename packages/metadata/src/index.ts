@@ -80,7 +80,7 @@ export { reclaimSteps } from './gc/reclaim-steps.ts';
 export { incarnationOf, volumesIn } from './operations/incarnation.ts';
 export { shardLevel } from './operations/levels.ts';
 export type { LockHolder } from './operations/locks.ts';
-export { needsOutageSnapshot } from './operations/outage-snapshot.ts';
+export { type KnownOutage, needsOutageSnapshot } from './operations/outage-snapshot.ts';
 export {
   hasEnded,
   hostOfSession,

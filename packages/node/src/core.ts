@@ -38,6 +38,7 @@ import { compareStates, type DigestsAnswer } from '@holdfast/shard/integrity/sta
 import { StateGuard } from '@holdfast/shard/integrity/state-guard';
 import { IntentLogCollector } from '@holdfast/shard/intent-log/collector';
 import { takeIntents } from '@holdfast/shard/intent-log/fetch';
+import { OutageWatch } from '@holdfast/shard/outage-watch';
 import { AddressBook } from '@holdfast/shard/system/address-book';
 import { MapCache } from '@holdfast/shard/system/map-cache';
 import { Registry } from '@holdfast/shard/system/registry';
@@ -342,7 +343,7 @@ async function openVolumeShards(
     workers,
     incarnation,
     beforeCommand: generations.beforeCommand,
-    map: () => map.current,
+    outages: new OutageWatch(map),
     onFatal,
     onDamage: (problem) => stateGuard.damaged(problem),
     isOnlyCopy: () => !stateGuard.isElsewhere(),

@@ -7,6 +7,7 @@ import {
   dryRun,
   type FreedPlace,
   intentLogsOf,
+  type KnownOutage,
   lockHolders,
   needsOutageSnapshot,
   type PartialClonesParts,
@@ -354,13 +355,13 @@ export class VolumeService {
   }
 
   /**
-   * To be awaited before a command during an outage (ClusterMap.singleSince). Takes the volume's snapshot if the command is the
-   * first that may name a single copy. Throws as {@link execute}.
+   * To be awaited before a command during an outage. Takes the volume's snapshot if that has to come first.
+   * Throws as {@link execute}.
    */
-  async keepTwoCopies(command: Command, outage: number): Promise<void> {
+  async keepTwoCopies(command: Command, outage: KnownOutage): Promise<void> {
     if (!needsOutageSnapshot(this.#shard.state, command, outage)) return;
     const snapshot = this.#internalCommand(
-      { op: 'snapshot-before-outage', outage },
+      { op: 'snapshot-before-outage', outage: outage.epoch },
       command.volume,
     );
     // It is refused only if the volume is gone, as the command will be, or the shard is still at a lower feature level.

@@ -15,7 +15,6 @@ import {
 } from '@holdfast/metadata';
 import {
   type ChunkId,
-  type ClusterMap,
   type Command,
   type CommandResult,
   HoldfastError,
@@ -42,6 +41,7 @@ import type { ReplicaQuestion, ReplicaReply } from './gc/replica-answers.ts';
 import type { DigestsAnswer } from './integrity/state-comparison.ts';
 import type { Inspection } from './integrity/state-guard.ts';
 import { serveIntents } from './intent-log/service.ts';
+import type { OutageWatch } from './outage-watch.ts';
 import type { BlockedVolume } from './sessions/blocked-volumes.ts';
 import { isOfAnother, mayUseSession, openingBy, refuseSession } from './sessions/session-owners.ts';
 import { VolumeShard } from './shard.ts';
@@ -56,8 +56,8 @@ export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'raft'>,
   readonly incarnation?: IncarnationSource;
   /** Told before each command of a client that names a volume. */
   readonly beforeCommand?: () => void;
-  /** This peer's cluster map. Absent: no host ever writes alone. */
-  readonly map?: () => Pick<ClusterMap, 'epoch' | 'singleSince'> | undefined;
+  /** Absent: no host ever writes alone. */
+  readonly outages?: Pick<OutageWatch, 'current' | 'lacks'>;
   /** Intent logs on this peer. */
   readonly intents?: IntentLogs;
   /** Whether a shard's quorum depends on another peer whose disk is getting full. */
@@ -391,7 +391,7 @@ export class VolumeShards {
   }
 
   async #execute({
-    header: { shard, command, singleSince = 0 },
+    header: { shard, command, singleSince },
     peer,
     signal,
   }: WireRequest<ReturnType<typeof EXECUTE>>): Promise<{ header: CommandResult }> {
@@ -413,11 +413,11 @@ export class VolumeShards {
       return { header: NOT_OWN };
     if (volume !== 0) this.#options.beforeCommand?.();
     const service = this.service(shard);
-    const map = this.#options.map?.();
+    const { outages } = this.#options;
     // The sender's chunks may have one copy, and this peer does not know of that outage yet.
-    if (singleSince > (map?.epoch ?? 0))
+    if (singleSince !== undefined && outages?.lacks(singleSince) === true)
       return { header: { ok: false, code: 'OVERLOADED', message: "the leader's map is too old" } };
-    if (map?.singleSince !== undefined) await service.keepTwoCopies(command, map.singleSince);
+    if (outages?.current !== undefined) await service.keepTwoCopies(command, outages.current);
     return { header: await service.execute(command, signal) };
   }
 

@@ -15,8 +15,12 @@ describe('the snapshot before an outage', () => {
     append: false,
     killPrivileges: false,
   });
-  const isNeeded = (operation: Operation): boolean =>
-    needsOutageSnapshot(shard.state, { volume: shard.volume, operation }, 7);
+  const isNeeded = (operation: Operation, timeNs: bigint): boolean =>
+    needsOutageSnapshot(
+      shard.state,
+      { volume: shard.volume, operation, timeNs },
+      { epoch: 7, beganNs: 50n },
+    );
 
   beforeEach(() => {
     shard = new TestShard();
@@ -28,12 +32,20 @@ describe('the snapshot before an outage', () => {
     shard.write(ino, chunkExtent(0, 100, 1));
   });
 
-  it('is needed only before the first write that names a chunk', () => {
-    const steps = [{ timeNs: 1n, operation: write() }];
-    expect(isNeeded(write(inlineExtent(0, 'small')))).toBe(false);
-    expect(isNeeded({ op: 'batch', steps, nextInode: 0 })).toBe(true);
+  it('comes before the first change that was made in the outage, or that names a chunk', () => {
+    const batchOf = (operation: ReturnType<typeof write>, timeNs: bigint): Operation => ({
+      op: 'batch',
+      steps: [{ timeNs, operation }],
+      nextInode: 0,
+    });
+    const small = write(inlineExtent(0, 'small'));
+    expect(isNeeded({ op: 'acquire-delegation', mode: 'read' }, 60n)).toBe(false);
+    expect(isNeeded({ op: 'set-attributes', ino, size: 0 }, 60n)).toBe(true);
+    expect(isNeeded(batchOf(small, 40n), 60n)).toBe(false);
+    expect(isNeeded(batchOf(small, 55n), 60n)).toBe(true);
+    expect(isNeeded(batchOf(write(), 40n), 60n)).toBe(true);
     take(7);
-    expect(isNeeded(write())).toBe(false);
+    expect(isNeeded(write(), 60n)).toBe(false);
   });
 
   it('is taken once for each outage, even if it is removed or the volume is rolled back', () => {

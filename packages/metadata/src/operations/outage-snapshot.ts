@@ -1,10 +1,10 @@
 /** Keeps a volume's last state with two copies while one host writes alone: docs/decisions/0055-outage-snapshots.md. */
 import {
+  type Command,
   LIMITS,
   type Operation,
   type OperationAnswer,
   OUTAGE_SNAPSHOTS,
-  type VolumeNumber,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { snapshotNameKey, volumeKey } from '../format/keys.ts';
@@ -13,6 +13,7 @@ import { pinsOf } from '../snapshots/pins.ts';
 import { presentTree } from '../snapshots/trees.ts';
 import type { StateReader } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
+import { CHANGES } from './seal.ts';
 import { pinGeneration } from './snapshots.ts';
 
 /** See 'snapshot-before-outage'. */
@@ -33,20 +34,35 @@ export function snapshotBeforeOutage(
   return { snapshot: pinGeneration(context, name, '') };
 }
 
-/** Whether 'snapshot-before-outage' has to come before an operation on the volume `home`, because that is the first to name chunks. */
+/** A time in which one host writes alone. */
+export interface KnownOutage {
+  /** See ClusterMap.singleSince. */
+  readonly epoch: number;
+  /** When it began, in nanoseconds since the epoch. An error here changes how new the snapshot is, but never whether it is whole. */
+  readonly beganNs: bigint;
+}
+
+/**
+ * Whether 'snapshot-before-outage' has to come before a command. It must if that may name a single copy. It also comes before
+ * changes that were made in the outage: a program truncates a file before it writes it anew. Older changes go first, because
+ * they may have been synced with two copies.
+ */
 export function needsOutageSnapshot(
   state: StateReader,
-  { volume: home, operation }: { readonly volume: VolumeNumber; readonly operation: Operation },
-  outage: number,
+  command: Pick<Command, 'volume' | 'operation' | 'timeNs'>,
+  { epoch, beganNs }: KnownOutage,
 ): boolean {
-  if (!namesChunks(operation)) return false;
+  const steps = command.operation.op === 'batch' ? command.operation.steps : [command];
+  const first = steps.find(({ operation }) => CHANGES.has(operation.op));
+  if (first === undefined) return false;
+  if (first.timeNs < beganNs && !steps.some(({ operation }) => namesChunks(operation)))
+    return false;
   const transaction = new Transaction(state);
-  const record = transaction.read(VOLUME, volumeKey(presentTree(transaction, home)));
-  return record?.lastOutage !== outage;
+  const record = transaction.read(VOLUME, volumeKey(presentTree(transaction, command.volume)));
+  return record?.lastOutage !== epoch;
 }
 
 function namesChunks(operation: Operation): boolean {
-  if (operation.op === 'batch') return operation.steps.some((step) => namesChunks(step.operation));
   return (
     operation.op === 'write-extents' &&
     operation.extents.some(({ source }) => source.kind === 'chunk')

@@ -20,7 +20,8 @@ import { checkDelegation } from './volumes.ts';
 
 const SEAL_LEVEL = 3;
 
-const CHANGES: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
+/** The operations by which programs change files. */
+export const CHANGES: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'create',
   'link',
   'unlink',
