@@ -177,6 +177,17 @@ describe('a volume that goes to another cluster', () => {
     await same('v', 'own');
   });
 
+  it("does not take the name of one of Holdfast's own snapshots there", async () => {
+    await run(here, 'volume', 'create', 'rolled');
+    await run(here, 'snapshot', 'create', 'rolled@first');
+    await run(here, 'snapshot', 'rollback', 'rolled@first');
+    const kept = (await snapshots(here, 'rolled')).at(-1);
+    expect(kept).toMatch(/^before-rollback-/);
+    await send(`rolled@${kept}`, 'rolled');
+    await receive('rolled', 'rolled');
+    expect(await snapshots(there, 'rolled')).toEqual([`received-${kept}`]);
+  });
+
   it('is recovered by the next receive when one was killed in the middle', async () => {
     await run(here, 'volume', 'create', 'killed');
     for (let each = 0; each < 20; each++)

@@ -1,6 +1,11 @@
 /** The names that volumes and snapshots get in Holdfast, and the ids by which an orchestrator knows them. */
 import { createHash } from 'node:crypto';
-import { checkVolumeName, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
+import {
+  CSI_SNAPSHOTS,
+  checkVolumeName,
+  type VolumeNumber,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import { isKept } from '@holdfast/volume-jobs/rebuild/claims';
 import type { CsiParameters } from './protocol/messages.ts';
 
@@ -10,7 +15,7 @@ const NAME_MAX = 56;
 const DIGEST_DIGITS = 12;
 
 /** The snapshots that an orchestrator has asked for begin with this. No others keep a deleted volume. */
-const SNAPSHOT_PREFIX = 'csi-';
+const SNAPSHOT_PREFIX = CSI_SNAPSHOTS.asked;
 
 /** What an id says. A volume that was not made through CSI may be given by its name alone. */
 export interface VolumeId {
@@ -84,7 +89,7 @@ export function finishedNameOf(unfinished: string): string | undefined {
 
 /** The snapshot that is taken of a volume to make the volume of this name from it, and removed after that. */
 export function temporarySnapshotFor(name: string): string {
-  return `for-clone-${digestOf(name)}`;
+  return `${CSI_SNAPSHOTS.temporary}${digestOf(name)}`;
 }
 
 /** A short text that stands for a longer one in a name. */

@@ -1,7 +1,13 @@
 /** Answers the calls about mirrors. */
 import type { MirrorNote } from '@holdfast/api/calls/mirrors';
 import { PROBLEM_MAX } from '@holdfast/api/shapes/mirror';
-import { HoldfastError, type MirrorRecord, sideOf, tokenOfSerial } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  type MirrorRecord,
+  SPLIT_SNAPSHOTS,
+  sideOf,
+  tokenOfSerial,
+} from '@holdfast/protocol';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { CopyOptions } from '../mirrors/copy-options.ts';
 import { MirrorLeases } from '../mirrors/leases.ts';
@@ -14,9 +20,6 @@ import type { VolumeGroups } from '../volumes/groups.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import type { VolumeLifecycle } from '../volumes/volumes.ts';
 import { type ApiCaller, type HandlersOf, present } from './handlers.ts';
-
-/** The name prefix of the snapshot in which a resync keeps this cluster's version. */
-const SPLIT_SNAPSHOTS = 'split-brain-';
 
 /** What {@link mirrorHandlers} works with. */
 export interface MirrorCallParts extends Pick<MirrorPairingParts, 'map' | 'createToken'> {

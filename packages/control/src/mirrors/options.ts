@@ -22,7 +22,12 @@ export interface ClusterMeans {
   readonly repositories: readonly string[];
 }
 
-const LATER = POLICY_KEYS.filter((key) => policyField(key).isOwn || key === 'archiveAfterMs');
+const LATER: readonly PolicyKey[] = [
+  ...SCHEDULE_FIELDS.snapshot,
+  ...SCHEDULE_FIELDS.backup,
+  'backupPeriodMs',
+  'archiveAfterMs',
+];
 const FOLLOWING = POLICY_KEYS.filter((key) => !LATER.includes(key) && !policyField(key).fixed);
 
 function picked(options: Options, keys: readonly PolicyKey[]): Options {

@@ -1,7 +1,13 @@
 /** Makes a volume by copying a snapshot, where it cannot be a clone. */
 import type { ClusterClient } from '@holdfast/client';
 import { copyTree, VolumeSource } from '@holdfast/file-tree';
-import { POLICY_KEYS, policyField, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
+import {
+  CSI_SNAPSHOTS,
+  POLICY_KEYS,
+  policyField,
+  type VolumePolicy,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import type { Log } from '@holdfast/runtime';
 import { fillVolume } from '@holdfast/volume-jobs/fill-volume';
 import { withSnapshot } from '@holdfast/volume-jobs/snapshot-hold';
@@ -28,7 +34,7 @@ export interface WantedCopy {
   readonly sourceId: string;
 }
 
-const COPY_MARK = 'empty-before-copy-';
+const COPY_MARK = CSI_SNAPSHOTS.copyMark;
 
 /** The snapshot by which a copy remembers its source, for a repeated call. It is taken while the volume is empty. */
 export function copyMarkOf(sourceId: string): string {

@@ -60,6 +60,7 @@ export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
       policy,
       takesPolicy: false,
       isResumable: true,
+      isRound: true,
       force: true,
       confirm: work.confirm,
     };

@@ -3,11 +3,11 @@ import { randomBytes } from 'node:crypto';
 import type { ClusterClient } from '@holdfast/client';
 import { VolumeStage } from '@holdfast/file-tree';
 import {
-  BACKUP_SNAPSHOTS,
   bytesText,
   HoldfastError,
+  MIRROR_SNAPSHOTS,
   type NodeReference,
-  RECEIVE_SNAPSHOTS,
+  ownSnapshotPrefix,
   RECEIVING_NAME,
   type Snapshot,
   type VolumePolicy,
@@ -52,6 +52,8 @@ export interface ReceiveRequest {
   readonly isResumable: boolean;
   /** Goes back to the base first, whatever was changed since, and whoever uses the volume. */
   readonly force: boolean;
+  /** The stream is a round of a mirror, whose snapshot has the same name on both clusters. */
+  readonly isRound?: boolean;
   /** Is called when no other receive can be at work, before anything changes. What it throws ends the receive. */
   readonly confirm?: () => Promise<void>;
 }
@@ -232,15 +234,16 @@ function resultOf(
 }
 
 /** What the snapshot is called here. Names that others give, and remove, get another beginning. */
-function nameHere({ snapshot: { name } }: StreamHeader): string {
-  const isOthers =
-    scheduledTime(name) !== undefined ||
-    [BACKUP_SNAPSHOTS, RECEIVE_SNAPSHOTS].some((prefix) => name.startsWith(prefix));
+function nameHere({ incoming, request }: Receiving): string {
+  const { name } = incoming.header.snapshot;
+  if (request.isRound === true && name.startsWith(MIRROR_SNAPSHOTS)) return name;
+  const isOthers = scheduledTime(name) !== undefined || ownSnapshotPrefix(name) !== undefined;
   return isOthers ? `received-${name}`.slice(0, 255) : name;
 }
 
-async function refuseName({ client, volume, incoming }: Receiving): Promise<void> {
-  const name = nameHere(incoming.header);
+async function refuseName(receiving: Receiving): Promise<void> {
+  const { client, volume } = receiving;
+  const name = nameHere(receiving);
   const all = await client.snapshots.list(volume);
   if (all.every((one) => one.name !== name)) return;
   throw new HoldfastError(
@@ -313,7 +316,7 @@ async function receiveWhole(
     await client.inBulk(volume.number, () => applyStream(target, incoming.frames));
     isPublished = true;
     await stage.publish();
-    const snapshot = await hold.complete(mark, nameHere(incoming.header), origin);
+    const snapshot = await hold.complete(mark, nameHere(receiving), origin);
     return resultOf(receiving, snapshot, { wasThere: false });
   } catch (error) {
     // Refused for what somebody has put beside it, nothing was moved up: that stays where it is.
@@ -399,7 +402,7 @@ async function receiveChange(
       await applyStream(target, incoming.frames);
     });
     const { header } = incoming;
-    const snapshot = await hold.complete(mark, nameHere(header), header.snapshot.id);
+    const snapshot = await hold.complete(mark, nameHere(receiving), header.snapshot.id);
     return resultOf(receiving, snapshot, { wasThere: false, ...(kept && { kept }) });
   } catch (error) {
     const now = await presentName(receiving.client, volume);
