@@ -30,8 +30,8 @@ const NOTE = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('nothing') }),
   z.object({ kind: z.literal('access'), access: ACCESS }),
   z.object({ kind: z.literal('problem'), problem: z.string(), stuckCopy: z.string().optional() }),
-  /** The options of the primary's volume, before each round. Since feature level 4. */
-  z.object({ kind: z.literal('options'), volume: name, policy: ASKED_POLICY }),
+  /** The options and projects of the primary's volume, before each round. Since feature level 4. */
+  z.object({ kind: z.literal('options'), volume: name, policy: ASKED_POLICY, projects: NAMES }),
   /** Below that level: the primary's volume has other quotas than its copy. */
   z.object({ kind: z.literal('resized'), volume: name, quotaBytes: COUNT, quotaInodes: COUNT }),
   /** The volume has to be copied whole. */

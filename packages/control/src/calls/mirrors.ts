@@ -170,7 +170,7 @@ function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
       if (note.kind === 'synced') await rounds.prune(mirror);
       if (note.kind === 'settled') await records.enforce(mirror);
       if (note.kind === 'options')
-        return { mirror: await options.follow(mirror, note.volume, present(note.policy)) };
+        return { mirror: await options.follow(mirror, { ...note, policy: present(note.policy) }) };
       if (note.kind === 'resized' && mirror.role === 'standby') {
         const { quotaBytes, quotaInodes } = note;
         await volumes.update(note.volume, { quotaBytes, quotaInodes });

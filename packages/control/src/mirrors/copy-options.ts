@@ -19,9 +19,16 @@ import {
 
 /** What {@link CopyOptions} works with. */
 export interface CopyOptionsParts {
-  readonly registry: Pick<Registry, 'view'>;
+  readonly registry: Pick<Registry, 'view' | 'execute'>;
   readonly volumes: Pick<VolumeLifecycle, 'update'>;
   readonly records: MirrorRecords;
+}
+
+/** What a standby has heard of one of the primary's volumes. */
+interface PrimaryVolume {
+  readonly volume: string;
+  readonly policy: Partial<VolumePolicy>;
+  readonly projects: readonly string[];
 }
 
 /** All its methods throw outages, and what a change of options throws. */
@@ -32,13 +39,12 @@ export class CopyOptions {
     this.#parts = parts;
   }
 
-  /** A standby has heard the options of one of the primary's volumes. The copy need not exist yet. Returns the new record. */
+  /** Has a copy follow its volume, and notes the options that wait. The copy need not exist yet. Returns the new record. */
   async follow(
     before: MirrorRecord,
-    volume: string,
-    primary: Partial<VolumePolicy>,
+    { volume, policy: primary, projects }: PrimaryVolume,
   ): Promise<MirrorRecord> {
-    const { records, volumes } = this.#parts;
+    const { registry, records, volumes } = this.#parts;
     if (before.role !== 'standby' || !before.volumes.includes(volume)) return before;
     // The shard of a copy that is older than feature level 4 still enforces its quota.
     if (!before.options?.some((one) => one.volume === volume))
@@ -46,6 +52,8 @@ export class CopyOptions {
     for (const copy of await records.volumesNamed([volume])) {
       const change = changeToFollow(primary, copy.policy);
       if (Object.keys(change).length > 0) await volumes.update(copy, change);
+      if (projects.some((project) => !copy.projects?.includes(project)))
+        await registry.execute({ op: 'note-projects', name: volume, projects });
     }
     const policy = laterOptions(primary);
     const noted = { volume, policy, unmet: unmetOptions(policy, await this.#means()) };

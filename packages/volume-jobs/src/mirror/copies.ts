@@ -5,6 +5,7 @@ import {
   HoldfastError,
   LIMITS,
   MIRROR_SNAPSHOTS,
+  projectsOf,
   ROLLBACK_SNAPSHOTS,
   type Snapshot,
   type VolumeRecord,
@@ -74,6 +75,8 @@ export async function fetchCopy(work: FetchWork, name: string): Promise<void> {
     ...(bytesPerSecond > 0 && { uploadLimit: bytesPerSecond }),
   };
   await withoutLeftovers(work, copy, () => sendVolume(primary, request, { ...QUIET, signal }));
+  // Only now is there a volume to give the projects to.
+  if (copy === undefined) await noteOptions(work, source, undefined);
 }
 
 /** Tells this cluster the options of the primary's volume, which it gives the copy. */
@@ -87,6 +90,7 @@ async function noteOptions(
     const none = scheduleOrigins?.snapshot?.isOptedOut && { snapshotSchedule: '' };
     return note({
       kind: 'options',
+      projects: projectsOf(source),
       volume,
       policy: { ...none, ...policyIn({ ...source.policy }) },
     });
