@@ -1,6 +1,7 @@
 /** Answers the calls about snapshots. */
 
 import { shownSnapshot } from '@holdfast/api/shapes/snapshot';
+import { refuseOwnSnapshotName } from '@holdfast/protocol';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { refuseNeededRound } from '../mirrors/rounds.ts';
 import type { VolumeGroups } from '../volumes/groups.ts';
@@ -26,17 +27,20 @@ export function snapshotHandlers(
       const page = await snapshots.measureAfter(volume, after);
       return { ...page, snapshots: page.snapshots.map(shownSnapshot) };
     },
-    create: async ({ volume, number, name, ...how }) => ({
-      snapshot: await snapshots.create({ name: volume, number }, name, present(how)),
-    }),
+    // Over the framed protocol come Holdfast's own jobs, which never pass on a name that a user has chosen.
+    create: async ({ volume, number, name, ...how }, { isWire }) => {
+      if (!isWire) refuseOwnSnapshotName(name);
+      return { snapshot: await snapshots.create({ name: volume, number }, name, present(how)) };
+    },
     rollBack: async ({ volume, number, name, ...how }) => {
       const snapshot = await snapshots.rollBack({ name: volume, number }, name, present(how));
       if (how.byFiller !== true) await clearMark(registry, volume);
       return { snapshot };
     },
-    createGroup: async ({ volumes, name }, { signal }) => ({
-      snapshots: await groups.create(volumes, name, signal),
-    }),
+    createGroup: async ({ volumes, name }, { signal, isWire }) => {
+      if (!isWire) refuseOwnSnapshotName(name);
+      return { snapshots: await groups.create(volumes, name, signal) };
+    },
     rollBackGroup: async ({ volumes, name, force }) => {
       const kept = await groups.rollBack(volumes, name, force);
       for (const { volume } of volumes) await clearMark(registry, volume);

@@ -1,7 +1,12 @@
 /** The names that Holdfast gives its own snapshots. It removes snapshots, or rolls back to them, by these names alone. */
 import { HoldfastError } from '../errors/errors.ts';
 import { MIRROR_SNAPSHOTS } from './mirrors.ts';
-import { BACKUP_SNAPSHOTS, RECEIVE_SNAPSHOTS, ROLLBACK_SNAPSHOTS } from './snapshot-names.ts';
+import {
+  BACKUP_SNAPSHOTS,
+  OUTAGE_SNAPSHOTS,
+  RECEIVE_SNAPSHOTS,
+  ROLLBACK_SNAPSHOTS,
+} from './snapshot-names.ts';
 
 /** The name prefix of the snapshot that keeps a volume's state from before a restore. */
 export const RESTORE_SNAPSHOTS = 'before-restore-';
@@ -21,6 +26,7 @@ const OWN_PREFIXES: readonly string[] = [
   BACKUP_SNAPSHOTS,
   RECEIVE_SNAPSHOTS,
   MIRROR_SNAPSHOTS,
+  OUTAGE_SNAPSHOTS,
   ROLLBACK_SNAPSHOTS,
   RESTORE_SNAPSHOTS,
   SPLIT_SNAPSHOTS,

@@ -18,6 +18,7 @@ import {
   type NodeReference,
   nameBytes,
   nameText,
+  RESTORE_SNAPSHOTS,
   RESTORES_AT,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -112,7 +113,7 @@ export interface OverRequest extends OnThisHost {
 
 /** A name for snapshots of what volumes are before a restore. */
 export function keptNameNow(): string {
-  return `before-restore-${new Date().toISOString().replaceAll(':', '-')}`;
+  return `${RESTORE_SNAPSHOTS}${new Date().toISOString().replaceAll(':', '-')}`;
 }
 
 /**

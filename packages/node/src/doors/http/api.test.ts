@@ -140,6 +140,14 @@ describe('the admin API', () => {
         message: expect.stringMatching(/'s' has a snapshot 'monday' already/),
       },
     });
+    for (const name of ['holdfast-backup-0123456789', 'holdfast-mirror-x', 'before-rollback-x']) {
+      const refused = {
+        body: { code: 'EINVAL', message: expect.stringContaining('are kept for') },
+      };
+      expect(await call('POST', path, { name })).toMatchObject(refused);
+      const group = { volumes: [{ volume: 's' }], name };
+      expect(await call('POST', '/v1/group-snapshots', group)).toMatchObject(refused);
+    }
     const unnamed = await call('POST', path, {});
     expect(unnamed.body.snapshot.name).toMatch(/^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}Z$/);
     const { body } = await call('GET', path);
