@@ -47,10 +47,9 @@ export class LeftVolumesWatch {
 
   /** Up to `countMax` of the volumes that the registry has marked or the last search found, if they are still incomplete. Does not reject. */
   async status(countMax = Number.POSITIVE_INFINITY): Promise<readonly LeftVolume[]> {
-    const { registry, raft } = this.#parts;
-    const marked = [...registry.applied().volumes]
-      .map(({ record }) => record)
-      .filter(({ mark, state, shard }) => mark && state === 'ready' && raft.isLeader(shard));
+    const marked = (this.#appliedVolumes() ?? []).filter(
+      ({ mark, state, shard }) => mark && state === 'ready' && this.#parts.raft.isLeader(shard),
+    );
     const told = [...marked, ...this.#found].slice(0, countMax).map(async (record) => {
       // The advice is to remove it: by now it may be whole, or its name another volume's.
       const why = await whyLeft(this.#parts.queryStale, record);
@@ -90,6 +89,16 @@ export class LeftVolumesWatch {
     await this.#rounds.stop();
   }
 
+  /** Undefined on a peer that is no member of the system shard. */
+  #appliedVolumes(): VolumeRecord[] | undefined {
+    try {
+      return Array.from(this.#parts.registry.applied().volumes, ({ record }) => record);
+    } catch (error) {
+      if (codeOf(error) !== 'NOT_LEADER') throw error;
+      return undefined;
+    }
+  }
+
   async #volumes(): Promise<readonly VolumeRecord[]> {
     const { registry, raft } = this.#parts;
     const led = raft.shards().filter((shard) => shard !== SYSTEM_SHARD && raft.isLeader(shard));
@@ -97,11 +106,12 @@ export class LeftVolumesWatch {
     const all = await withDeadline('the list of volumes', LOOK_MS, () =>
       registry.view({ view: 'volumes' }),
     );
+    const knowsMarks = this.#appliedVolumes() !== undefined;
     // The status already tells of restores and marks that the registry knows.
     return all.volumes.filter(
       ({ shard, state, restore, mark }) =>
         led.includes(shard) &&
-        mark === undefined &&
+        (mark === undefined || !knowsMarks) &&
         state === 'ready' &&
         (restore?.state ?? 'done') === 'done',
     );
