@@ -111,6 +111,15 @@ describe('a snapshot of a block volume', () => {
     expect(await holdfast('events')).not.toContain("'iced' did not freeze");
   });
 
+  it('has what was not synced, though the limits of the volume would not let it be written in time', async () => {
+    await create('limited', { bandwidth: '1M', iops: '10' });
+    await using volume = await mounted('limited');
+    const text = randomBytes(16 * MIB).toString('hex');
+    await fs.writeFile(join(volume.folder, 'file'), text);
+    await holdfast('snapshot', 'create', 'limited@whole');
+    expect((await copiedOut('limited@whole/file')) === text).toBe(true);
+  });
+
   it('is frozen by a schedule too', LONG, async () => {
     await create('scheduled', { 'snapshot-schedule': '* * * * *' });
     await using volume = await mounted('scheduled');

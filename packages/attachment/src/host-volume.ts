@@ -14,6 +14,7 @@ import { interruptible, type Log } from '@holdfast/runtime';
 import type { AttachedVolume, UsesInCluster } from './cluster-uses.ts';
 import { thaw } from './image/freeze.ts';
 import { imagePath, mountImage, unmountImage } from './image/image.ts';
+import { liftLimits } from './image/lift-limits.ts';
 import { hasEnded } from './image/loop-device.ts';
 import { type MountRoot, refuseIncomplete } from './mount-root.ts';
 import { bind, mountAt, mountTable, unmountAll } from './mount-table.ts';
@@ -143,7 +144,11 @@ export class HostVolume {
     const { imageOn } = this.record ?? {};
     this.#change(() => ({ imageOn: device }));
     try {
-      if (mountAt(directory) === undefined) await refuseIncomplete(this.name, dirname(image));
+      const isMounted = mountAt(directory) !== undefined;
+      if (!isMounted) await refuseIncomplete(this.name, dirname(image));
+      await using _lifted = isMounted
+        ? undefined
+        : await liftLimits(this.#host.mountRoot.path, number);
       await mountImage(image, directory, policy, {
         onDevice: (use) => this.#change(() => ({ loop: { ...use, on: device } })),
         onNotGrown: (error) =>

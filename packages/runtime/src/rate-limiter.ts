@@ -22,4 +22,14 @@ export class RateLimiter {
     this.#paidAtMs = startMs + bytes / this.#bytesPerMs;
     return Math.max(0, startMs - nowMs);
   }
+
+  /** The milliseconds until all that was reserved has been paid for. */
+  waitMs(nowMs: number): number {
+    return Math.max(0, this.#paidAtMs - nowMs);
+  }
+
+  /** Takes back bytes that were reserved, and have not passed after all. */
+  refund(bytes: number): void {
+    this.#paidAtMs -= bytes / this.#bytesPerMs;
+  }
 }

@@ -12,6 +12,7 @@ import { type Log, Rounds } from '@holdfast/runtime';
 import { canGrowMounted, geometryOf, growMounted, hasRoomToGrow } from './grow.ts';
 import { HeldFreeze } from './held-freeze.ts';
 import { imagePath } from './image.ts';
+import { liftLimits } from './lift-limits.ts';
 import { nodeOfLoopDevice, useOfLoopDevice } from './loop-device.ts';
 import { measureImage, TRIM_STEP_BYTES, TrimTrigger, trimStep } from './trim.ts';
 
@@ -138,10 +139,13 @@ export class ImageUpkeep {
   }
 
   #freeze(image: MountedImage): Freeze {
+    const { log, mountRoot } = this.#parts;
     const held = new HeldFreeze(() => this.#news.abort());
     const done = this.#with(image, 'image.not-frozen', async () => {
+      // At a volume's own pace, its page cache may take minutes to be written.
+      await using _lifted = await liftLimits(mountRoot, image.number);
       if ((await held.keep(image.directory)) === 'overdue')
-        this.#parts.log.warn({ event: 'image.thawed-early', volume: image.volume });
+        log.warn({ event: 'image.thawed-early', volume: image.volume });
     });
     return { held, done };
   }
@@ -163,6 +167,7 @@ export class ImageUpkeep {
         const message = `it grows to ${bytesText(bytes)} when it is attached the next time: ${why}`;
         return log.warn({ event: 'image.grows-later', volume, message });
       }
+      await using _lifted = await liftLimits(mountRoot, number);
       await growMounted({ image: imagePath(mountRoot, number), device, directory }, bytes);
       log.info({ event: 'image.grown', volume, bytes });
     });

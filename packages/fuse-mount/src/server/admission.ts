@@ -169,6 +169,7 @@ function isQuery(admitted: Admitted): boolean {
   return QUERIES.has(admitted.request.op) || isLockTry(admitted);
 }
 
-function payloadBytes({ body }: Admitted): number {
+/** The bytes that a request brings along to be written. */
+export function payloadBytes({ body }: Admitted): number {
   return body.op === 'write' ? body.bytes.length : 0;
 }

@@ -372,6 +372,7 @@ export class Dispatcher implements ChannelListener {
     request.markAnswered();
     this.#inFlight.delete(request.requestId);
     this.#writeBacks.delete(request);
+    this.#limits.answered(request, bytes);
     const seconds = (performance.now() - request.readAtMs) / 1000;
     this.#observer.onRequest?.(request.op, seconds, errno, bytes, request.node.volume);
   }

@@ -39,6 +39,36 @@ it.each([
   expect(passed.every((one, at) => one === asked[at])).toBe(true);
 });
 
+it('counts the bytes that a read has moved, and not its buffer', () => {
+  const { limits, passed, ask } = begin({ bytesPerSecond: MIB });
+  for (const { request } of ask(100, read(MIB))) {
+    expect(passed.at(-1)?.request).toBe(request);
+    limits.answered(request, 1_000);
+  }
+  for (const { request } of ask(1, read(MIB))) limits.answered(request, MIB);
+  ask(1, read(1));
+  vi.advanceTimersByTime(900);
+  expect(passed).toHaveLength(101);
+  vi.advanceTimersByTime(100);
+  expect(passed).toHaveLength(102);
+});
+
+it('counts a short read as an operation, and none at the end of a file', () => {
+  const { limits, passed, ask } = begin({ iops: 10 });
+  for (const { request } of ask(50, read(MIB))) limits.answered(request, 0);
+  expect(passed).toHaveLength(50);
+  for (const { request } of ask(50, read(MIB))) limits.answered(request, 1);
+  expect(passed).toHaveLength(52);
+});
+
+it('lets go when the limit is taken away, though no other request comes', () => {
+  const { options, passed, ask } = begin({ bytesPerSecond: MIB });
+  ask(12, read(MIB));
+  options.policy = {};
+  vi.advanceTimersByTime(100);
+  expect(passed).toHaveLength(12);
+});
+
 it('holds back neither other volumes nor other requests', () => {
   const { passed, ask } = begin({ iops: 10 });
   ask(50, read(1));

@@ -9,6 +9,7 @@ import {
   type Invalidation,
   type NodeReference,
   parseMountinfo,
+  ROOT_INODE,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/runtime';
@@ -221,7 +222,7 @@ export class MountServer {
       observer: options.observer,
       fences: options.fences,
       hasImage: options.hasImage,
-      limitsOf: options.limitsOf,
+      limitsOf: (volume) => this.#limitsOf(volume),
       dialect: () => this.#dialect,
       onInit: (body, header) => this.#init(body, header),
       onRead: ({ requestId, isResent }, oldest) => {
@@ -237,6 +238,16 @@ export class MountServer {
         else this.#ending.reject(error);
       },
     });
+  }
+
+  /** Only Holdfast opens the real root of a block volume, and so lifts its limits for its own work: `liftLimits` of `attachment`. */
+  #limitsOf(volume: VolumeNumber): ReturnType<LimitsOf> {
+    const { limitsOf, hasImage } = this.#options;
+    const limits = limitsOf?.(volume);
+    const mayBeLifted = (limits?.iops || limits?.bytesPerSecond) && hasImage?.(volume);
+    const isRoot = (node: NodeReference): boolean =>
+      node.volume === volume && node.ino === ROOT_INODE;
+    return mayBeLifted && this.#handles.directories.some(isRoot) ? undefined : limits;
   }
 
   /**

@@ -1,6 +1,7 @@
 /** Writes files into block volumes. Only the kernel can do that, so the host needs a mount of the cluster. */
 import { mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { liftLimits } from '@holdfast/attachment/image/lift-limits';
 import type { PrivateMount } from '@holdfast/attachment/image/private-mount';
 import type { ClusterClient } from '@holdfast/client';
 import {
@@ -63,6 +64,7 @@ export async function writeStage<T>(
   write: (sink: TreeSink) => Promise<T>,
 ): Promise<T> {
   const number = stage.node.volume;
+  await using kept = new AsyncDisposableStack();
   let mounted: PrivateMount | undefined;
   const chooseSink = async (): Promise<TreeSink> => {
     const volume = await client.volumes.byNumber(number);
@@ -72,7 +74,8 @@ export async function writeStage<T>(
     // After a power cut, a file in an earlier attempt's image may look complete and lack its bytes.
     await rm(image, { force: true });
     const { mountPrivately } = await import('@holdfast/attachment/image/private-mount');
-    mounted = await mountPrivately(image, volume.policy);
+    kept.use(await liftLimits(mountPath, number));
+    mounted = kept.use(await mountPrivately(image, volume.policy));
     return new DirectorySink(mounted.folder, options.onAttributeProblem);
   };
   let chosen: Promise<TreeSink> | undefined;
@@ -80,13 +83,9 @@ export async function writeStage<T>(
     chosen ??= chooseSink();
     return (await chosen).root();
   };
-  try {
-    const result = await client.inBulk(number, () => write({ root }));
-    if (mounted !== undefined) await sync(mounted.folder);
-    return result;
-  } finally {
-    await mounted?.[Symbol.asyncDispose]();
-  }
+  const result = await client.inBulk(number, () => write({ root }));
+  if (mounted !== undefined) await sync(mounted.folder);
+  return result;
 }
 
 /**
@@ -101,6 +100,7 @@ export async function withBlockFolder<T>(
 ): Promise<T> {
   const { mounts, mountPath } = requireMount(volume, on);
   const inFolder = async (folder: string): Promise<T> => {
+    await using _lifted = await liftLimits(mountPath, volume.number);
     const result = await work(folder);
     await sync(folder);
     return result;
