@@ -135,7 +135,7 @@ describe('.snapshots', () => {
     await done('tar', '-tf', sparse);
   });
 
-  it('gives the files of each snapshot numbers of their own, hard links the same', async () => {
+  it('gives changed files a number of their own in each snapshot, hard links the same', async () => {
     const numbers = ['first', 'second'].map((name) => {
       const number = (file: string): bigint =>
         statSync(past('v', name, file), { bigint: true }).ino;
@@ -148,6 +148,48 @@ describe('.snapshots', () => {
     expect(found.stdout.split('\n').filter(Boolean).length).toBe(3);
     const up = await done('bash', '-c', 'cd -P "$1" && cd -P .. && pwd', '-', past('v', 'first'));
     expect(up.stdout.trim()).toBe(at('v', '.snapshots'));
+  });
+
+  it('keeps the number of an unchanged file, and lets no program take two others for one', async () => {
+    await cluster.volume('nights');
+    mkdirSync(at('nights', 'd'));
+    for (const name of ['same', 'd/changed', 'linked']) writeFileSync(at('nights', name), 'old');
+    linkSync(at('nights', 'linked'), at('nights', 'link'));
+    utimesSync(at('nights', 'd/changed'), 1, 1);
+    await take('nights', 'a');
+    readFileSync(at('nights', 'same'));
+    writeFileSync(at('nights', 'd/changed'), 'new');
+    utimesSync(at('nights', 'd/changed'), 1, 1);
+    await take('nights', 'b');
+    const [a, b, live] = [past('nights', 'a'), past('nights', 'b'), at('nights')];
+    const numbersOf = (name: string): number =>
+      new Set([a, b, live].map((root) => statSync(join(root, name), { bigint: true }).ino)).size;
+    expect(['same', 'd/changed', 'd', 'linked'].map(numbersOf)).toEqual([2, 3, 3, 3]);
+
+    for (const other of [b, live])
+      expect((await runProgram('diff', ['-rq', a, other])).stdout).toMatch(/^.*changed differ\n$/);
+    const both = mkdtempSync(join(scratch, 'both-'));
+    await done('cp', '-a', a, b, both);
+    expect(['same', 'linked'].map((name) => statSync(join(both, 'b', name)).nlink)).toEqual([1, 2]);
+    await done('cp', join(a, 'same'), join(live, 'same'));
+    await done('cp', join(a, 'd/changed'), join(live, 'd/changed'));
+    await done('diff', '-r', a, live);
+
+    const restic = [
+      'RESTIC_PASSWORD=secret',
+      'restic',
+      '--no-cache',
+      '-r',
+      join(scratch, 'restic'),
+    ];
+    const source = mkdtempSync(join(scratch, 'source-'));
+    const backUp = (root: string): Promise<Ended> => {
+      const script = 'mount --bind "$0" "$1" && shift && exec env "$@"';
+      return done('unshare', '-m', 'sh', '-c', script, root, source, ...restic, 'backup', source);
+    };
+    await done('env', ...restic, 'init');
+    await backUp(a);
+    expect((await backUp(b)).stdout).toMatch(/Files: +0 new, +3 changed, +1 unmodified/);
   });
 
   it('lets every user do what the modes and owners of then allow', async () => {

@@ -14,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import type { FileData } from '../file-system/file-data.ts';
 import type { ReadOnlyPlace } from './read-only-place.ts';
+import { sharedInodeOf } from './shared-inode.ts';
 import type { SnapshotMetadata } from './snapshot-metadata.ts';
 import type { SnapshotNumbers } from './snapshot-numbers.ts';
 import type { SnapshotViews } from './snapshot-views.ts';
@@ -51,7 +52,13 @@ export class SnapshotTrees implements ReadOnlyPlace {
     const { ino, kind } = attributes;
     // The kernel reads a regular file from its own pages for as long as it need not ask for the attributes.
     const validMs = kind === 'file' ? this.#views.trustedMs(volume) : VALID_MS;
-    return { node: { volume, ino }, attributes, validMs: ino === ROOT_INODE ? 0 : validMs };
+    const shownInode = sharedInodeOf(this.#numbers.keyOf(volume).volume, attributes);
+    return {
+      node: { volume, ino },
+      attributes,
+      validMs: ino === ROOT_INODE ? 0 : validMs,
+      ...(shownInode !== undefined && { shownInode }),
+    };
   }
 
   async lookup(

@@ -133,7 +133,7 @@ export function encodeStatx(answer: NodeAnswer): Buffer {
   reply.writeUInt32LE(attributes.uid, at + 20);
   reply.writeUInt32LE(attributes.gid, at + 24);
   reply.writeUInt16LE(typeBits(attributes.kind) | attributes.mode, at + 28);
-  writeShownInode(reply, at + 32, answer.node);
+  writeShownInode(reply, at + 32, answer);
   writeSafe(reply, at + 40, attributes.size);
   writeSafe(reply, at + 48, Math.ceil(attributes.allocatedBytes / 512));
   writeTime(reply, at + 64, at + 72, attributes.atimeNs);
@@ -232,7 +232,7 @@ export function writeEntry(
 
 function writeAttributes(reply: Buffer, at: number, answer: NodeAnswer): void {
   const attributes: Attributes = answer.attributes;
-  writeShownInode(reply, at, answer.node);
+  writeShownInode(reply, at, answer);
   writeSafe(reply, at + 8, attributes.size);
   writeSafe(reply, at + 16, Math.ceil(attributes.allocatedBytes / 512));
   writeTime(reply, at + 24, at + 48, attributes.atimeNs);

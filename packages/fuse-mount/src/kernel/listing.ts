@@ -12,7 +12,7 @@
 import { type FileKind, LIMITS, type ListedEntry, type NodeReference } from '@holdfast/protocol';
 import { DIRENT_HEADER_BYTES, ENTRY_BYTES, REPLY_HEADER_BYTES } from './abi.ts';
 import { emptyReply, typeBits, writeEntry } from './encode.ts';
-import { writeShownInode } from './node-id.ts';
+import { type NumberedNode, writeShownInode } from './node-id.ts';
 
 /** Offset carried by `.`. */
 export const OFFSET_SELF = 1n;
@@ -25,7 +25,7 @@ const RECORD_BYTES_MAX = ENTRY_BYTES + DIRENT_HEADER_BYTES + LIMITS.nameBytesMax
 /** One name to be packed. */
 interface Dirent {
   readonly name: string;
-  readonly node: NodeReference;
+  readonly numbered: NumberedNode;
   readonly kind: FileKind;
   readonly offset: bigint;
 }
@@ -72,15 +72,21 @@ export class Listing {
     const offset = name === '.' ? OFFSET_SELF : OFFSET_PARENT;
     const at = this.#reserve(name.length);
     if (at === undefined) return false;
-    this.#writeDirent(at, { name, node, kind: 'directory', offset });
+    this.#writeDirent(at, { name, numbered: { node }, kind: 'directory', offset });
     return true;
   }
 
   /** An entry without attributes: with node id 0, as for the dots, the kernel takes only the name. False when it does not fit. */
-  addName({ name, node, cookie, attributes: { kind } }: ListedEntry): boolean {
+  addName(entry: ListedEntry): boolean {
+    const { name, cookie, attributes } = entry;
     const at = this.#reserve(name.length);
     if (at === undefined) return false;
-    this.#writeDirent(at, { name, node, kind, offset: BigInt(cookie) + OFFSET_PARENT });
+    this.#writeDirent(at, {
+      name,
+      numbered: entry,
+      kind: attributes.kind,
+      offset: BigInt(cookie) + OFFSET_PARENT,
+    });
     return true;
   }
 
@@ -109,7 +115,7 @@ export class Listing {
 
   #writeDirent(at: number, entry: Dirent): void {
     const reply = this.#reply;
-    writeShownInode(reply, at, entry.node);
+    writeShownInode(reply, at, entry.numbered);
     reply.writeBigUInt64LE(entry.offset, at + 8);
     reply.writeUInt32LE(entry.name.length, at + 16);
     reply.writeUInt32LE(typeBits(entry.kind) >>> 12, at + 20);

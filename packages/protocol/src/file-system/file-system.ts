@@ -74,6 +74,8 @@ export interface NodeAnswer {
   readonly node: NodeReference;
   readonly attributes: Attributes;
   readonly validMs: number;
+  /** The `st_ino` of a file in a snapshot, where it is not made from `node`. */
+  readonly shownInode?: bigint;
 }
 
 /** A directory entry with attributes, for READDIRPLUS. Names are latin1 text, one character a byte. */
