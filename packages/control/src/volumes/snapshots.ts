@@ -144,7 +144,9 @@ export class VolumeSnapshots {
   ): Promise<Snapshot | undefined> {
     const { run, whileFrozen } = this.#options;
     const take = () => run(record.shard, record.number, operation, timeNs);
-    return (await whileFrozen(record, take)).snapshot;
+    // A freeze may outlast a caller's try. Its next one must learn of the snapshot without waiting for another.
+    const isTaken = record.policy.type === 'block' && (await this.find(record, operation.name));
+    return (await (isTaken ? take() : whileFrozen(record, take))).snapshot;
   }
 
   async #take(
