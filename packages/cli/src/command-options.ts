@@ -1,5 +1,6 @@
 /** Options of commands that take a snapshot between two commands of the operator. */
 
+import { HoldfastError } from '@holdfast/protocol';
 import { type SurroundingCommands, surrounded } from '@holdfast/volume-jobs/pre-post-commands';
 import type { Command } from 'commander';
 import { parseCount } from './sizes.ts';
@@ -19,13 +20,22 @@ export function withCommands(command: Command, refused: string): Command {
     .option(
       '--pre <command>',
       `run this by sh on this host first, such as one that makes a database hold still; when it fails ${refused}`,
+      onlyOne('--pre'),
     )
-    .option('--post <command>', 'run this afterwards, even if something failed')
+    .option('--post <command>', 'run this afterwards, even if something failed', onlyOne('--post'))
     .option(
       '--command-wait <seconds>',
       'how long each of them may take (default 60)',
       parseCount('--command-wait', 1, 3_600),
     );
+}
+
+/** A second command would replace the first, which would not run. */
+function onlyOne(option: string): (text: string, earlier: string | undefined) => string {
+  return (text, earlier) => {
+    if (earlier === undefined) return text;
+    throw new HoldfastError('BAD_REQUEST', `${option} is given twice; join the commands with &&`);
+  };
 }
 
 /** The step between the commands, if there are any: see {@link surrounded}. `signal` ends the first. */

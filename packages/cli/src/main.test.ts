@@ -22,6 +22,11 @@ describe('the command line', () => {
   it.each([
     [['bogus'], 2, "holdfast: unknown command 'bogus'; see 'holdfast --help'\n"],
     [
+      ['snapshot', 'create', 'db', '--pre', 'flush', '--pre', 'lock'],
+      2,
+      'holdfast: --pre is given twice; join the commands with &&\n',
+    ],
+    [
       ['stattus'],
       2,
       "holdfast: unknown command 'stattus' (Did you mean status?); see 'holdfast --help'\n",
