@@ -167,4 +167,16 @@ describe('hooks', { timeout: 300_000 }, () => {
     expect(await one.holdfast('snapshot', 'ls', 'both-too')).toContain('auto-');
     expect(await logOf('both')).toBe('pre post');
   });
+
+  it('are reported when they are labels of a Swarm service, and not of its containers', {
+    tags: ['long'],
+  }, async () => {
+    await one.docker('swarm', 'init', '--advertise-addr', one.host.address);
+    await one.docker('volume', 'create', '-d', 'holdfast', ...NIGHTLY, 'task');
+    const mount = '--mount=src=task,dst=/data,volume-driver=holdfast';
+    const how = ['--no-resolve-image', mount, `--label=holdfast.hook.pre=${PRE}`];
+    await one.docker('service', 'create', ...how, BUSYBOX, 'sleep', '1000000');
+    await backUp('task');
+    await expect.poll(() => warningOf('task'), SLOWLY).toMatch(/pre is a label of its service/);
+  });
 });

@@ -7,8 +7,10 @@ import {
   type HookContainers,
   type HookExit,
 } from '@holdfast/attachment/hooks/containers';
+import type { MisplacedLabels } from '@holdfast/attachment/hooks/labels';
 import type { MountCountsView } from '@holdfast/attachment/mount-counts';
 import { codeOf } from '@holdfast/protocol';
+import { withDeadline } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { EngineClient } from './engine.ts';
 import type { EngineApi } from './engine-api.ts';
@@ -18,6 +20,10 @@ const LOOK_MS = 100;
 /** Bytes before each piece of output: its stream, three zeros, and its length (Engine API, "Attach to a container"). */
 const HEADER_BYTES = 8;
 
+/** Milliseconds that hooks wait for a manager, which may have no quorum. */
+const SERVICE_MS = 2_000;
+
+const SERVICE = z.object({ Spec: z.object({ Labels: z.record(z.string(), z.string()) }) });
 const CREATED = z.object({ Id: z.string() });
 const EXEC = z.object({ Running: z.boolean(), ExitCode: z.number().nullable() });
 
@@ -38,7 +44,23 @@ export class EngineHooks implements HookContainers {
   }
 
   async usersOf(volume: string): Promise<HookContainer[]> {
-    return (await this.#engine.containersWith(volume)).map(described);
+    const users = (await this.#engine.containersWith(volume)).map(described);
+    return Promise.all(
+      users.map(async (one) => ({ ...one, misplaced: await this.#ofService(one) })),
+    );
+  }
+
+  /** The labels of a task's service, which its container does not get. Only a manager tells them. */
+  async #ofService({ labels }: HookContainer): Promise<MisplacedLabels | undefined> {
+    const service = labels['com.docker.swarm.service.id'];
+    if (service === undefined) return undefined;
+    const path = `/services/${encodeURIComponent(service)}`;
+    const answer = await withDeadline('Swarm', SERVICE_MS, () => this.#api.call('GET', path)).catch(
+      () => {},
+    );
+    const advice =
+      "is a label of its service; move it out of 'deploy', or give it with --container-label";
+    return { labels: SERVICE.safeParse(answer).data?.Spec.Labels ?? {}, advice };
   }
 
   async find(id: string): Promise<HookContainer | undefined> {

@@ -1,5 +1,5 @@
 /** What hooks need of a Docker Engine, or of Kubernetes. */
-import type { HookLabels } from './labels.ts';
+import type { HookLabels, MisplacedLabels } from './labels.ts';
 
 /** A container, or a pod, of this host. */
 export interface HookContainer {
@@ -8,6 +8,8 @@ export interface HookContainer {
   /** For people, such as "container db". */
   readonly name: string;
   readonly labels: HookLabels;
+  /** Where people also write hooks, by mistake. */
+  readonly misplaced?: MisplacedLabels | undefined;
 }
 
 /** Characters that are kept of the end of a hook's output. */

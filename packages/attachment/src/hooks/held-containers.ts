@@ -80,11 +80,11 @@ export class HeldContainers {
 
   /** Runs a container's pre hook, unless it is held already. Never throws. */
   async hold(container: HookContainer, volume: string): Promise<ContainerHold> {
-    const { id, name, labels } = container;
-    const isRequired = requiresPreHook(labels);
+    const { id, name, labels, misplaced } = container;
+    const isRequired = requiresPreHook({ ...misplaced?.labels, ...labels });
     try {
       // Neither hook runs while a label is wrong: it may be the one that was to undo the other.
-      declaredHooks(labels);
+      declaredHooks(labels, misplaced);
       for (let earlier = this.#held.get(id); earlier?.post; earlier = this.#held.get(id)) {
         const { failure } = await earlier.post;
         if (this.#held.get(id) === earlier) return { failure, isRequired, release: nothing };

@@ -120,7 +120,9 @@ export class HookAgent {
     const users = await withDeadline('the list of containers', LIST_MS, () =>
       this.#options.containers.usersOf(volume),
     );
-    const hooked = users.filter(({ labels }) => mentionsHooks(labels));
+    const hooked = users.filter(({ labels, misplaced }) =>
+      mentionsHooks({ ...misplaced?.labels, ...labels }),
+    );
     this.#tell(run, { hasHooks: hooked.length > 0 });
     if (hooked.length === 0) return;
     const holding = hooked.map((container) => this.#held.hold(container, volume));

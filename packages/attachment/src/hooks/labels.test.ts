@@ -79,6 +79,12 @@ describe('the labels of hooks', () => {
     expect(() => declaredHooks({ ...PRE, [label]: 'sync' })).toThrow(`'${label}' is unknown`);
   });
 
+  it('refuse one in the wrong place, unless it is in the right one too', () => {
+    const misplaced = { labels: { ...PRE, other: 'x' }, advice: 'belongs elsewhere' };
+    expect(() => declaredHooks({}, misplaced)).toThrow('holdfast.hook.pre belongs elsewhere');
+    expect(declaredHooks(PRE, misplaced).pre).toEqual(['/bin/sh', '-c', 'sync']);
+  });
+
   it.each([
     'helm.sh/hook',
     'pre.hook.backup.velero.io/command',

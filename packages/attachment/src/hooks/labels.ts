@@ -13,6 +13,13 @@ const WORDS = z.array(z.string()).min(1);
 /** A container's labels, or a pod's annotations. */
 export type HookLabels = Readonly<Record<string, string>>;
 
+/** Labels from which no hook is run, such as those of a Swarm service. */
+export interface MisplacedLabels {
+  readonly labels: HookLabels;
+  /** Follows a label's name: where it is, and where it belongs. */
+  readonly advice: string;
+}
+
 /** What a container wants around a snapshot. A command is a program and its arguments. */
 export interface DeclaredHooks {
   readonly pre: readonly string[] | undefined;
@@ -40,7 +47,12 @@ export function requiresPreHook(labels: HookLabels): boolean {
 }
 
 /** Throws BAD_REQUEST, whose message has no value of a label: a command may hold a password. */
-export function declaredHooks(labels: HookLabels): DeclaredHooks {
+export function declaredHooks(labels: HookLabels, misplaced?: MisplacedLabels): DeclaredHooks {
+  const stray = Object.keys(misplaced?.labels ?? {}).find(
+    (one) => isAboutHooks(one) && !(one in labels),
+  );
+  if (stray !== undefined)
+    throw new HoldfastError('BAD_REQUEST', `${nameIn(stray)} ${misplaced?.advice}`);
   const known = KEYS.map((key) => `${PREFIX}${key}`);
   const unknown = Object.keys(labels).find((one) => isAboutHooks(one) && !known.includes(one));
   if (unknown !== undefined) throw unknownLabel(unknown);

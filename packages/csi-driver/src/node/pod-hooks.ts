@@ -25,6 +25,7 @@ export interface PodCalls {
     readonly uid: string;
     readonly phase: string;
     readonly annotations: Readonly<Record<string, string>>;
+    readonly labels: Readonly<Record<string, string>>;
     readonly containers: readonly string[];
   }>;
   exec(
@@ -74,6 +75,7 @@ export class PodHooks implements HookContainers<HookedPod> {
       id,
       name: `pod ${namespace}/${name}`,
       labels: pod.annotations,
+      misplaced: { labels: pod.labels, advice: 'is a label of the pod; make it an annotation' },
       place: { namespace, name, container },
       isRunning: pod.phase === 'Running',
     };

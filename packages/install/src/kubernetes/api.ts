@@ -50,7 +50,7 @@ const POD = z.object({
   }),
 });
 const DESCRIBED_POD = z.object({
-  metadata: z.object({ uid: z.string(), annotations: TEXTS }),
+  metadata: z.object({ uid: z.string(), annotations: TEXTS, labels: TEXTS }),
   spec: z.object({ containers: z.array(z.object({ name: z.string() })) }),
   status: z.object({ phase: z.string() }),
 });
