@@ -173,7 +173,7 @@ describe('somebody who has only the page', () => {
     await visit(page, '/backups');
     await page.getByRole('link', { name: 'What would a fire take?' }).click();
     await page.getByRole('row', { name: /^disk everything nowhere/ }).waitFor();
-    await page.getByRole('row', { name: /^notes the last .* backup offsite/ }).waitFor();
+    await page.getByRole('row', { name: /^notes .*in doubt.* backup offsite/ }).waitFor();
     await page.getByRole('row', { name: /^copy the last .* backup offsite/ }).waitFor();
     await page.getByText('offsite: the repository is a directory').waitFor();
     const printed = await run((await page.locator('code.command').textContent()) ?? '');

@@ -112,8 +112,9 @@ it('leaves the newer host its files, and says so, where nobody could know', asyn
   const { health, reasons } = await h2.status();
   expect([health, JSON.stringify(reasons)]).toEqual([
     'error',
-    expect.not.stringContaining('node replace'),
+    expect.not.stringMatching(/node replace|start h1/),
   ]);
+  expect(reasons.find(({ code }) => code === 'history.forked')?.volumes).toEqual(['v']);
 
   const archive = join(cluster.root, 'v.tar');
   await h1.holdfast('volume', 'export', 'v', '-o', archive, '--offline', h1.dataDirectory);

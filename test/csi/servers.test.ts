@@ -164,6 +164,11 @@ it.each([
   const second = new Container(other, server);
   await expectRefused(second);
   expect(second.output).not.toMatch(/ready to accept/i);
+  const reminder = async () =>
+    (await cluster.peer(0).status()).reminders.find(
+      ({ subject }) => subject.name === `redis-${type}`,
+    );
+  await expect.poll(async () => (await reminder())?.fix).toContain('--update-order stop-first');
 
   const beside = new Container(other, `mkdir own; cd own; ${server}`);
   await expect.poll(() => beside.redis('ping')).toBe('PONG');
@@ -172,4 +177,5 @@ it.each([
   const next = new Container(other, server);
   await expect.poll(() => next.redis('mget', 'a', 'b')).toBe('1\n2');
   expect(beside.hasEnded).toBe(false);
+  await expect.poll(reminder).toBeUndefined();
 });

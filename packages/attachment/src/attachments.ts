@@ -10,7 +10,7 @@ import { ENGINE_USE, type MountCounts, type MountCountsView } from './mount-coun
 import { MountRoot } from './mount-root.ts';
 import { mountAt, mountTable } from './mount-table.ts';
 import { type CountedEngine, Reconciliation } from './reconcile.ts';
-import { ServerGuard } from './servers/server-guard.ts';
+import { ServerGuard, type ServerRefusal } from './servers/server-guard.ts';
 import { type LocalUse, UseRecords } from './use-records.ts';
 import { AttachmentWatch, type OwnContainers } from './watch.ts';
 
@@ -185,6 +185,11 @@ export class Attachments {
   /** As `MountCounts.engineGone`. */
   engineGone(): void {
     this.#counts.engineGone();
+  }
+
+  /** See {@link ServerGuard.refusals}. None unless it watches. */
+  refusedServers(): ServerRefusal[] {
+    return this.#guard?.refusals() ?? [];
   }
 
   /**

@@ -14,7 +14,13 @@ import { Rings } from './load/rings.ts';
 import { loadHistory } from './load/series.ts';
 import { slotsOf, TIERS } from './load/tiers.ts';
 import type { AskHistory, HistoryAnswers, HistoryQuestion } from './questions.ts';
-import type { HiddenOnHost, HostReport, TroubleOnHost, WorkerOnHost } from './reports/report.ts';
+import type {
+  HiddenOnHost,
+  HostReport,
+  RefusedOnHost,
+  TroubleOnHost,
+  WorkerOnHost,
+} from './reports/report.ts';
 
 /** Who reports, by its certificate. */
 export interface ReportingHost {
@@ -96,6 +102,11 @@ export class HistoryStore {
     return this.#last.troubledImages(this.#options.now());
   }
 
+  /** See {@link LastReports.refusedServers}. */
+  refusedServers(): RefusedOnHost[] {
+    return this.#last.refusedServers(this.#options.now());
+  }
+
   /** Answers a question. Only 'history' and 'slots' read the disk, and throw DISK_FAILED when they cannot. */
   readonly ask: AskHistory = (question) =>
     this.#answer(question).catch((cause: NodeJS.ErrnoException) => {
@@ -109,6 +120,8 @@ export class HistoryStore {
     switch (question.ask) {
       case 'load':
         return this.#last.present(this.#forecasts, nowMs);
+      case 'spaces':
+        return this.#last.imageSpaces(nowMs);
       case 'history':
         return loadHistory(this.rings, question, nowMs);
       case 'events':

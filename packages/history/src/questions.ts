@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { CLUSTER_EVENT, NAME_MAX } from './events/event.ts';
 import { HISTORY_LIMITS } from './limits.ts';
+import type { SpaceOnHost } from './reports/report.ts';
 
 const RATE = z.number().min(0);
 const FIGURE = z.number().nullable();
@@ -117,6 +118,7 @@ const EVENT_QUERY = z.object({
 /** What a peer may ask one that keeps the history. */
 export const HISTORY_QUESTION = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('load') }),
+  z.object({ ask: z.literal('spaces') }),
   HISTORY_QUERY.extend({ ask: z.literal('history') }),
   EVENT_QUERY.extend({ ask: z.literal('events') }),
   z.object({ ask: z.literal('subjects'), kind: z.enum(['host', 'volume']), sinceMs: TIME }),
@@ -129,6 +131,8 @@ export type HistoryQuestion = z.infer<typeof HISTORY_QUESTION>;
 /** The answers by question. */
 export interface HistoryAnswers {
   load: PresentLoad;
+  /** Of the block volumes that are attached. */
+  spaces: readonly SpaceOnHost[];
   history: LoadHistory;
   events: EventPage;
   /** The subjects of rings that have changed since the time. */

@@ -23,6 +23,7 @@ import { scheduleHandlers } from '@holdfast/control/calls/schedules';
 import { snapshotHandlers } from '@holdfast/control/calls/snapshots';
 import { trashHandlers } from '@holdfast/control/calls/trash';
 import { type VolumeCallParts, volumeHandlers } from '@holdfast/control/calls/volumes';
+import { FireSurvey } from '@holdfast/control/fire/fire-survey';
 import { AbsentDataWatch } from '@holdfast/control/health/absent-data-watch';
 import { clusterStatus, peerSpaces } from '@holdfast/control/health/gather';
 import { HealthMetrics } from '@holdfast/control/health/health-metrics';
@@ -88,10 +89,15 @@ export function openControl(
   const spaces = async () => spacesOf(await peerSpaces(statusParts, source));
   const jobs = openJobs(core, chunks, spaces);
   const past = openHistory(core, chunks.store, status);
-  const source = conditionSource({ ...facts, ...jobs, ...past, chunks, workers });
-  serveShards(rpc, core.shardCalls, (how) => answerHere(statusParts, source, how));
+  const askHistory = past.history.ask;
   const replicas = { self, raft, map, peers, systemShard, replicaState, stopping };
-  const space = new SpaceSurvey({ ...replicas, rpc, queryShard, registry, config }, chunks.store);
+  const space = new SpaceSurvey(
+    { ...replicas, rpc, queryShard, registry, config, askHistory },
+    chunks.store,
+  );
+  const fire: FireSurvey = new FireSurvey({ ...core, space, status });
+  const source = conditionSource({ ...facts, ...jobs, ...past, chunks, workers, fire });
+  serveShards(rpc, core.shardCalls, (how) => answerHere(statusParts, source, how));
   const { volumes, snapshots, freezes } = core;
   const groups = new VolumeGroups({ ...core, caller: core.shardCaller, look: queryShard });
   const { store, encryption, findAbsent } = chunks;
@@ -99,12 +105,18 @@ export function openControl(
   const createToken = tokenMaker(() => certificateDigest(identity.authority.cert), registry);
   const authority = new AuthorityReplacement(core);
   const withDisks = async () => (await clusterStatus(statusParts, source)).nodes;
-  const askHistory = past.history.ask;
   const check: VolumeCallParts['fsck'] = (request, { onProgress, signal }) =>
     fsck(chunks.fsckParts, request, { onProgress, signal: AbortSignal.any([signal, stopping]) });
   const common = { registry, map, space };
   const handlers: ApiHandlers = {
-    cluster: clusterHandlers({ ...common, status: shown, peerStatus: status, askHistory, config }),
+    cluster: clusterHandlers({
+      ...common,
+      status: shown,
+      peerStatus: status,
+      askHistory,
+      config,
+      fire,
+    }),
     nodes: peerHandlers({ registry, map, status: shown, findAbsent, createToken }),
     disks: diskHandlers({ self, store, map, encryption }),
     recovery,
@@ -136,7 +148,7 @@ export function openControl(
     dispatcher,
     status,
     statusParts,
-    services: { ...running, ...past, health, groups, authority },
+    services: { ...running, ...past, fire, health, groups, authority },
   };
 }
 
@@ -195,6 +207,7 @@ function openHistory(core: Core, store: DiskSet, status: () => Promise<ClusterSt
 
 interface Sources extends MembershipFacts, ReturnType<typeof openJobs> {
   readonly history: PeerHistory;
+  readonly fire: FireSurvey;
   readonly chunks: OpenChunks;
   readonly workers: Core['workers'];
 }
@@ -221,6 +234,8 @@ function conditionSource(sources: Sources): ConditionSource {
     unclaimedObjects: () => bucketWork.keptObjects(),
     absentData: () => absent.status(),
     isDataChecked: () => absent.isChecked,
+    goneBackups: () => sources.fire.goneBackups(),
+    refusedServers: () => history.refusedServers(),
     hiddenVolumes: () => history.hiddenVolumes(),
     troubledImages: () => history.troubledImages(),
     reportedWorkers: () => history.failingWorkers(),

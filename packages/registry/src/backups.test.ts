@@ -1,6 +1,7 @@
 import type {
   LastBackup,
   LastVerification,
+  PeerNumber,
   VolumeNumber,
   VolumePolicy,
   VolumeRecord,
@@ -65,6 +66,30 @@ describe('the last backup of a volume', () => {
     ] as const)
       expect(bench.backUp(hour)).toMatchObject(isChanged(changed));
     expect(bench.volume?.lastBackup).toEqual(backup(6));
+  });
+
+  it('is kept for each of the last four repositories, and takes the place of one that is gone', () => {
+    const bench = new Bench();
+    expect(bench.try({ op: 'raise-level', level: 4, peers: [1 as PeerNumber] })).toMatchObject(
+      isChanged(true),
+    );
+    const idOf = (hour: number): string => String(hour).repeat(64);
+    const places = () =>
+      [bench.volume?.lastBackup, ...(bench.volume?.otherBackups ?? [])].map(
+        (one) => one?.repository,
+      );
+    for (const [hour, repository] of [
+      [1, '/a'],
+      [2, '/b'],
+      [6, '/c'],
+      [4, '/d'],
+      [5, '/b'],
+      [3, '/e'],
+    ] as const)
+      bench.backUp(hour, { id: idOf(hour), repository });
+    expect(places()).toEqual(['/c', '/b', '/d', '/e']);
+    for (const hour of [6, 4]) bench.try({ op: 'forget-backup', volume: V, backupId: idOf(hour) });
+    expect(places()).toEqual(['/b', '/e']);
   });
 
   it('is forgotten by its id only, and an earlier one can then take its place', () => {

@@ -1,11 +1,18 @@
 /** Notes the last good backup of each volume. The backups themselves are elsewhere. */
-import type { LastBackup, LastVerification } from '@holdfast/protocol';
+import {
+  type LastBackup,
+  type LastVerification,
+  levelOf,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import type { ChangeOf, RegistryResult } from './commands.ts';
 import type { RegistryRecords } from './records.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 
 /** Characters of a repository's place. */
 const PLACE_MAX = 1_024;
+/** Further repositories whose last backup a volume remembers. Those that were used longest ago make room. */
+const OTHERS_MAX = 3;
 
 /** See the change's own description; likewise below. */
 export function noteBackup(
@@ -18,14 +25,34 @@ export function noteBackup(
   if (wrong !== undefined) return refuse('BAD_REQUEST', wrong);
   const { lastVerification, ...rest } = volume.record;
   const { lastBackup } = rest;
-  if (lastBackup !== undefined && backup.at <= lastBackup.at)
-    return unchanged({ volume: volume.record });
+  const isNewest = lastBackup === undefined || backup.at > lastBackup.at;
+  const others = levelOf(records.cluster) < 4 ? [] : lastByPlace(rest, backup).slice(1);
+  const withOthers = others.length === 0 ? {} : { otherBackups: others };
+  if (!isNewest) {
+    if (!others.includes(backup)) return unchanged({ volume: volume.record });
+    const record = { ...volume.record, ...withOthers };
+    records.putVolume({ ...volume, record });
+    return done({ volume: record });
+  }
   // A verification says nothing of what came after it; of another repository, nothing at all.
   const isSamePlace = lastBackup?.repository === backup.repository;
   const kept = isSamePlace && lastVerification !== undefined ? { lastVerification } : {};
-  const record = { ...rest, ...kept, lastBackup: backup };
+  const { otherBackups: _, ...plain } = rest;
+  const record = { ...plain, ...kept, ...withOthers, lastBackup: backup };
   records.putVolume({ ...volume, record });
   return done({ volume: record });
+}
+
+/** The newest backup in each repository, the newest first. Of two of one moment, the one that was known comes first. */
+function lastByPlace(
+  { lastBackup, otherBackups = [] }: Pick<VolumeRecord, 'lastBackup' | 'otherBackups'>,
+  added: LastBackup,
+): LastBackup[] {
+  return [lastBackup ?? [], otherBackups, added]
+    .flat()
+    .sort((one, other) => Date.parse(other.at) - Date.parse(one.at))
+    .filter((one, index, all) => index === all.findIndex((it) => it.repository === one.repository))
+    .slice(0, 1 + OTHERS_MAX);
 }
 
 export function forgetBackup(
@@ -33,8 +60,17 @@ export function forgetBackup(
   { volume: number, backupId }: ChangeOf<'forget-backup'>,
 ): RegistryResult {
   const volume = records.volumes.get(number);
-  if (volume?.record.lastBackup?.id !== backupId) return unchanged();
-  const { lastBackup: _, lastVerification: __, ...record } = volume.record;
+  if (volume === undefined) return unchanged();
+  const { lastBackup, otherBackups = [], lastVerification, ...rest } = volume.record;
+  const all = [lastBackup ?? [], otherBackups].flat();
+  if (!all.some(({ id }) => id === backupId)) return unchanged();
+  const [last, ...others] = all.filter(({ id }) => id !== backupId);
+  const record = {
+    ...rest,
+    ...(last !== undefined && { lastBackup: last }),
+    ...(others.length > 0 && { otherBackups: others }),
+    ...(last === lastBackup && lastVerification !== undefined && { lastVerification }),
+  };
   records.putVolume({ ...volume, record });
   return changed();
 }

@@ -38,6 +38,7 @@ export const RPC = {
   pause: '/holdfast.v1.Shards/Pause',
   replica: '/holdfast.v1.Shards/Replica',
   figures: '/holdfast.v1.Shards/Figures',
+  repository: '/holdfast.v1.Shards/Repository',
   disk: '/holdfast.v1.Shards/Disk',
   tiers: '/holdfast.v1.Shards/Tiers',
   shards: '/holdfast.v1.Shards/Status',

@@ -12,12 +12,17 @@ export type BackupCover = 'recent' | 'old' | 'none' | 'off';
 /** What the judgement needs of a volume. */
 export type CoveredVolume = Pick<VolumeRecord, 'policy' | 'lastBackup' | 'scheduleOrigins'>;
 
+/** Milliseconds for which a backup of a volume counts as recent. `nowMs`: since the epoch. */
+export function backupPeriodOf(policy: VolumeRecord['policy'], nowMs: number): number {
+  const { backupSchedule: times, backupPeriodMs: said } = policy;
+  return said ?? (times === undefined ? USUAL_PERIOD_MS : periodOf(Schedule.parse(times), nowMs));
+}
+
 /** `nowMs`: since the epoch. */
 export function backupCover(volume: CoveredVolume, nowMs: number): BackupCover {
   const { policy, lastBackup, scheduleOrigins } = volume;
   const { backupSchedule: times, backupPeriodMs: said } = policy;
-  const periodMs =
-    said ?? (times === undefined ? USUAL_PERIOD_MS : periodOf(Schedule.parse(times), nowMs));
+  const periodMs = backupPeriodOf(policy, nowMs);
   if (lastBackup !== undefined && nowMs - Date.parse(lastBackup.at) <= periodMs) return 'recent';
   if (times === undefined && said === undefined && scheduleOrigins?.backup) return 'off';
   return lastBackup === undefined ? 'none' : 'old';

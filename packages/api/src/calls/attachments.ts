@@ -105,6 +105,7 @@ export const ATTACHMENT_CALLS = {
       volumes: z.array(VOLUME_NUMBER).readonly(),
       known: z.array(z.uuid()).readonly(),
       met: z.array(z.uuid()).readonly(),
+      onlyFlushes: z.boolean().exactOptional(),
     },
     answer: trusted<ImageNews>(),
     roles: MEMBERS,

@@ -51,7 +51,7 @@ export const BACKUP_CALLS = {
     right: byWriter,
     event: ({ request, volumeName }) => {
       const [volume, { files, bytes, bytesSent }] = [volumeName(request.volume), request.backup];
-      const sizes = `${countText(files, 'file')} with ${bytesText(bytes)}, ${bytesText(bytesSent)} sent`;
+      const sizes = `${countText(files, 'file or directory', 'files and directories')} with ${bytesText(bytes)}, ${bytesText(bytesSent)} sent`;
       return { kind: 'backup.done', did: `backed up volume '${volume}': ${sizes}`, volume };
     },
     wire: { method: 'registry.backup-note', by: 'leader' },

@@ -11,7 +11,8 @@ const TRASHED = z
     name: z.string(),
     createdAt: z.string(),
     removedAt: z.string().describe('ISO 8601'),
-    until: z.string().describe('when it is deleted for good; earlier when space is short'),
+    until: z.string().describe('when it is deleted for good, unless clones keep it'),
+    clones: COUNT.optional().describe('also those in the trash; it stays as long as they do'),
     snapshots: COUNT.describe('that it has'),
     cloneOf: VOLUME_NUMBER.optional().describe('the volume that it was cloned from'),
     bytes: COUNT.optional().describe(

@@ -61,20 +61,37 @@ const RECOVERY_POINT = z
     where: z.string().describe('the name of the mirror or the repository, or else its place'),
     doubt: z.string().optional().describe('why it may not help'),
   })
-  .describe('the newest copy outside the cluster. Absent: the whole volume would be lost');
+  .describe(
+    'the newest copy outside the cluster, or an older one that is in less doubt. Absent: the whole volume would be lost',
+  );
+
+const FIRE_LEVEL = z
+  .enum(['error', 'warning', 'ok', 'none'])
+  .describe('error: gone for good; warning: its way back is in doubt; none: it needs no way back');
 
 const FIRE_LOSS = z
   .object({
     name: z.string(),
     usedBytes: COUNT.optional(),
     isOptedOut: z.boolean().describe('somebody has said that it needs no backup'),
+    level: FIRE_LEVEL,
+    loses: z.string().describe("'nothing', 'everything', or a time span that is rounded up"),
+    lostMs: COUNT.optional().describe(
+      "of changes at most, by the cluster's clock; 0 if it is unchanged, absent without a copy",
+    ),
     recoveryPoint: RECOVERY_POINT.optional(),
+    missing: z.array(z.string()).readonly().optional().describe('why newer backups do not count'),
   })
   .meta({ id: 'FireLoss' });
 
 /** What each volume would lose with all hosts of the cluster. */
 export const FIRE = z
-  .object({ volumes: z.array(FIRE_LOSS).readonly().describe('the worst first') })
+  .object({
+    level: FIRE_LEVEL,
+    summary: z.string(),
+    notes: z.array(z.string()).readonly().describe('the doubts and missing backups of all volumes'),
+    volumes: z.array(FIRE_LOSS).readonly().describe('the worst first'),
+  })
   .meta({ id: 'Fire' });
 
 /** See {@link FIRE}. */

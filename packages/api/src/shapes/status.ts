@@ -117,7 +117,7 @@ export const STATUS = z
       .array(REASON)
       .readonly()
       .describe(
-        'what is left to do of an upgrade, and volumes without a backup; they do not count for the health',
+        'what is left to do of an upgrade, volumes without a backup, and refused database servers; they do not count for the health',
       ),
     builds: z.array(BUILD).readonly().describe('of all processes that run, on all hosts'),
     work: z.array(WORK).readonly().describe('what is under way'),
@@ -127,7 +127,7 @@ export const STATUS = z
     nodes: z.array(NODE_STATUS).readonly(),
     shards: z.array(SHARD_STATUS).readonly(),
     partitions: z.object({ settled: COUNT, moving: COUNT }),
-    volumes: COUNT,
+    volumes: COUNT.optional().describe('absent if no member of the system shard answers'),
     schedules: z
       .array(
         z.object({

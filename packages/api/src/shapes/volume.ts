@@ -59,6 +59,10 @@ export const VOLUME = z
       'of its files, as of the last write-back; only from GET, and absent if no replica of its shard answers',
     ),
     usedInodes: COUNT.optional().describe('its files, directories and links, likewise'),
+    fileSystem: z
+      .object({ totalBytes: COUNT, freeBytes: COUNT })
+      .optional()
+      .describe('of a block volume, likewise; while it is not attached, more may be free'),
     backupRuns: JOB_RUNS.optional(),
     snapshotRuns: z
       .object({

@@ -8,14 +8,12 @@ import {
   IMAGE_BLOCK_BYTES,
   type ImageGeometry,
   imageBytesOf,
-} from '@holdfast/protocol';
-import { runProgram } from '../programs.ts';
-import {
   JOURNAL_BYTES_MIN,
   JOURNAL_BYTES_TO_GROW,
   journalBytesFor,
-  journalOption,
-} from './make.ts';
+} from '@holdfast/protocol';
+import { runProgram } from '../programs.ts';
+import { journalOption } from './make.ts';
 
 /** linux/loop.h and linux/ext4.h */
 const LOOP_SET_CAPACITY = 0x4c07;

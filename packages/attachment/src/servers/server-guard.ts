@@ -31,6 +31,17 @@ const POLL_MS = 250;
 /** The latter after a volume has got a further container, and for how long: replicas may then start on an empty volume. */
 const ALERT = { intervalMs: 50, lastsMs: 30_000 } as const;
 
+/** Milliseconds for which a refusal is told of, if the first server runs so long. */
+const REFUSAL_MS = 86_400_000;
+
+/** The last time that a second server was refused in a volume. */
+export interface ServerRefusal {
+  readonly volume: string;
+  readonly database: string;
+  /** ISO 8601. */
+  readonly at: string;
+}
+
 /** What {@link ServerGuard} works with. */
 export interface ServerGuardParts {
   readonly root: MountRoot;
@@ -64,6 +75,8 @@ export class ServerGuard {
   /** Volumes in which a look is searching for a new data directory. */
   readonly #searched = new Set<string>();
   #lastFailure = '';
+  /** By volume: the server that had its files at the last refusal. */
+  readonly #refusals = new Map<string, { readonly owner: ServerProcess; readonly atMs: number }>();
 
   constructor(parts: ServerGuardParts) {
     this.#parts = parts;
@@ -93,6 +106,19 @@ export class ServerGuard {
     for (const server of this.#servers(serverProcesses()).filter((one) => one.volume === volume))
       await this.#mark(`/proc/${server.pid}/cwd`, OPENED_FIRST[server.database]);
     await this.#search(volume);
+  }
+
+  /** The refusals of the last day whose first server still runs: whatever was to take its place has not done so. */
+  refusals(): ServerRefusal[] {
+    for (const [volume, { owner, atMs }] of this.#refusals) {
+      const runs = serverProcess(owner.pid)?.startedAt === owner.startedAt;
+      if (!runs || Date.now() - atMs > REFUSAL_MS) this.#refusals.delete(volume);
+    }
+    return Array.from(this.#refusals, ([volume, { owner, atMs }]) => ({
+      volume,
+      database: owner.database,
+      at: new Date(atMs).toISOString(),
+    }));
   }
 
   async #search(volume: string): Promise<void> {
@@ -277,6 +303,7 @@ export class ServerGuard {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
     }
+    this.#refusals.set(volume, { owner, atMs: Date.now() });
     const { database, pid } = server;
     this.#parts.log.warn({
       event: 'server.refused',

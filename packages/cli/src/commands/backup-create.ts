@@ -169,11 +169,7 @@ function backupValue(volume: string, result: VolumeBackup): unknown {
 function backupLines(text: string, result: VolumeBackup): string[] {
   const { snapshot, counts, written } = result;
   const { files, unchangedFiles, bytes } = totalsOf(result);
-  // Directories that were not looked at are counted with what is in them.
-  const named = (count: number): string =>
-    counts.unchangedSubtrees === 0
-      ? countText(count, 'file')
-      : countText(count, 'file or directory', 'files and directories');
+  const named = (count: number) => countText(count, 'file or directory', 'files and directories');
   return [
     `backup ${snapshot.id.slice(0, ID_SHOWN)} of ${text} is complete: ${named(files)}, ${bytesText(bytes)}`,
     `${named(unchangedFiles)} unchanged; ${bytesText(counts.bytesRead)} read, ${bytesText(written.packedBytes)} sent`,

@@ -81,9 +81,11 @@ export function statusLines(status: ShownStatus): string[] {
     status.partitions.moving === 0
       ? 'all partitions in place'
       : `${status.partitions.moving} partitions moving`;
+  const volumes =
+    status.volumes === undefined ? 'volumes unknown' : countText(status.volumes, 'volume');
   const partNames = partNamesOf(status.nodes);
   return [
-    `cluster ${status.clusterId}: ${status.health}, map epoch ${status.epoch}, ${countText(status.volumes, 'volume')}, ${moving}`,
+    `cluster ${status.clusterId}: ${status.health}, map epoch ${status.epoch}, ${volumes}, ${moving}`,
     ...[...status.reasons, ...status.reminders].flatMap(({ code, message, fix }) => [
       `  ${code}: ${message}`,
       `    next: ${fix}`,
@@ -191,8 +193,11 @@ function scheduleLines({ schedules }: ShownStatus): string[] {
 /** Backups shown to people; programs see up to 256. */
 const BACKUPS_SHOWN = 20;
 
-function backupLines({ backups }: ShownStatus, nowMs: number): string[] {
+function backupLines({ backups, reasons }: ShownStatus, nowMs: number): string[] {
   if (backups.length === 0) return [];
+  const gone = new Set(
+    reasons.flatMap(({ code, volumes = [] }) => (code === 'backup.gone' ? volumes : [])),
+  );
   const rows = backups
     .slice(0, BACKUPS_SHOWN)
     .map(({ volume, periodMs, last, verification, isOverdue, job }) => [
@@ -203,7 +208,9 @@ function backupLines({ backups }: ShownStatus, nowMs: number): string[] {
       last === undefined ? '-' : bytesText(last.bytesSent),
       verification === undefined ? 'no' : countText(verification.problems, 'problem'),
       job?.nextAt ?? '-',
-      [isOverdue ? 'overdue' : 'ok', ...jobText(job)].reverse().join(', '),
+      [gone.has(volume) ? 'gone' : isOverdue ? 'overdue' : 'ok', ...jobText(job)]
+        .reverse()
+        .join(', '),
     ]);
   const rest = backups.length - rows.length;
   return [
@@ -310,8 +317,9 @@ export function nodeLines(nodes: readonly ShownPeer[]): string[] {
 }
 
 function trashLines({ trash }: ShownStatus): string[] {
-  if (trash?.oldest === undefined) return [];
+  if (trash === undefined || trash.volumes === 0) return [];
   const { oldest } = trash;
+  if (oldest === undefined) return ['', `trash: ${trashText(trash)}, which clones keep`];
   return [
     '',
     `trash: ${trashText(trash)}; the first, '${oldest.volume}', is deleted on ${oldest.until}`,

@@ -148,7 +148,16 @@ export function withSnapshots(snapshots: number): string {
   return snapshots === 0 ? '' : ` with ${countText(snapshots, 'snapshot')}`;
 }
 
-function row({ name, number, removedAt, until, bytes, snapshots }: TrashedVolume): string[] {
+function row({
+  name,
+  number,
+  removedAt,
+  until,
+  bytes,
+  snapshots,
+  clones,
+}: TrashedVolume): string[] {
   const size = bytes === undefined ? 'measuring' : bytesText(bytes);
-  return [name, String(number), removedAt, until, size, String(snapshots)];
+  const deleted = clones === undefined ? until : `kept by ${countText(clones, 'clone')}`;
+  return [name, String(number), removedAt, deleted, size, String(snapshots)];
 }

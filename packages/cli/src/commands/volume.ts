@@ -346,12 +346,19 @@ function backupCell(volume: ShownVolume & { backupCover: BackupCover }, nowMs: n
   return cover === 'old' ? `old: ${age}` : age;
 }
 
+/** The file system of a block volume is full before it has reached the volume's size. */
+function usedCell({ usedBytes, fileSystem: space }: ShownVolume): string {
+  if (usedBytes === undefined) return '-';
+  if (space === undefined) return bytesText(usedBytes);
+  return `${bytesText(space.totalBytes - space.freeBytes)} (${bytesText(space.freeBytes)} free)`;
+}
+
 function row(volume: ShownVolume & Completeness): string[] {
   return [
     volume.name,
     String(volume.shard),
     String(volume.policy.replicas),
-    volume.usedBytes === undefined ? '-' : bytesText(volume.usedBytes),
+    usedCell(volume),
     bytesText(volume.policy.quotaBytes, 'none'),
     String(volume.usedInodes ?? '-'),
     volume.incomplete === undefined ? stateText(volume) : 'incomplete',

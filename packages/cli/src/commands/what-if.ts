@@ -1,5 +1,5 @@
 import type { ShownFire, ShownForecast } from '@holdfast/api/shapes/forecast';
-import { bytesText, countText, durationText } from '@holdfast/protocol';
+import { bytesText, countText } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { table } from '../output.ts';
@@ -9,6 +9,7 @@ type VolumeFate = ShownForecast['volumes'][number];
 const ABOUT = `
 Hosts that do not answer now count as gone too, so without options it shows how things stand.
 It changes nothing, and works without a quorum. With --json, keepsWorking is the short answer.
+--fire looks into each repository whether the last backups are still there.
 
 Examples:
   holdfast what-if --without h3        may I switch h3 off?
@@ -48,7 +49,7 @@ export function addWhatIf(program: Command): void {
       const { admin, output } = contextOf(command);
       if (options.fire) {
         const fire = await admin('GET /v1/what-if/fire');
-        return output.result(fire, () => fireLines(fire, Date.now()));
+        return output.result(fire, () => fireLines(fire));
       }
       const { without = [], zone = [] } = options;
       const query = { without: without.join(), zone: zone.join() };
@@ -70,20 +71,15 @@ export function forecastLines(forecast: ShownForecast): string[] {
   ];
 }
 
-function fireLines({ volumes }: ShownFire, nowMs: number): string[] {
+function fireLines({ summary, notes, volumes }: ShownFire): string[] {
   if (volumes.length === 0) return ['there are no volumes'];
-  const rows = volumes.map(({ name, usedBytes, isOptedOut, recoveryPoint: point }) => {
+  const rows = volumes.map(({ name, usedBytes, isOptedOut, level, loses, recoveryPoint }) => {
     const size = usedBytes === undefined ? '-' : bytesText(usedBytes);
-    if (point === undefined)
-      return [name, size, 'everything', isOptedOut ? 'nowhere, by choice' : 'nowhere'];
-    const age = durationText(Math.max(0, nowMs - Date.parse(point.at)));
-    const lost = point.kind === 'primary' ? 'nothing' : `the last ${age}`;
-    return [name, size, lost, `${point.kind} ${point.where}`];
+    const nowhere = isOptedOut ? 'nowhere, by choice' : 'nowhere';
+    const source = recoveryPoint ? `${recoveryPoint.kind} ${recoveryPoint.where}` : nowhere;
+    return [name, size, level === 'warning' ? `${loses} (in doubt)` : loses, source];
   });
-  const doubts = volumes.flatMap(({ recoveryPoint: point }) =>
-    point?.doubt === undefined ? [] : `${point.where}: ${point.doubt}`,
-  );
-  return [...table(['VOLUME', 'SIZE', 'LOSES', 'COMES BACK FROM'], rows), ...new Set(doubts)];
+  return [summary, ...notes, '', ...table(['VOLUME', 'SIZE', 'LOSES', 'COMES BACK FROM'], rows)];
 }
 
 /** A service stands for its containers. Hosts are named only if none of their containers is known. */

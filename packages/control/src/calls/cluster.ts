@@ -4,7 +4,7 @@ import type { AskHistory } from '@holdfast/history/questions';
 import { type ClusterMap, HoldfastError } from '@holdfast/protocol';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Registry } from '@holdfast/shard/system/registry';
-import { fireLosses } from '../health/fire.ts';
+import type { FireSurvey } from '../fire/fire-survey.ts';
 import type { LevelStatus } from '../health/levels.ts';
 import { shownStatus } from '../health/shown-status.ts';
 import type { ClusterStatus } from '../health/status.ts';
@@ -20,7 +20,8 @@ export interface ClusterCallParts {
   readonly status: () => Promise<ClusterStatus>;
   /** Without that, or two peers would ask each other for ever. */
   readonly peerStatus: () => Promise<ClusterStatus>;
-  readonly space: Pick<SpaceSurvey, 'breakdown' | 'knownVolumes' | 'withUsage'>;
+  readonly space: Pick<SpaceSurvey, 'breakdown' | 'knownVolumes'>;
+  readonly fire: Pick<FireSurvey, 'losses'>;
   readonly askHistory: AskHistory;
   readonly config: WhatIfInput['config'];
 }
@@ -55,11 +56,7 @@ export function clusterHandlers(parts: ClusterCallParts): HandlersOf<'cluster'> 
       const users = new Map(load?.volumes.map((volume) => [volume.name, volume]));
       return whatIf({ without, map: currentMap(map), nodes, shards, volumes, users, config });
     },
-    fire: async () => {
-      const [known, found] = await Promise.all([space.knownVolumes(), status()]);
-      const volumes = await space.withUsage(known.filter(({ state }) => state === 'ready'));
-      return { volumes: fireLosses(volumes, found, new Date().toISOString()) };
-    },
+    fire: () => parts.fire.losses(),
     raiseLevel: () => raiseLevel(parts),
   };
 }

@@ -1,4 +1,6 @@
 /** Answers the calls about the repositories of backups that the cluster knows by name. */
+
+import { insideClusterText, isInsideCluster } from '@holdfast/durable/inside-cluster';
 import { HoldfastError, type RepositoryRecord } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
 import { mapInParallel, withDeadline } from '@holdfast/runtime';
@@ -10,6 +12,9 @@ import type { HandlersOf } from './handlers.ts';
 /** Milliseconds for which the removal of a repository waits for that of its snapshots, which then goes on behind it. */
 const TIDYING_MS = 10_000;
 const VOLUMES_AT_ONCE = 16;
+
+/** Milliseconds for a look at the directory of a new repository. */
+const LOOK_MS = 2_000;
 
 /** See REPOSITORY_CALLS. */
 export function repositoryHandlers(
@@ -41,8 +46,18 @@ export function repositoryHandlers(
       );
       return { repositories, defaultSchedules, bucket, webhook };
     },
-    add: ({ password, credentials, replace, ...repository }) =>
-      changed({ op: 'put-repository', repository, secrets: { password, credentials }, replace }),
+    add: async ({ password, credentials, replace, ...repository }) => {
+      // A dead network mount must not keep its repository from being named.
+      const look = () => isInsideCluster(repository.place);
+      if (await withDeadline('the directory', LOOK_MS, look).catch(() => false))
+        throw new HoldfastError('BAD_REQUEST', insideClusterText(repository.place));
+      return changed({
+        op: 'put-repository',
+        repository,
+        secrets: { password, credentials },
+        replace,
+      });
+    },
     schedule: ({ name, pruneSchedule, verifySchedule, verifyParts }) => {
       const upkeep = {
         ...(pruneSchedule !== undefined && { pruneSchedule: parsed(pruneSchedule) }),

@@ -19,7 +19,14 @@ export function trashHandlers({ registry, volumes }: TrashCallParts): HandlersOf
   return {
     records: async ({ after }) =>
       volumePage((await registry.viewHere({ view: 'trash' })).volumes, after),
-    list: async () => ({ volumes: (await all()).map(shown) }),
+    list: async () => {
+      const [trashed, { volumes: present }] = await Promise.all([
+        all(),
+        registry.view({ view: 'volumes' }),
+      ]);
+      const clones = Map.groupBy([...present, ...trashed], ({ from }) => from?.volume);
+      return { volumes: trashed.map((one) => shown(one, clones.get(one.number))) };
+    },
     restore: async ({ number, name, since }) => ({
       volume: await volumes.restore(number, name ?? (await nameOf(number)) ?? '', { since }),
     }),
@@ -31,8 +38,18 @@ export function trashHandlers({ registry, volumes }: TrashCallParts): HandlersOf
   };
 }
 
-function shown({ number, name, createdAt, trash, from }: VolumeRecord) {
+function shown(
+  { number, name, createdAt, trash, from }: VolumeRecord,
+  clones?: readonly VolumeRecord[],
+) {
   if (trash === undefined) throw new HoldfastError('INTERNAL', 'a volume that was never removed');
   const { revision: _, ...times } = trash;
-  return { number, name, createdAt, ...times, ...(from && { cloneOf: from.volume }) };
+  return {
+    number,
+    name,
+    createdAt,
+    ...times,
+    ...(from && { cloneOf: from.volume }),
+    ...(clones && { clones: clones.length }),
+  };
 }

@@ -7,7 +7,8 @@ import { type AbsentData, absentText } from '@holdfast/repair';
 import type { KnownVolume } from './concerned-volumes.ts';
 import type { PeerCondition } from './peer-answer.ts';
 
-type Peer = PeerRecord & Partial<PeerCondition>;
+type Peer = PeerRecord &
+  Partial<PeerCondition> & { readonly isSlow?: true; readonly isForked?: boolean };
 
 /** One reason for all that a search has found absent, or none. */
 export function unreadableData(
@@ -73,6 +74,17 @@ export function uncheckedData(
   return [{ code: 'data.absent', message, fix: bringBack(down), volumes }];
 }
 
+/** A peer that a fork has left behind does not start, and one that is slow runs already. */
 function bringBack(away: readonly Peer[]): string {
-  return `start ${away.map(({ name }) => name).join(', ')}, which may have the only copy; removing or replacing a peer does not bring it back`;
+  const stepOf = ({ isForked, isSlow }: Peer) =>
+    isForked ? 'forked' : isSlow ? 'slow' : 'stopped';
+  const steps = Array.from(Map.groupBy(away, stepOf), ([step, peers]) => {
+    const names = peers.map(({ name }) => name).join(', ');
+    return {
+      forked: `as for history.forked, export the files on ${names}`,
+      slow: `wait for or relieve ${names}`,
+      stopped: `start ${names}`,
+    }[step];
+  });
+  return `${steps.join(', and ')}, which may have the only copy; removing or replacing a peer does not bring it back`;
 }

@@ -4,7 +4,7 @@ import { troubledMirrors } from '../mirrors/mirror-status.ts';
 import { uncheckedData, unreadableData } from './absent-data-reasons.ts';
 import { replacedAuthority } from './authority-reasons.ts';
 import { closedPortReason } from './closed-ports.ts';
-import { type KnownVolume, withShardVolumes } from './concerned-volumes.ts';
+import { concerning, type KnownVolume, withShardVolumes } from './concerned-volumes.ts';
 import { changingCopies } from './copy-changes.ts';
 import {
   failedDisks,
@@ -20,6 +20,7 @@ import { downParts, shakyParts } from './host-parts.ts';
 import { troubledImages } from './image-reasons.ts';
 import { leaderlessShards } from './leaderless-shards.ts';
 import { haltedPeers, refusedBuilds } from './levels.ts';
+import { goneBackups } from './missing-backups.ts';
 import {
   absentPeers,
   failingWorkers,
@@ -28,7 +29,7 @@ import {
   movingPartitions,
 } from './peer-reasons.ts';
 import { silentPeers } from './reachability.ts';
-import { unfinishedRecovery } from './recovery-reasons.ts';
+import { forkedHosts, unfinishedRecovery } from './recovery-reasons.ts';
 import { addingShards, growingShards, laggingMember, thinLogs } from './shard-reasons.ts';
 import type { Health, StatusInput } from './status.ts';
 import { impossibleCopies, missingClasses, withoutSpace } from './unmet-policies.ts';
@@ -59,7 +60,11 @@ const ERRORS: readonly Check[] = [
   ({ lostShards, known }) => lostShards.map((reason) => withShardVolumes(reason, known)),
   (facts) => leaderlessShards(facts, facts.known),
   ({ lostVolumes = [] }) => lostVolumes,
-  (facts) => conflictsOf(facts, 'error'),
+  // Nothing here knows what the other side of a fork has written, so any volume may lack something.
+  (facts) =>
+    conflictsOf(facts, 'error').map((one) =>
+      one.code === 'history.forked' ? concerning(one, facts.known) : one,
+    ),
   ({ unreadableReasons }) => unreadableReasons.filter((reason) => !isOnlyOfTrash(reason)),
   ({ blockedVolumes: all = [], known }) =>
     blockedVolumes(all).map((one) => withShardVolumes(one, known)),
@@ -105,6 +110,7 @@ const WARNINGS: readonly Check[] = [
     ]),
   ({ schedules }) => lateSchedules(schedules),
   ({ known }) => failedHooks(known),
+  goneBackups,
   ({ backups }) => overdueBackups(backups),
   ({ backups, repositories }) => failingBackups(backups, repositories),
   ({ restores }) => failedRestores(restores),
@@ -118,9 +124,11 @@ const WARNINGS: readonly Check[] = [
 /** What is wrong, errors first. `moving`: partitions that are being copied. */
 export function checkHealth(input: StatusInput, moving: number): RatedReason[] {
   const { peers, shards, knownVolumes: known = [], absentData = [], isDataUnchecked } = input;
+  const forked = forkedHosts(input.conflicts);
+  const marked = peers.map((peer) => ({ ...peer, isForked: forked.includes(peer.name) }));
   const unreadableReasons = [
-    ...unreadableData(absentData, peers),
-    ...(isDataUnchecked ? uncheckedData(known, peers) : []),
+    ...unreadableData(absentData, marked),
+    ...(isDataUnchecked ? uncheckedData(known, marked) : []),
   ];
   const lostShards = lostMetadata(peers, shards);
   const facts = { ...input, known, moving, unreadableReasons, lostShards };

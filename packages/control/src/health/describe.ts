@@ -5,6 +5,7 @@ import { checkHealth } from './checks.ts';
 import { levelReminders, levelStatus } from './levels.ts';
 import { missingBackups } from './missing-backups.ts';
 import { refusedHost } from './peer-reasons.ts';
+import { refusedServers } from './refused-servers.ts';
 import { withLateMembers } from './shard-members.ts';
 import type { ClusterStatus, Health, StatusInput } from './status.ts';
 import { runningWork } from './work.ts';
@@ -29,7 +30,11 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     health: healthOf(reasons),
     reasons,
     work: runningWork(input, moving, nowMs),
-    reminders: rated('info', [...upgrading, ...missingBackups(input, nowMs)]),
+    reminders: rated('info', [
+      ...upgrading,
+      ...missingBackups(input, nowMs),
+      ...refusedServers(input.refusedServers ?? []),
+    ]),
     builds,
     level,
     epoch: map.epoch,
@@ -37,7 +42,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     nodes: peers,
     shards: withLateMembers(shards, [...(input.behind ?? []), ...halted]),
     partitions: { settled: map.partitions.length - moving, moving },
-    volumes: input.volumes,
+    ...(input.volumes !== undefined && { volumes: input.volumes }),
     schedules: input.schedules,
     backups: input.backups,
     repositories: input.repositories,

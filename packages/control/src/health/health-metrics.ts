@@ -59,12 +59,12 @@ export class HealthMetrics {
       for (const { name: mirror, role, lagMs } of mirrors)
         if (lagMs !== undefined) gauge.set({ mirror, role }, lagMs / 1_000);
     });
-    this.#perVolume('used_bytes', 'Bytes of the files of a volume', (one) => one.usedBytes);
+    this.#perVolume('used_bytes', 'Bytes of the files of a volume', (one) => bytesOf(one).used);
     this.#perVolume('used_inodes', 'Inodes of a volume', (one) => one.usedInodes);
     this.#perVolume(
       'quota_bytes',
       'Bytes that a volume may use, if it has a limit',
-      ({ policy }) => policy.quotaBytes || undefined,
+      (one) => bytesOf(one).limit || undefined,
     );
     this.#perVolume(
       'quota_inodes',
@@ -131,10 +131,18 @@ export class HealthMetrics {
   }
 }
 
+/** Of a block volume the figures of its file system, which holds less than the volume's size. `limit` 0: none. */
+function bytesOf({ usedBytes, policy, fileSystem }: UsedVolume) {
+  if (fileSystem === undefined) return { used: usedBytes, limit: policy.quotaBytes };
+  return { used: fileSystem.totalBytes - fileSystem.freeBytes, limit: fileSystem.totalBytes };
+}
+
 /** Those nearest to a quota first, and then the largest. */
 function fullestFirst(a: UsedVolume, b: UsedVolume): number {
   const share = (used = 0, quota = 0): number => (quota === 0 ? 0 : used / quota);
-  const fullness = ({ usedBytes, usedInodes, policy }: UsedVolume): number =>
-    Math.max(share(usedBytes, policy.quotaBytes), share(usedInodes, policy.quotaInodes));
+  const fullness = (one: UsedVolume): number => {
+    const { used, limit } = bytesOf(one);
+    return Math.max(share(used, limit), share(one.usedInodes, one.policy.quotaInodes));
+  };
   return fullness(b) - fullness(a) || (b.usedBytes ?? 0) - (a.usedBytes ?? 0);
 }

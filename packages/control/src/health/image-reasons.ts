@@ -1,4 +1,4 @@
-/** What the status says of block volumes that are stalled, read-only, or smaller than their size. */
+/** What the status says of block volumes that are stalled, read-only, full, or smaller than their size. */
 
 import { type ReasonCode, type StatusReason, shortened } from '@holdfast/api/status/reason';
 import { volumeNamed } from '@holdfast/api/status/subject';
@@ -25,7 +25,7 @@ export function troubledImages(
     );
   return {
     errors: [...withCode('volume.stalled'), ...withCode('volume.read-only')],
-    warnings: withCode('volume.not-grown'),
+    warnings: [...withCode('volume.not-grown'), ...withCode('volume.full')],
   };
 }
 
@@ -36,6 +36,12 @@ function reasonFor(trouble: TroubleOnHost, { name, policy }: KnownVolume): Statu
       code: 'volume.stalled',
       message: `${stallText(name, host, trouble)}: its programs hang`,
       fix: stallAdvice(name, host, trouble.cause),
+    };
+  if (trouble.kind === 'full')
+    return {
+      code: 'volume.full',
+      message: `block volume '${name}' on ${host} is full or nearly so: its programs run out of space`,
+      fix: `remove files, or give it more than ${bytesText(policy.quotaBytes)} with 'holdfast volume set ${name} size=SIZE'`,
     };
   const again = `stop its containers on ${host} and start them again, or run 'holdfast volume detach ${name}' and 'holdfast volume attach ${name}' there`;
   if (trouble.kind === 'read-only')

@@ -5,7 +5,12 @@ import type { RatedReason, StatusReason } from '@holdfast/api/status/reason';
 import type { StoreSpace } from '@holdfast/chunk-store';
 import type { ShardHost } from '@holdfast/consensus';
 import type { Encryption } from '@holdfast/encryption';
-import type { HiddenOnHost, TroubleOnHost, WorkerOnHost } from '@holdfast/history/reports/report';
+import type {
+  HiddenOnHost,
+  RefusedOnHost,
+  TroubleOnHost,
+  WorkerOnHost,
+} from '@holdfast/history/reports/report';
 import {
   type CopyGoal,
   type CopyProgress,
@@ -38,6 +43,7 @@ import type { KnownVolume } from './concerned-volumes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { HaltedReplica, ReplicaLevel } from './levels.ts';
 import type { PeerSilence } from './liveness.ts';
+import type { GoneBackup } from './missing-backups.ts';
 import { lostVolumes } from './recovery-reasons.ts';
 import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
@@ -219,12 +225,16 @@ export interface PeerAnswer {
   readonly absentData?: readonly AbsentData[];
   /** Whether the same peers have run since that search began. */
   readonly isDataChecked?: boolean;
+  /** See FireSurvey.goneBackups. */
+  readonly goneBackups?: readonly GoneBackup[];
   /** What volume drivers have reported to this peer. */
   readonly hiddenVolumes?: readonly HiddenOnHost[];
   /** What mounts have reported to it. */
   readonly troubledImages?: readonly TroubleOnHost[];
   /** What drivers have reported to it. */
   readonly reportedWorkers?: readonly WorkerOnHost[];
+  /** Likewise. */
+  readonly refusedServers?: readonly RefusedOnHost[];
   /** Of the shards that this peer leads. */
   readonly leftVolumes?: readonly LeftVolume[];
   /** Likewise. */
@@ -253,9 +263,11 @@ export interface ConditionSource {
   readonly trash: () => TrashStatus | undefined;
   readonly absentData: () => readonly AbsentData[];
   readonly isDataChecked: () => boolean;
+  readonly goneBackups: () => readonly GoneBackup[];
   readonly hiddenVolumes: () => readonly HiddenOnHost[];
   readonly troubledImages: () => readonly TroubleOnHost[];
   readonly reportedWorkers: () => readonly WorkerOnHost[];
+  readonly refusedServers: () => readonly RefusedOnHost[];
   readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
 }
@@ -320,9 +332,11 @@ export async function answerHere(
     blockedVolumes: parts.blockedVolumes().slice(0, TOLD_MAX),
     absentData: source.absentData().slice(0, TOLD_MAX),
     isDataChecked: source.isDataChecked(),
+    goneBackups: isBrief ? [] : source.goneBackups(),
     hiddenVolumes: source.hiddenVolumes().slice(0, TOLD_MAX),
     troubledImages: source.troubledImages().slice(0, TOLD_MAX),
     reportedWorkers: source.reportedWorkers().slice(0, TOLD_MAX),
+    refusedServers: source.refusedServers().slice(0, TOLD_MAX),
     leftVolumes: isBrief ? [] : await source.leftVolumes(TOLD_MAX),
     ...(volumes === undefined ? {} : { volumes, ...mirrorsHere(parts) }),
     ...(space === undefined

@@ -3,7 +3,8 @@ import { hostNamed } from '@holdfast/api/status/subject';
 import { type HoldfastError, holdingsText, isEmpty, isLeftVoting } from '@holdfast/protocol';
 import { WRITE_BACK_FREE_BYTES } from '@holdfast/state-store';
 import { leaderFirst } from './reachability.ts';
-import { slowPeer } from './slow-peers.ts';
+import { forkedHosts } from './recovery-reasons.ts';
+import { relieve, slowPeer } from './slow-peers.ts';
 import type { PeerStatus, StatusInput } from './status.ts';
 
 type AbsentPeer = PeerStatus & { readonly state: 'down' | 'out' | 'draining' };
@@ -54,9 +55,7 @@ export function absentPeers(input: StatusInput, isDataAbsent: boolean): StatusRe
       : remedyFor(peer, isDataAbsent, first)),
   });
   // Such a peer does not start, and the advice to replace it would lose its files.
-  const forked = (input.conflicts ?? [])
-    .filter(({ code }) => code === 'history.forked')
-    .map(({ subject }) => subject.name);
+  const forked = forkedHosts(input.conflicts);
   return peers
     .filter((peer): peer is AbsentPeer => peer.state !== 'up' && !forked.includes(peer.name))
     .map((peer) =>
@@ -77,6 +76,7 @@ function remedyFor(
   const { name, state, isDrained, left } = peer;
   if (peer.diskFailure !== undefined) return { fix: 'as for disk.failed' };
   if (first !== undefined && state !== 'draining') return { fix: first };
+  if (peer.isSlow && state === 'out') return { fix: `it runs: ${relieve(name)}` };
   const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
   if (isDataAbsent && state !== 'draining') return { fix: start };
   // Without --force, both 'node rm' and 'node replace' are refused while the peer may have the only copy of something.

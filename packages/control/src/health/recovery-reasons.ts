@@ -100,6 +100,13 @@ function forks({ map, note }: ConflictFacts): StatusReason[] {
   });
 }
 
+/** The hosts that a fork has left behind. Their peers do not start, and the advice to replace them would lose their files. */
+export function forkedHosts(conflicts: readonly RatedReason[] = []): string[] {
+  return conflicts.flatMap(({ code, subject: { name } }) =>
+    code === 'history.forked' && name !== undefined ? name : [],
+  );
+}
+
 function splits({ map, rival, stillCalling }: ConflictFacts): StatusReason[] {
   const causes = [
     ...(rival === undefined

@@ -2,7 +2,12 @@
 import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import type { HostPart } from '@holdfast/api/shapes/peer';
 import type { RatedReason, StatusReason } from '@holdfast/api/status/reason';
-import type { HiddenOnHost, TroubleOnHost, WorkerOnHost } from '@holdfast/history/reports/report';
+import type {
+  HiddenOnHost,
+  RefusedOnHost,
+  TroubleOnHost,
+  WorkerOnHost,
+} from '@holdfast/history/reports/report';
 import type {
   ClusterMap,
   HoldfastError,
@@ -22,6 +27,7 @@ import type { KnownVolume } from './concerned-volumes.ts';
 import type { CopyChange } from './copy-changes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { HaltedReplica, LevelStatus, ReplicaLevel } from './levels.ts';
+import type { GoneBackup } from './missing-backups.ts';
 import type { LateMember, PeerCondition, ShardStatus } from './peer-answer.ts';
 import type { Silences } from './reachability.ts';
 import type { RestoreStatus } from './restore-status.ts';
@@ -48,7 +54,7 @@ export interface ClusterStatus {
   readonly clusterName: string;
   readonly health: Health;
   readonly reasons: readonly RatedReason[];
-  /** What is left to do of an upgrade, and volumes without a backup. They do not count for the health, which an upgrade waits for between two hosts. */
+  /** What is left to do of an upgrade, volumes without a backup, and refused database servers. They do not count for the health, which an upgrade waits for between two hosts. */
   readonly reminders: readonly RatedReason[];
   /** Of all peers that answer, and of all clients that are connected to them. */
   readonly builds: readonly RunningBuild[];
@@ -60,7 +66,8 @@ export interface ClusterStatus {
   readonly nodes: readonly PeerStatus[];
   readonly shards: readonly ShardStatus[];
   readonly partitions: { readonly settled: number; readonly moving: number };
-  readonly volumes: number;
+  /** Absent if no replica of the registry answers. */
+  readonly volumes?: number;
   /** Snapshot schedules, late ones first, the first of them; none while nobody leads. */
   readonly schedules: readonly ScheduleStatus[];
   /** Volumes that have a backup or should, overdue ones first, the first of them; none while nobody leads. */
@@ -84,7 +91,7 @@ export interface StatusInput extends Silences {
   readonly clusterName: string;
   readonly map: ClusterMap;
   readonly peers: readonly PeerStatus[];
-  readonly volumes: number;
+  readonly volumes: number | undefined;
   readonly schedules: readonly ScheduleStatus[];
   readonly backups: readonly BackupStatus[];
   readonly repositories: readonly RepositoryStatus[];
@@ -98,9 +105,11 @@ export interface StatusInput extends Silences {
   /** Whether no search for absent data has ended since peers have come or gone. */
   readonly isDataUnchecked?: boolean;
   readonly knownVolumes?: readonly KnownVolume[];
+  readonly goneBackups?: readonly GoneBackup[];
   readonly hiddenVolumes?: readonly HiddenOnHost[];
   readonly troubledImages?: readonly TroubleOnHost[];
   readonly reportedWorkers?: readonly WorkerOnHost[];
+  readonly refusedServers?: readonly RefusedOnHost[];
   readonly behind?: readonly LateMember[];
   readonly tooFewPeers?: readonly StatusReason[];
   readonly lostVolumes?: readonly StatusReason[];

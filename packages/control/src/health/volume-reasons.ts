@@ -150,10 +150,13 @@ export function blockedVolumes(volumes: readonly BlockedVolume[]): readonly Stat
 export function trashUsingSpace(trash: TrashStatus | undefined): readonly StatusReason[] {
   if (trash?.isSpaceLow !== true) return [];
   const { oldest } = trash;
+  const stays = oldest
+    ? `the oldest ('${oldest.volume}') stays until ${oldest.until}`
+    : 'clones keep it';
   return [
     {
       code: 'trash.space-low',
-      message: `space gets short, and removed volumes keep theirs: the trash has ${trashText(trash)}, and the oldest ('${oldest?.volume}') stays until ${oldest?.until}`,
+      message: `space gets short, and removed volumes keep theirs: the trash has ${trashText(trash)}, and ${stays}`,
       command: 'holdfast trash ls',
       fix: "bring back what you still need ('holdfast trash restore'), then 'holdfast trash empty', remove files, or add space",
     },

@@ -15,6 +15,7 @@ import {
   type HostReport,
   type MeasuredLoad,
   REPORT_METHOD,
+  type RefusedOnHost,
   type TroubleOnHost,
   type WorkerOnHost,
 } from '@holdfast/history/reports/report';
@@ -149,6 +150,11 @@ export class PeerHistory {
   /** What the drivers report of their background work, likewise. */
   failingWorkers(): readonly WorkerOnHost[] {
     return this.#store?.failingWorkers() ?? [];
+  }
+
+  /** The database servers that they have refused, likewise. */
+  refusedServers(): readonly RefusedOnHost[] {
+    return this.#store?.refusedServers() ?? [];
   }
 
   #open(): Promise<{ store: HistoryStore; first: CatchUpPoint }> {

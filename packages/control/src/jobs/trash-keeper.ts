@@ -59,7 +59,7 @@ export class TrashKeeper {
     const { registry } = this.#options;
     if (!registry.isLeader) return undefined;
     const all = trashedVolumes(registry.applied().volumes);
-    const oldest = all.at(-1);
+    const oldest = this.#deletable().at(-1);
     return {
       volumes: all.length,
       bytes: all.reduce((sum, { trash }) => sum + (trash?.bytes ?? 0), 0),

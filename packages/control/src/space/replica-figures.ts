@@ -11,14 +11,17 @@ import {
   freedChunks,
   type StateSource,
   type VolumeUsage,
+  view,
   volumeUsage,
 } from '@holdfast/metadata';
 import {
   HoldfastError,
+  INTERNAL_SESSION,
   isDead,
   LIMITS,
   membersOf,
   type PeerNumber,
+  type RepositoryRecord,
   type ShardId,
   SYSTEM_SHARD,
   type VolumeNumber,
@@ -29,12 +32,15 @@ import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { SystemShard } from '@holdfast/shard/system/system-shard';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
+import { isUnchangedSince } from '../fire/unchanged.ts';
 import { CostlyResult } from './costly-result.ts';
 
 const QUESTION = z.strictObject({
-  about: z.enum(['records', 'usage', 'chunks']),
+  about: z.enum(['records', 'repositories', 'usage', 'chunks', 'unchanged']),
   shard: z.int().min(0).max(65_534) as unknown as z.ZodType<ShardId>,
   volumes: z.array(z.int().min(1).max(LIMITS.volumesMax) as unknown as z.ZodType<VolumeNumber>),
+  /** For 'unchanged': for each volume the time of a snapshot, in milliseconds since the epoch. */
+  sinceMs: z.array(z.number()).optional(),
 });
 type Question = z.infer<typeof QUESTION>;
 
@@ -42,6 +48,9 @@ type Question = z.infer<typeof QUESTION>;
 interface Figures {
   /** Of the system shard: all volumes, those in the trash included. */
   records: readonly VolumeRecord[];
+  /** Likewise. Builds before feature level 4 refuse this question, and the next. */
+  repositories: readonly RepositoryRecord[];
+  unchanged: readonly (readonly [VolumeNumber, boolean])[];
   usage: readonly (readonly [VolumeNumber, VolumeUsage])[];
   chunks: CountedChunks;
 }
@@ -74,7 +83,13 @@ export interface ReplicaFiguresParts {
 }
 
 /** Milliseconds for a replica to answer. It waits for a count of chunks for half of that time. */
-const ANSWER_MS = { records: 2_000, usage: 2_000, chunks: 10_000 } as const;
+const ANSWER_MS = {
+  records: 2_000,
+  repositories: 2_000,
+  usage: 2_000,
+  unchanged: 4_000,
+  chunks: 10_000,
+} as const;
 /** Volumes that are read in one turn of the event loop, which Raft needs too. */
 const VOLUMES_PER_TURN = 256;
 /** Freed chunks that are read at a time. */
@@ -99,10 +114,11 @@ export class ReplicaFigures {
     about: About,
     shard: ShardId,
     volumes: readonly VolumeNumber[] = [],
+    more: Pick<Question, 'sinceMs'> = {},
   ): Promise<Answer<Figures[About]> | undefined> {
     const { self, raft, map } = this.#parts;
     const ask = (peer: PeerNumber) =>
-      this.#askPeer(peer, { about, shard, volumes: [...volumes] }) as Promise<
+      this.#askPeer(peer, { about, shard, volumes: [...volumes], ...more }) as Promise<
         Answer<Figures[About]> | undefined
       >;
     const leader = raft.leaderOf(shard);
@@ -123,22 +139,39 @@ export class ReplicaFigures {
     return ask().catch(() => undefined); // another replica answers, or the figures are shown as unknown
   }
 
-  async #answer({ about, shard, volumes }: Question): Promise<Answer<unknown>> {
+  async #answer({ about, shard, volumes, sinceMs = [] }: Question): Promise<Answer<unknown>> {
     const { raft } = this.#parts;
     const applied = raft.status(shard)?.applied ?? 0;
     if (applied === 0 || raft.stateless().includes(shard)) throw noReplica(shard);
-    const figures = await (about === 'records'
-      ? this.#records()
-      : about === 'usage'
-        ? this.#usage(shard, volumes)
-        : this.#chunks(shard, volumes));
-    return { figures, applied, isLeader: raft.isLeader(shard) };
+    const figuresOf: { [About in keyof Figures]: () => Figures[About] | Promise<Figures[About]> } =
+      {
+        records: () => Array.from(this.#registry().volumes, ({ record }) => record),
+        repositories: () => this.#registry().repositories,
+        unchanged: () => this.#unchanged(shard, volumes, sinceMs),
+        usage: () => this.#usage(shard, volumes),
+        chunks: () => this.#chunks(shard, volumes),
+      };
+    return { figures: await figuresOf[about](), applied, isLeader: raft.isLeader(shard) };
   }
 
-  #records(): Figures['records'] {
+  #registry(): SystemShard['state'] {
     const state = this.#parts.systemShard()?.state;
     if (state === undefined) throw noReplica(SYSTEM_SHARD);
-    return Array.from(state.volumes, ({ record }) => record);
+    return state;
+  }
+
+  #unchanged(
+    shard: ShardId,
+    volumes: readonly VolumeNumber[],
+    sinceMs: readonly number[],
+  ): Promise<Figures['unchanged']> {
+    const since = new Map(volumes.map((volume, index) => [volume, sinceMs[index] ?? 0]));
+    return this.#ofEach(shard, volumes, (state, volume) =>
+      isUnchangedSince(
+        (wanted) => view(state, { session: INTERNAL_SESSION, volume, view: wanted }),
+        since.get(volume) ?? 0,
+      ).catch(() => false),
+    );
   }
 
   #usage(shard: ShardId, volumes: readonly VolumeNumber[]): Promise<Figures['usage']> {

@@ -1,25 +1,31 @@
 /** Tells what volumes use and what takes the disks. It works without a quorum, and recalls no delegation. */
 import type { DiskSet } from '@holdfast/chunk-store';
+import type { AskHistory } from '@holdfast/history/questions';
 import type { VolumeUsage } from '@holdfast/metadata';
 import {
+  estimatedSpace,
   HoldfastError,
+  type ImageSpace,
   isDead,
   type PeerNumber,
+  type RepositoryRecord,
   type ShardId,
   SYSTEM_SHARD,
+  type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { RPC, type RpcServer } from '@holdfast/rpc';
-import { sharingRuns, withDeadline } from '@holdfast/runtime';
+import { Semaphore, sharingRuns, withDeadline } from '@holdfast/runtime';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { nothing } from '@holdfast/wire/shape';
+import { type AskVolume, isUnchangedSince } from '../fire/unchanged.ts';
 import { breakDown, type SpaceBreakdown } from './breakdown.ts';
 import { type HostDisk, hostDisk } from './host-disk.ts';
 import { ReplicaFigures, type ReplicaFiguresParts } from './replica-figures.ts';
 import { VolumeTiers, type VolumeTiersParts } from './volume-tiers.ts';
 
 /** A volume with its usage as of the last write-back. That is absent if no replica of its shard answers. */
-export type UsedVolume = VolumeRecord & Partial<VolumeUsage>;
+export type UsedVolume = VolumeRecord & Partial<VolumeUsage> & { readonly fileSystem?: ImageSpace };
 
 /** The volumes that are not in the trash. */
 export interface VolumeListing {
@@ -32,6 +38,7 @@ export interface VolumeListing {
 export interface SpaceSurveyParts extends ReplicaFiguresParts, VolumeTiersParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly rpc: RpcServer;
+  readonly askHistory: AskHistory;
   readonly config: { readonly dataDirectory: string };
 }
 
@@ -39,6 +46,11 @@ export interface SpaceSurveyParts extends ReplicaFiguresParts, VolumeTiersParts 
 const CONFIRM_MS = 3_000;
 /** Milliseconds for a peer to look at its disk. */
 const DISK_MS = 5_000;
+/** Milliseconds for a peer that keeps the history. */
+const HISTORY_MS = 2_000;
+/** Milliseconds for finding the volumes that are unchanged, and how many of a shard its leader is asked about at a time. */
+const UNCHANGED_MS = 5_000;
+const CONFIRMS_MAX = 16;
 
 /** Runs on every peer. It must be made before the peer's RPC server listens. */
 export class SpaceSurvey {
@@ -71,8 +83,17 @@ export class SpaceSurvey {
   }
 
   /** All volumes that the best replica of the system shard knows, also those in the trash. Throws NO_QUORUM if none answers. */
-  async knownVolumes(): Promise<readonly VolumeRecord[]> {
-    const answer = await this.#replicas.ask('records', SYSTEM_SHARD);
+  knownVolumes(): Promise<readonly VolumeRecord[]> {
+    return this.#ofRegistry('records');
+  }
+
+  /** The repositories that it knows by name, likewise. */
+  knownRepositories(): Promise<readonly RepositoryRecord[]> {
+    return this.#ofRegistry('repositories');
+  }
+
+  async #ofRegistry<About extends 'records' | 'repositories'>(about: About) {
+    const answer = await this.#replicas.ask(about, SYSTEM_SHARD);
     if (answer !== undefined) return answer.figures;
     throw new HoldfastError(
       'NO_QUORUM',
@@ -80,11 +101,57 @@ export class SpaceSurvey {
     );
   }
 
+  /**
+   * Those of the volumes that are surely as at their snapshot of a moment. Only where a replica sees no change is the leader
+   * asked, which has mounts write back. So this one call does recall delegations, but leaves busy volumes alone.
+   */
+  async unchanged(
+    asked: readonly { readonly volume: VolumeRecord; readonly sinceMs: number }[],
+  ): Promise<Set<VolumeNumber>> {
+    const unchanged = new Set<VolumeNumber>();
+    const ofShard = async (shard: ShardId, all: typeof asked, late: AbortSignal): Promise<void> => {
+      const numbers = all.map(({ volume }) => volume.number);
+      const sinceMs = all.map((one) => one.sinceMs);
+      const answer = await this.#replicas.ask('unchanged', shard, numbers, { sinceMs });
+      const seems = new Map(answer?.isLeader ? answer.figures : []);
+      const turns = new Semaphore(CONFIRMS_MAX);
+      const confirm = async ({ volume: { number }, sinceMs }: (typeof all)[number]) => {
+        const ask: AskVolume = (view) => this.#parts.queryShard(shard, number, view);
+        if (await turns.run(() => isUnchangedSince(ask, sinceMs), { signal: late }))
+          unchanged.add(number);
+      };
+      await Promise.allSettled(all.filter(({ volume }) => seems.get(volume.number)).map(confirm));
+    };
+    const byShard = Map.groupBy(asked, ({ volume }) => volume.shard);
+    await withDeadline('the changes', UNCHANGED_MS, (late) =>
+      Promise.all(Array.from(byShard, ([shard, all]) => ofShard(shard, all, late))),
+    ).catch(() => {}); // the others count as changed
+    return new Set(unchanged);
+  }
+
   /** Adds their usage, with one call for each shard. */
   async withUsage(volumes: readonly VolumeRecord[]): Promise<UsedVolume[]> {
-    const answers = await this.#askShards('usage', volumes);
+    const [answers, spaces] = await Promise.all([
+      this.#askShards('usage', volumes),
+      this.#imageSpaces(volumes),
+    ]);
     const usage = new Map(answers.flatMap((answer) => answer?.figures ?? []));
-    return volumes.map((volume) => ({ ...volume, ...usage.get(volume.number) }));
+    return volumes.map((volume) => {
+      const used = usage.get(volume.number);
+      if (used === undefined || volume.policy.type !== 'block') return { ...volume, ...used };
+      const { totalBytes, freeBytes } =
+        spaces.get(volume.name)?.find(({ host }) => volume.attachedTo.includes(host)) ??
+        estimatedSpace(volume.policy.quotaBytes, used.usedBytes);
+      return { ...volume, ...used, fileSystem: { totalBytes, freeBytes } };
+    });
+  }
+
+  /** What hosts have reported of the block volumes that are attached, by name. Nothing if nobody says in time. */
+  async #imageSpaces(volumes: readonly VolumeRecord[]) {
+    const isAny = volumes.some((one) => one.policy.type === 'block' && one.attachedTo.length > 0);
+    const ask = () => this.#parts.askHistory({ ask: 'spaces' });
+    const all = isAny ? await withDeadline('the history', HISTORY_MS, ask).catch(() => []) : [];
+    return Map.groupBy(all, ({ volume }) => volume);
   }
 
   /** What no peer could tell is left out, or unexplained. */

@@ -22,6 +22,8 @@ import { z } from 'zod';
 const POLL_MS = 4_000;
 /** Milliseconds for a host to learn of a request. After them it counts as away. */
 const HEARD_MS = 3_000;
+/** Likewise for its mount, which by then has had those too. */
+const MOUNT_HEARD_MS = 1_000;
 /** Milliseconds for it to write back its page cache and freeze. A caller's patience of 30 s must cover this and the snapshot. */
 const FROZEN_MS = 15_000;
 /** Milliseconds to find the leader, and for a call beyond what it waits for. */
@@ -30,8 +32,10 @@ const CALL_MS = 2_000;
 interface PendingFreeze extends FreezeRequest {
   readonly hosts: readonly string[];
   readonly timer: NodeJS.Timeout;
+  /** No driver has answered, so the host's mount is asked to write the file system back. */
+  isForMount: boolean;
   isHeard: boolean;
-  isFrozen: boolean;
+  isMet: boolean;
 }
 
 /** The freezes that are wanted now, on the leader of the system shard. */
@@ -43,14 +47,20 @@ export class FreezeRequests {
   async ask({ id, volume }: FreezeRequest, hosts: readonly string[]): Promise<boolean> {
     this.end(id);
     const timer = setTimeout(() => this.end(id), FROZEN_MS + FREEZE_MS_MAX).unref();
-    const request = { id, volume, hosts, timer, isHeard: false, isFrozen: false };
+    const request = { id, volume, hosts, timer, isForMount: false, isHeard: false, isMet: false };
     this.#requests.set(id, request);
     this.#changes.emit('change');
     const [heard, frozen] = [AbortSignal.timeout(HEARD_MS), AbortSignal.timeout(FROZEN_MS)];
     await this.#until(() => request.isHeard, heard);
-    if (request.isHeard) await this.#until(() => request.isFrozen, frozen);
-    if (!request.isFrozen) this.end(id);
-    return request.isFrozen;
+    if (!request.isHeard) {
+      request.isForMount = true;
+      this.#changes.emit('change');
+      await this.#until(() => request.isHeard, AbortSignal.timeout(MOUNT_HEARD_MS));
+    }
+    if (request.isHeard) await this.#until(() => request.isMet, frozen);
+    const isFrozen = request.isMet && !request.isForMount;
+    if (!isFrozen) this.end(id);
+    return isFrozen;
   }
 
   /** Lets the host thaw. */
@@ -60,13 +70,16 @@ export class FreezeRequests {
   }
 
   /** A host tells which requests it knows of and which it has met. Resolves to all that are for it, when they differ or after 4 s. */
-  async poll({ host, volumes, known, met }: ImageReport): Promise<FreezeRequest[]> {
+  async poll(report: ImageReport): Promise<FreezeRequest[]> {
+    const { host, volumes, known, met, onlyFlushes = false } = report;
     const ofHost = (): PendingFreeze[] =>
-      [...this.#requests.values()].filter(({ hosts }) => hosts.includes(host));
+      [...this.#requests.values()].filter(
+        ({ hosts, isForMount }) => hosts.includes(host) && isForMount === onlyFlushes,
+      );
     const wanted = (): PendingFreeze[] => ofHost().filter(({ volume }) => volumes.includes(volume));
     for (const request of wanted()) {
       request.isHeard ||= known.includes(request.id);
-      request.isFrozen ||= met.includes(request.id);
+      request.isMet ||= met.includes(request.id);
     }
     if (known.length > 0) this.#changes.emit('change');
     const differs = (): boolean =>

@@ -10,6 +10,7 @@ import {
   RevokeToken,
 } from '../actions/token-actions.tsx';
 import { api, ask, type Shapes } from '../api/client.ts';
+import { clusterNow } from '../api/clock.ts';
 import { session, useIsAdmin } from '../api/session.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
@@ -21,7 +22,7 @@ const REFRESH_MS = 5_000;
 
 function stateOf({ revoked, expiresAt }: Shapes['Token']): string {
   if (revoked) return 'revoked';
-  return expiresAt !== '' && Date.parse(expiresAt) <= Date.now() ? 'expired' : 'valid';
+  return expiresAt !== '' && Date.parse(expiresAt) <= clusterNow() ? 'expired' : 'valid';
 }
 
 function Rights({ volumes }: { volumes: readonly string[] | undefined }) {

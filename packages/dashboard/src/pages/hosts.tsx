@@ -9,7 +9,7 @@ import { useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { DiskTable } from '../parts/disks.tsx';
-import { HOST_TONES } from '../parts/health.ts';
+import { HOST_TONES, shownState } from '../parts/health.ts';
 import { daysText, HostSpace } from '../parts/host-space.tsx';
 import { Loaded, Page, Problem } from '../parts/layout.tsx';
 import { Muted, Pill } from '../parts/marks.tsx';
@@ -31,7 +31,7 @@ function State({ host }: { host: Row }) {
       {host.isSlow && host.state !== 'draining' && host.state !== 'out' ? (
         <Pill tone="warning">slow</Pill>
       ) : (
-        <Pill tone={HOST_TONES[host.state]}>{host.state}</Pill>
+        <Pill tone={HOST_TONES[shownState(host)]}>{shownState(host)}</Pill>
       )}
       {host.isWitness && <Muted>witness</Muted>}
       {host.parts

@@ -8,7 +8,7 @@ import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
 import { LEVEL_TONES, RecentEvents } from '../parts/event-list.tsx';
-import { HEALTH, HOST_TONES, useHealth } from '../parts/health.ts';
+import { HEALTH, HOST_TONES, shownState, useHealth } from '../parts/health.ts';
 import { HostSpace } from '../parts/host-space.tsx';
 import { Figure, Loaded, Panel } from '../parts/layout.tsx';
 import { Bar, CommandLine, Halo, Muted, Pill, Sentence, volumePage } from '../parts/marks.tsx';
@@ -87,11 +87,13 @@ function Verdict({ status }: { status: Status | undefined }) {
 }
 
 function summaryOf({ nodes, volumes, work }: Status, isOld: boolean): string {
-  const up = nodes.filter(({ state }) => state === 'up' || state === 'draining').length;
-  const hosts = `${up} of ${countText(nodes.length, 'host')} up`;
+  const count = (...states: string[]) =>
+    nodes.filter((one) => states.includes(shownState(one))).length;
+  const slow = count('slow') > 0 ? `, ${count('slow')} slow` : '';
+  const hosts = `${count('up', 'draining')} of ${countText(nodes.length, 'host')} up${slow}`;
   const parts = [
     hosts,
-    countText(volumes, 'volume'),
+    volumes === undefined ? 'volumes unknown' : countText(volumes, 'volume'),
     work.length > 0 ? `${countText(work.length, 'task')} under way` : 'no work under way',
   ];
   return `${isOld ? 'Last known: ' : ''}${parts.join(' · ')}`;
@@ -205,8 +207,10 @@ function Hosts({ hosts }: { hosts: Status['nodes'] }) {
   );
 }
 
-function Host({ host: { name, state, space, silentMs } }: { host: Shapes['NodeStatus'] }) {
-  const load = useLive('/v1/load').data?.hosts.find((host) => host.name === name)?.load;
+function Host({ host }: { host: Shapes['NodeStatus'] }) {
+  const { name, space, silentMs } = host;
+  const state = shownState(host);
+  const load = useLive('/v1/load').data?.hosts.find((one) => one.name === name)?.load;
   const tone = HOST_TONES[state];
   const silence =
     silentMs === undefined ? 'It does not answer' : `Silent for ${durationText(silentMs)}`;

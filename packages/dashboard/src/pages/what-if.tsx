@@ -9,7 +9,7 @@ import { api, ask, type Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { Fire } from '../parts/fire.tsx';
-import { HEALTH, HOST_TONES } from '../parts/health.ts';
+import { HEALTH, HOST_TONES, shownState } from '../parts/health.ts';
 import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
 import {
   CommandLine,
@@ -106,16 +106,18 @@ function Choice({ hosts, ticked, set }: ChoiceProps) {
                 onChange={() => toggle(names, count < names.length)}
               />
             )}
-            {members.map(({ name, state }) => (
-              <Group key={name} justify="space-between" pl={zone === '' ? 0 : 32}>
-                <Checkbox
-                  label={name}
-                  checked={ticked.includes(name)}
-                  onChange={(event) => toggle([name], event.currentTarget.checked)}
-                />
-                <Pill tone={HOST_TONES[state]}>{state}</Pill>
-              </Group>
-            ))}
+            {members
+              .map((host) => ({ ...host, state: shownState(host) }))
+              .map(({ name, state }) => (
+                <Group key={name} justify="space-between" pl={zone === '' ? 0 : 32}>
+                  <Checkbox
+                    label={name}
+                    checked={ticked.includes(name)}
+                    onChange={(event) => toggle([name], event.currentTarget.checked)}
+                  />
+                  <Pill tone={HOST_TONES[state]}>{state}</Pill>
+                </Group>
+              ))}
           </Stack>
         );
       })}

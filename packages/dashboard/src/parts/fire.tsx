@@ -1,5 +1,5 @@
 /** What each volume would lose if all hosts were destroyed now. */
-import { bytesText, countText, durationText } from '@holdfast/protocol/texts';
+import { bytesText } from '@holdfast/protocol/texts';
 import { Box, Group, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { Database, Flame } from 'lucide-react';
@@ -7,26 +7,22 @@ import { Link } from 'wouter';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { DataTable, type TableColumn } from './data-table.tsx';
 import { Empty, Loaded, Panel } from './layout.tsx';
-import { CommandLine, Halo, Muted, Pill, useNow, VolumeLink } from './marks.tsx';
+import { CommandLine, Halo, Muted, Pill, Sentence, type Tone, VolumeLink } from './marks.tsx';
 import { holdfast, momentText } from './texts.ts';
 
 type Loss = Shapes['FireLoss'];
 
-/** Milliseconds of changes that are in no copy outside the cluster. */
-function lostMs({ recoveryPoint }: Loss, nowMs: number): number {
-  if (recoveryPoint === undefined) return Number.MAX_SAFE_INTEGER;
-  return Math.max(0, nowMs - Date.parse(recoveryPoint.at));
-}
+const TONES: Readonly<Record<Loss['level'], Tone>> = {
+  error: 'error',
+  warning: 'warning',
+  ok: 'ok',
+  none: 'neutral',
+};
 
-function Lost({ loss, nowMs }: { loss: Loss; nowMs: number }) {
-  const { recoveryPoint: point, isOptedOut } = loss;
-  if (point === undefined) return <Pill tone={isOptedOut ? 'neutral' : 'error'}>everything</Pill>;
-  if (point.kind === 'primary') return <Pill tone={point.doubt ? 'warning' : 'ok'}>nothing</Pill>;
+function Lost({ loss: { level, loses, recoveryPoint: point } }: { loss: Loss }) {
   return (
-    <span title={`What was written after ${momentText(point.at)}`}>
-      <Pill tone={point.doubt ? 'warning' : 'ok'}>
-        the last {durationText(lostMs(loss, nowMs))}
-      </Pill>
+    <span title={point && `Its copy is of ${momentText(point.at)}`}>
+      <Pill tone={TONES[level]}>{level === 'warning' ? `${loses} (in doubt)` : loses}</Pill>
     </span>
   );
 }
@@ -40,32 +36,18 @@ function Source({ loss: { recoveryPoint: point, isOptedOut } }: { loss: Loss }) 
   );
 }
 
-function Verdict({ volumes, nowMs }: { volumes: readonly Loss[]; nowMs: number }) {
-  const wanted = volumes.filter(({ isOptedOut }) => !isOptedOut);
-  const gone = wanted.filter(({ recoveryPoint }) => recoveryPoint === undefined).length;
-  const doubts = new Set(
-    volumes.flatMap(({ recoveryPoint: point }) =>
-      point?.doubt ? `${point.where}: ${point.doubt}.` : [],
-    ),
-  );
-  const [worst] = wanted;
-  const fine = worst
-    ? `Each volume that needs a backup would lose at most the last ${durationText(lostMs(worst, nowMs))}`
-    : 'No volume needs a backup';
+function Verdict({ fire, isOld }: { fire: Shapes['Fire']; isOld: boolean }) {
+  const { level, summary, notes } = fire;
   return (
     <Stack px="md" pb="sm" gap="sm">
       <Group gap="md" wrap="nowrap">
-        <Halo
-          icon={Flame}
-          tone={gone > 0 ? 'error' : doubts.size > 0 ? 'warning' : 'ok'}
-          size={44}
-        />
+        <Halo icon={Flame} tone={isOld ? 'neutral' : TONES[level]} size={44} />
         <Box miw={0}>
           <Text fw={620} fz={17}>
-            {gone > 0 ? `${countText(gone, 'volume')} would be gone for good` : fine}
+            <Sentence>{isOld ? `last known: ${summary}` : summary}</Sentence>
           </Text>
           <Text size="sm" c="dimmed" className="text">
-            {gone > 0 ? (
+            {level === 'error' ? (
               <Link className="link" href="/backups">
                 Schedule backups for all volumes
               </Link>
@@ -73,9 +55,9 @@ function Verdict({ volumes, nowMs }: { volumes: readonly Loss[]; nowMs: number }
               "To get a backup back you need its repository's address, credentials and password. Keep these outside the cluster."
             )}
           </Text>
-          {[...doubts].map((doubt) => (
-            <Text key={doubt} size="sm" className="toned text" data-tone="warning">
-              {doubt}
+          {notes.map((note) => (
+            <Text key={note} size="sm" className="toned text" data-tone="warning">
+              {note}.
             </Text>
           ))}
         </Box>
@@ -87,19 +69,19 @@ function Verdict({ volumes, nowMs }: { volumes: readonly Loss[]; nowMs: number }
 
 /** The panel with the answer. */
 export function Fire() {
-  const nowMs = useNow(10_000);
   const fire = useQuery({
     queryKey: ['fire'],
     queryFn: ({ signal }) => ask(api.GET('/v1/what-if/fire', { signal })),
-    refetchInterval: 10_000,
+    // Each answer lists the backups of all repositories.
+    refetchInterval: 20_000,
     gcTime: 0,
   });
   const columns: TableColumn<Loss>[] = [
     { title: 'Volume', sortBy: ({ name }) => name, cell: ({ name }) => <VolumeLink name={name} /> },
     {
       title: 'Would lose',
-      sortBy: (loss) => lostMs(loss, nowMs),
-      cell: (loss) => <Lost {...{ loss, nowMs }} />,
+      sortBy: ({ lostMs = Number.MAX_SAFE_INTEGER }) => lostMs,
+      cell: (loss) => <Lost loss={fire.isError ? { ...loss, level: 'none' } : loss} />,
     },
     { title: 'Comes back from', isWide: true, cell: (loss) => <Source loss={loss} /> },
     {
@@ -113,12 +95,12 @@ export function Fire() {
   return (
     <Panel title="If everything burned now" isFlush>
       <Loaded of={fire} isFlush>
-        {({ volumes }) => (
+        {(answer) => (
           <>
-            {volumes.length > 0 && <Verdict {...{ volumes, nowMs }} />}
+            {answer.volumes.length > 0 && <Verdict fire={answer} isOld={fire.isError} />}
             <DataTable
               label="Loss by volume"
-              rows={volumes}
+              rows={answer.volumes}
               columns={columns}
               keyOf={({ name }) => name}
               empty={<Empty icon={Database} title="No volumes yet" />}

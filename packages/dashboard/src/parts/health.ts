@@ -12,10 +12,18 @@ export const HEALTH = {
   unknown: { word: 'Unknown', tone: 'neutral', icon: CircleHelp },
 } as const;
 
+type HostState = Shapes['NodeStatus']['state'] | 'slow';
+
+/** A host that is overloaded is not called down. */
+export function shownState({ state, isSlow }: Shapes['NodeStatus']): HostState {
+  return isSlow && state !== 'draining' && state !== 'out' ? 'slow' : state;
+}
+
 /** By the state of a host. */
-export const HOST_TONES: Readonly<Record<Shapes['NodeStatus']['state'], Tone>> = {
+export const HOST_TONES: Readonly<Record<HostState, Tone>> = {
   up: 'ok',
   draining: 'warning',
+  slow: 'warning',
   down: 'error',
   unreachable: 'error',
   out: 'neutral',

@@ -8,9 +8,12 @@ export function LastBackup({
 }: {
   volume: Shapes['Volume'];
 }) {
-  const isOverdue = useLive('/v1/status').data?.backups.some(
-    (one) => one.volume === name && one.isOverdue,
+  const status = useLive('/v1/status').data;
+  const isOverdue = status?.backups.some((one) => one.volume === name && one.isOverdue);
+  const isGone = status?.reasons.some(
+    (one) => one.code === 'backup.gone' && one.volumes?.includes(name),
   );
+  if (isGone) return <Pill tone="error">gone from its repository</Pill>;
   const last = lastBackup === undefined ? 'never' : <Ago at={lastBackup.at} />;
   if (isOverdue) return <Pill tone="warning">overdue, last success {last}</Pill>;
   if (backupRuns?.failures) return <Pill tone="warning">failing, last success {last}</Pill>;

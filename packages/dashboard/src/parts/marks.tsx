@@ -4,6 +4,7 @@ import { ActionIcon, CopyButton, Group, Text } from '@mantine/core';
 import { Check, Copy, type LucideIcon } from 'lucide-react';
 import { Fragment, type ReactNode, useEffect, useState } from 'react';
 import { Link } from 'wouter';
+import { clusterNow } from '../api/clock.ts';
 import { momentText } from './texts.ts';
 
 /** What a colour means. A word or an icon always says the same. */
@@ -45,14 +46,14 @@ export function Bar({ share, tone }: { share: number; tone?: Tone }) {
   );
 }
 
-/** The present, in steps of so many milliseconds. */
+/** The present by the cluster's clock, in steps of so many milliseconds. */
 export function useNow(stepMs: number): number {
   const [, setTicks] = useState(0);
   useEffect(() => {
     const timer = setInterval(() => setTicks((ticks) => ticks + 1), stepMs);
     return () => clearInterval(timer);
   }, [stepMs]);
-  return Date.now();
+  return clusterNow();
 }
 
 /** How long ago a moment was, or how soon it comes. */

@@ -26,16 +26,24 @@ export function trafficOf(activity: VolumeActivity | undefined): number {
   return (activity?.load.readBytesPerSecond ?? 0) + (activity?.load.writtenBytesPerSecond ?? 0);
 }
 
+/** What a volume holds and can hold; `limitBytes` 0: no limit. The file system of a block volume holds less than its size. */
+export function spaceOf({ usedBytes, policy, fileSystem }: Volume) {
+  if (fileSystem === undefined) return { usedBytes, limitBytes: policy.quotaBytes };
+  const { totalBytes, freeBytes } = fileSystem;
+  return { usedBytes: totalBytes - freeBytes, limitBytes: totalBytes };
+}
+
 /** What a volume holds, and how much of its limit that is. */
-export function VolumeUse({ volume: { usedBytes, policy } }: { volume: Volume }) {
+export function VolumeUse({ volume }: { volume: Volume }) {
+  const { usedBytes, limitBytes } = spaceOf(volume);
   if (usedBytes === undefined) return <Muted>unknown</Muted>;
-  if (policy.quotaBytes === 0) return bytesText(usedBytes);
+  if (limitBytes === 0) return bytesText(usedBytes);
   return (
     <Stack gap={4}>
       <span style={{ whiteSpace: 'nowrap' }}>
-        {bytesText(usedBytes)} <Muted>of {bytesText(policy.quotaBytes)}</Muted>
+        {bytesText(usedBytes)} <Muted>of {bytesText(limitBytes)}</Muted>
       </span>
-      <Bar share={usedBytes / policy.quotaBytes} />
+      <Bar share={usedBytes / limitBytes} />
     </Stack>
   );
 }

@@ -1,6 +1,6 @@
 /** Tells what is wrong with the block volumes that are attached through a mount, and gives up the I/O of one that is stalled. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
 import {
@@ -9,14 +9,18 @@ import {
   hasToGrow,
   IMAGE_BLOCK_BYTES,
   IMAGE_NAME,
+  type ImageSpace,
   type ImageStall,
   type ImageTrouble,
+  isImageFull,
+  type MountEntry,
   parseMountinfo,
   ROOT_INODE,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { withDeadline } from '@holdfast/runtime';
 import type { MountServer } from '../server/mount-server.ts';
+import { spacesAt } from './image-spaces.ts';
 import type { KnownImages } from './known-images.ts';
 import { imageRequests, stallOf } from './stalls.ts';
 
@@ -43,13 +47,23 @@ export class ImageWatch {
     this.#parts = parts;
   }
 
+  /** How full the file systems are, by the volume's name. Waits only briefly. */
+  async spaces(): Promise<Map<string, ImageSpace>> {
+    const { images, mountpoint } = this.#parts;
+    const paths = Array.from(images.open().values(), (name) => join(mountpoint, name));
+    if (paths.length === 0) return new Map();
+    const mounted = new Set(mountTable().map(({ mountPoint }) => mountPoint));
+    const spaces = await spacesAt(paths.filter((path) => mounted.has(path)));
+    return new Map(Array.from(spaces, ([path, space]) => [basename(path), space]));
+  }
+
   /** The worst trouble of each volume that has any. Waits for the cluster only briefly. */
-  async troubles(): Promise<ImageTrouble[]> {
+  async troubles(spaces: ReadonlyMap<string, ImageSpace> = new Map()): Promise<ImageTrouble[]> {
     const { images, mountpoint } = this.#parts;
     const open = images.open();
     this.#compared = new Map([...this.#compared].filter(([volume]) => open.has(volume)));
     if (open.size === 0) return [];
-    const mounts = parseMountinfo(readFileSync('/proc/self/mountinfo', 'utf8'));
+    const mounts = mountTable();
     const troubleOf = async ([number, volume]: [VolumeNumber, string]): Promise<ImageTrouble[]> => {
       const stall = this.stall(volume);
       if (stall !== undefined) return [{ volume, kind: 'stalled', ...stall }];
@@ -61,7 +75,9 @@ export class ImageWatch {
       await withDeadline('its size', LOOK_MS, (signal) =>
         this.#compare(number, volume, signal),
       ).catch(() => {});
-      return this.#compared.get(number)?.isSmaller ? [{ volume, kind: 'not-grown' }] : [];
+      if (this.#compared.get(number)?.isSmaller) return [{ volume, kind: 'not-grown' }];
+      const space = spaces.get(volume);
+      return space !== undefined && isImageFull(space) ? [{ volume, kind: 'full' }] : [];
     };
     return (await Promise.all(Array.from(open, troubleOf))).flat();
   }
@@ -101,4 +117,8 @@ export class ImageWatch {
     while (begun.some(({ isAnswered }) => !isAnswered)) await sleep(POLL_MS);
     return true;
   }
+}
+
+function mountTable(): MountEntry[] {
+  return parseMountinfo(readFileSync('/proc/self/mountinfo', 'utf8'));
 }

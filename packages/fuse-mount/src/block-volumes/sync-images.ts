@@ -9,3 +9,13 @@ import { once } from 'node:events';
 export async function syncImages(): Promise<void> {
   await once(spawn('sync', { stdio: 'ignore' }), 'exit');
 }
+
+/** The same for the one file system at a path. Resolves to whether that has worked, and never rejects. */
+export async function syncImage(path: string): Promise<boolean> {
+  try {
+    const [status] = await once(spawn('sync', ['-f', path], { stdio: 'ignore' }), 'exit');
+    return status === 0;
+  } catch {
+    return false;
+  }
+}

@@ -21,7 +21,7 @@ export function startReports(
   client: ClusterClient,
   mountpoint: string,
   log: Log,
-  watch: Pick<ImageWatch, 'troubles'>,
+  watch: Pick<ImageWatch, 'troubles' | 'spaces'>,
 ): MountReports {
   const [meter, outbox] = [new LoadMeter(), new EventOutbox()];
   const nameOf = (volume: number): string | undefined =>
@@ -34,7 +34,11 @@ export function startReports(
     measure: async () => {
       const load = meter.take(nameOf);
       if (levelOf(route.map()) < 3) return { load };
-      return { load, images: (await watch.troubles()).slice(0, HISTORY_LIMITS.reportedImagesMax) };
+      const measured = levelOf(route.map()) < 4 ? undefined : await watch.spaces();
+      const images = (await watch.troubles(measured)).slice(0, HISTORY_LIMITS.reportedImagesMax);
+      const spaces = Array.from(measured ?? [], ([volume, space]) => ({ volume, ...space }));
+      if (spaces.length === 0) return { load, images };
+      return { load, images, spaces: spaces.slice(0, HISTORY_LIMITS.reportedVolumesMax) };
     },
   }).start();
   return { meter, log: notingEvents(log, outbox, client.cluster.identity.name, nameOf) };

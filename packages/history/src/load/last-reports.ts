@@ -2,7 +2,14 @@
 import { HoldfastError } from '@holdfast/protocol';
 import { HISTORY_LIMITS } from '../limits.ts';
 import type { PresentLoad } from '../questions.ts';
-import type { HiddenOnHost, HostReport, TroubleOnHost, WorkerOnHost } from '../reports/report.ts';
+import type {
+  HiddenOnHost,
+  HostReport,
+  RefusedOnHost,
+  SpaceOnHost,
+  TroubleOnHost,
+  WorkerOnHost,
+} from '../reports/report.ts';
 import {
   type Amounts,
   added,
@@ -16,7 +23,7 @@ import {
 /** Milliseconds for which a silent host is still listed. */
 const LISTED_MS = 86_400_000;
 
-type Source = Pick<HostReport, 'load' | 'containers' | 'hidden' | 'images' | 'workers'> & {
+type Source = Omit<HostReport, 'source' | 'events'> & {
   readonly atMs: number;
 };
 
@@ -32,22 +39,19 @@ export class LastReports {
   readonly #hosts = new Map<string, Host>();
 
   /** Notes a report. Throws OVERLOADED when the host reports too often or for too many parts, or there are too many hosts. */
-  take(
-    name: string,
-    { source, load, containers, hidden, images, workers }: HostReport,
-    nowMs: number,
-  ): void {
+  take(name: string, { source, events: _, ...present }: HostReport, nowMs: number): void {
     const host = this.#hosts.get(name) ?? this.#newHost(name, nowMs);
     if (Math.abs(nowMs - host.taken.sinceMs) >= HISTORY_LIMITS.reportMs)
       host.taken = { sinceMs: nowMs, count: 0 };
     if (++host.taken.count > HISTORY_LIMITS.reportsMax)
       throw new HoldfastError('OVERLOADED', `host '${name}' reports too often`);
     host.atMs = nowMs;
-    if (load === undefined && containers === undefined && workers === undefined) return;
+    const { load, containers, workers, refused } = present;
+    if ((load ?? containers ?? workers ?? refused) === undefined) return;
     for (const [known, last] of host.sources) if (!isFresh(last, nowMs)) host.sources.delete(known);
     if (!host.sources.has(source) && host.sources.size >= HISTORY_LIMITS.sourcesMax)
       throw new HoldfastError('OVERLOADED', `too many parts of host '${name}' report`);
-    host.sources.set(source, { atMs: nowMs, load, containers, hidden, images, workers });
+    host.sources.set(source, { ...present, atMs: nowMs });
   }
 
   #newHost(name: string, nowMs: number): Host {
@@ -78,6 +82,22 @@ export class LastReports {
   /** What the mounts that are not silent have reported of their block volumes. */
   troubledImages(nowMs: number): TroubleOnHost[] {
     return this.#ofAllParts(nowMs, ({ images }) => images);
+  }
+
+  /** How full their block volumes are. */
+  imageSpaces(nowMs: number): SpaceOnHost[] {
+    return this.#ofAllParts(nowMs, ({ spaces }) => spaces);
+  }
+
+  /** The database servers that drivers have refused, unless these are silent. */
+  refusedServers(nowMs: number): RefusedOnHost[] {
+    return this.#ofAllParts(nowMs, ({ refused, containers = [] }) =>
+      refused?.map((one) => {
+        const users = containers.filter(({ volume }) => volume === one.volume);
+        const [service, ...others] = new Set(users.flatMap((user) => user.service ?? []));
+        return service === undefined || others.length > 0 ? one : { ...one, service };
+      }),
+    );
   }
 
   /** What the drivers that are not silent have reported of their background work. */

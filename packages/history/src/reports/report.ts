@@ -55,8 +55,17 @@ const IMAGE_TROUBLE = z.discriminatedUnion('kind', [
     cause: z.enum(STALL_CAUSES),
     seconds: z.int().min(0),
   }),
-  z.object({ volume: VOLUME_NAME, kind: z.enum(['read-only', 'not-grown']) }),
+  z.object({ volume: VOLUME_NAME, kind: z.enum(['read-only', 'not-grown', 'full']) }),
 ]);
+
+const IMAGE_SPACE = z.object({ volume: VOLUME_NAME, totalBytes: AMOUNT, freeBytes: AMOUNT });
+
+const REFUSED_SERVER = z.object({
+  volume: VOLUME_NAME,
+  database: printableText(64),
+  /** The last time, by the host's clock. */
+  at: z.iso.datetime(),
+});
 
 const FAILING_WORKER = z.object({
   name: printableText(64),
@@ -77,6 +86,10 @@ export const HOST_REPORT = z.object({
   images: z.array(IMAGE_TROUBLE).max(HISTORY_LIMITS.reportedImagesMax).optional(),
   /** Background workers of a driver that keep failing. Since feature level 3. */
   workers: z.array(FAILING_WORKER).max(HISTORY_LIMITS.reportedWorkersMax).optional(),
+  /** How full the block volumes are that are attached through a mount. Since feature level 4. */
+  spaces: z.array(IMAGE_SPACE).max(HISTORY_LIMITS.reportedVolumesMax).optional(),
+  /** Volumes where a driver has refused a second database server, while the first one runs. Since feature level 4. */
+  refused: z.array(REFUSED_SERVER).max(HISTORY_LIMITS.reportedVolumesMax).optional(),
   events: z.array(REPORTED_EVENT).max(HISTORY_LIMITS.reportedEventsMax).optional(),
 });
 
@@ -94,5 +107,12 @@ export type HiddenOnHost = HiddenVolume & { readonly host: string };
 export type TroubleOnHost = ImageTrouble & { readonly host: string };
 /** A background worker that keeps failing, with the host that has reported it. */
 export type WorkerOnHost = z.infer<typeof FAILING_WORKER> & { readonly host: string };
+/** How full a block volume is, with the host that has reported it. */
+export type SpaceOnHost = z.infer<typeof IMAGE_SPACE> & { readonly host: string };
+/** A database server that was refused, with its host, and the Swarm service if only one uses the volume there. */
+export type RefusedOnHost = z.infer<typeof REFUSED_SERVER> & {
+  readonly host: string;
+  readonly service?: string;
+};
 /** A container that uses a volume. */
 export type ContainerUse = z.infer<typeof CONTAINER_USE>;

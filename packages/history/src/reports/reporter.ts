@@ -31,7 +31,7 @@ export interface ReporterOptions extends ReportRoute {
   /** Those that keep failing then show in the status. A peer tells of its own when it is asked. */
   readonly workers?: Pick<Workers, 'failing'>;
   /** Asked for each regular report. If it rejects, that report is left out. */
-  readonly measure: () => Promise<Pick<HostReport, 'load' | 'containers' | 'hidden' | 'images'>>;
+  readonly measure: () => Promise<Omit<HostReport, 'source' | 'workers' | 'events'>>;
 }
 
 /** Load is sent once, every five seconds. Events are sent at once, and again until each peer has them. */

@@ -230,6 +230,8 @@ export interface VolumeRecord {
   readonly populating?: PopulateClaim;
   /** Present once a backup has succeeded. */
   readonly lastBackup?: LastBackup;
+  /** The last one in each of a few other repositories, the newest first. Since feature level 4. */
+  readonly otherBackups?: readonly LastBackup[];
   /** Present once its repository has been verified since. */
   readonly lastVerification?: LastVerification;
   /** Present while the volume is in the trash, and until its shard has restored it. */

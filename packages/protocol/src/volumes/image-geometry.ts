@@ -22,6 +22,71 @@ const LAST_GROUP_BYTES_MIN = 24 * 2 ** 20;
 const DESCRIPTORS_PER_BLOCK = 64;
 const HAS_JOURNAL = 0x4;
 
+const [MIB, GIB] = [2 ** 20, 2 ** 30];
+/** By how much a file system can grow while it is mounted, up to the 8 TiB that ext4 allows. The room for it takes 4 MiB at most. */
+const GROWTH_FACTOR = 65_536;
+/**
+ * Bytes of a journal through which a mounted file system can grow. One transaction takes all 4 MiB of that room and a few more
+ * blocks (`ext4_flex_group_add`), and may fill a quarter of the journal.
+ */
+export const JOURNAL_BYTES_TO_GROW = 20 * MIB;
+/** From which size on a file system has which journal. All but the last are as mke2fs 1.47 chooses. */
+const JOURNALS = [
+  [128 * GIB, GIB],
+  [64 * GIB, 512 * MIB],
+  [32 * GIB, 256 * MIB],
+  [16 * GIB, 128 * MIB],
+  [2 * GIB, 64 * MIB],
+  [GIB, 32 * MIB],
+  [128 * MIB, JOURNAL_BYTES_TO_GROW],
+] as const;
+/** Bytes of the smallest journal that ext4 allows. */
+export const JOURNAL_BYTES_MIN = 4 * MIB;
+
+/** The bytes of the journal that a file system of so many bytes is to have. */
+export function journalBytesFor(bytes: number): number {
+  return JOURNALS.find(([from]) => bytes >= from)?.[1] ?? JOURNAL_BYTES_MIN;
+}
+
+/** The blocks up to which a file system that is made with so many can grow while it is mounted. */
+export function mostBlocksOf(blocks: number): number {
+  return Math.min(blocks * GROWTH_FACTOR, 2 ** 32 - 1);
+}
+
+/** What the files of a block volume can take, and how much of that is left, in bytes. */
+export interface ImageSpace {
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+}
+
+/** Whether programs run out of space at any moment: less than 2 % are left, and less than 1 GiB. */
+export function isImageFull({ totalBytes, freeBytes }: ImageSpace): boolean {
+  return freeBytes < Math.min(totalBytes / 50, GIB);
+}
+
+/**
+ * The space of a file system that nobody has mounted, by its volume's size and the bytes that its image takes. Those include
+ * the journal and deleted files that were not trimmed, so more may be free.
+ */
+export function estimatedSpace(sizeBytes: number, storedBytes: number): ImageSpace {
+  const bytes = imageBytesOf(sizeBytes);
+  const blocks = bytes / IMAGE_BLOCK_BYTES;
+  const groups = Math.ceil(blocks / IMAGE_GROUP_BLOCKS);
+  const descriptorsOf = (count: number) =>
+    Math.ceil(count / IMAGE_GROUP_BLOCKS / DESCRIPTORS_PER_BLOCK);
+  // Groups 0, 1 and the powers of 3, 5 and 7 have a superblock, the descriptors, and up to 1,024 blocks for more of them.
+  const powers = [3, 5, 7].map((base) =>
+    Math.floor(Math.log(Math.max(1, groups - 0.5)) / Math.log(base)),
+  );
+  const copies = powers.reduce((sum, count) => sum + count, Math.min(2, groups));
+  const ofCopy = 1 + Math.min(descriptorsOf(mostBlocksOf(blocks)), descriptorsOf(blocks) + 1_024);
+  // Each group has two bitmaps and a table of inodes. The kernel holds back 2 % for its own use (`ext4_set_resv_clusters`).
+  const ofGroup = 2 + (IMAGE_GROUP_BLOCKS * IMAGE_INODE_BYTES) / IMAGE_BLOCK_BYTES;
+  const own = copies * ofCopy + groups * ofGroup + Math.min(4_096, Math.floor(blocks / 50));
+  const totalBytes = bytes - own * IMAGE_BLOCK_BYTES - journalBytesFor(bytes);
+  return { totalBytes, freeBytes: Math.max(0, totalBytes - storedBytes) };
+}
+
 /** The bytes of the image, and of its file system, for a volume of a size. */
 export function imageBytesOf(sizeBytes: number): number {
   // The inodes of the blocks that a first group lacks do not count against the size.

@@ -14,10 +14,10 @@ export interface ImageStall {
   readonly seconds: number;
 }
 
-/** What a mount reports of a volume. 'read-only': after an error. 'not-grown': its file system is smaller than its size. */
+/** What a mount reports of a volume. 'read-only': after an error. 'not-grown': its file system is smaller than its size. 'full': since feature level 4. */
 export type ImageTrouble = { readonly volume: string } & (
   | ({ readonly kind: 'stalled' } & ImageStall)
-  | { readonly kind: 'read-only' | 'not-grown' }
+  | { readonly kind: 'read-only' | 'not-grown' | 'full' }
 );
 
 /** Whether the kernel has given up on a mounted image after an error. Newer kernels have words of their own for that. */

@@ -18,6 +18,8 @@ export interface ImageReport {
   /** The ids of the requests that it knows of, and of those whose volumes are frozen now. */
   readonly known: readonly string[];
   readonly met: readonly string[];
+  /** It is from a mount, which only writes file systems back, and is asked when no driver answers. Since feature level 4. */
+  readonly onlyFlushes?: boolean;
 }
 
 /** What the leader answers, as soon as the requests differ from those that are known, or after 4 s. */

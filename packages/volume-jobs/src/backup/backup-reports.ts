@@ -20,18 +20,17 @@ function placeName(place: string): string {
 }
 
 /**
- * Files and bytes of a whole backup. What lies in directories that were not looked at is told by what
- * the volume held, inodes of all kinds and bytes of extents.
+ * Entries and bytes of a whole backup: what the volume held, inodes of all kinds and bytes without holes. A backup's own counts
+ * would leave out the directories that it did not have to look at.
  */
-export function totalsOf({ counts, usedBytes, usedInodes }: VolumeBackup): {
+export function totalsOf({ counts, usedBytes, usedInodes, snapshot }: VolumeBackup): {
   readonly files: number;
   readonly unchangedFiles: number;
   readonly bytes: number;
 } {
-  const { files, unchangedFiles, totalBytes, unchangedSubtrees } = counts;
-  if (unchangedSubtrees === 0) return { files, unchangedFiles, bytes: totalBytes };
-  const read = files - unchangedFiles;
-  return { files: usedInodes, unchangedFiles: Math.max(0, usedInodes - read), bytes: usedBytes };
+  const read = counts.files - counts.unchangedFiles;
+  const unchangedFiles = snapshot.parent === undefined ? 0 : Math.max(0, usedInodes - read);
+  return { files: usedInodes, unchangedFiles, bytes: usedBytes };
 }
 
 /** Has the cluster remember a backup that is complete. Throws an outage; NOT_FOUND when the volume is gone. */
@@ -100,9 +99,10 @@ export async function noteGone(
     volumeNumberOf,
   );
   const ids = new Set(all.map(({ id }) => id));
-  for (const { number: volume, lastBackup } of volumes) {
-    if (lastBackup?.repository !== placeName(place) || ids.has(lastBackup.id)) continue;
-    await client.volumes.forgetBackup(volume, lastBackup.id, told());
+  for (const { number: volume, lastBackup, otherBackups = [] } of volumes) {
+    const last = [lastBackup, ...otherBackups].find((one) => one?.repository === placeName(place));
+    if (last === undefined || ids.has(last.id)) continue;
+    await client.volumes.forgetBackup(volume, last.id, told());
     const snapshot = ofVolume.get(volume)?.at(-1);
     if (snapshot === undefined) continue;
     const held = await heldIn(repository, snapshot, told());

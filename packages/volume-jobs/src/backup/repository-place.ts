@@ -4,6 +4,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { openRepository, ownSurroundings, type Repository } from '@holdfast/backup';
 import { isMember } from '@holdfast/data-directory/names';
+import { directoryOf, insideClusterText, isInsideCluster } from '@holdfast/durable/inside-cluster';
 import {
   azureAccount,
   type Bandwidth,
@@ -62,16 +63,12 @@ export function placeFromEnvironment(repo: string, env: Environment = process.en
   };
 }
 
-/** The directory that a place names, if it is one. */
-function directoryOf(place: string): string | undefined {
-  const directory = place.replace(/^local:/, '');
-  return directory.startsWith('/') ? directory : undefined;
-}
-
-/** Throws BAD_REQUEST for a place where new backups would go with Holdfast's container. */
+/** Throws BAD_REQUEST for a place where new backups would go with the cluster, or with Holdfast's container. */
 export async function checkLasting(place: string): Promise<void> {
   const directory = directoryOf(place);
   if (directory === undefined) return;
+  if (await isInsideCluster(place))
+    throw new HoldfastError('BAD_REQUEST', insideClusterText(place));
   await refuseContainerPath(
     directory,
     'use S3 or Azure; to save a repository that is there already, see docs/how-to/container-paths.md',

@@ -247,6 +247,7 @@ export function controlSamples(volume: number): readonly Sample[] {
     { method: RPC.look, header: { ...at, view: { view: 'attributes', ino: 1 } } },
     { method: RPC.pause, header: { ...at, timeNs: 1n, to: { step: 'cancel' } } },
     { method: RPC.figures, header: { about: 'usage', shard: 1, volumes: [1] } },
+    { method: RPC.repository, header: { place: 'azure:unknown:/', ids: [] } },
     { method: RPC.disk, header: {} },
     { method: RPC.tiers, header: { shard: 1, number: 1 } },
     { method: RPC.shards, header: {} },
