@@ -3651,6 +3651,64 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/volumes/{name}/accept": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Let containers use a volume as it is, although a restore has not finished or a rebuild had no backup of it */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            wasIncomplete: boolean;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/mirrors": {
         parameters: {
             query?: never;
@@ -6363,7 +6421,7 @@ export interface components {
             /** @enum {string} */
             health: "ok" | "warning" | "error";
             readonly reasons: components["schemas"]["ReasonInput"][];
-            /** @description what is left to do of an upgrade, and volumes without a backup; they do not count for the health */
+            /** @description what is left to do of an upgrade, volumes without a backup, and refused database servers; they do not count for the health */
             readonly reminders: components["schemas"]["ReasonInput"][];
             /** @description of all processes that run, on all hosts */
             readonly builds: components["schemas"]["BuildInput"][];
@@ -6378,7 +6436,8 @@ export interface components {
                 settled: number;
                 moving: number;
             };
-            volumes: number;
+            /** @description absent if no member of the system shard answers */
+            volumes?: number;
             /** @description snapshot schedules, late ones first, at most 256; empty while nobody leads */
             readonly schedules: {
                 volume: string;
@@ -6413,8 +6472,9 @@ export interface components {
                     /** @description the moment whose content it has */
                     at: string;
                     repository: string;
+                    /** @description with directories and links */
                     files: number;
-                    /** @description of all files */
+                    /** @description that the volume used: without holes, and of a block volume its image */
                     bytes: number;
                     /** @description from the volume */
                     bytesRead: number;
@@ -6597,6 +6657,11 @@ export interface components {
             usedBytes?: number;
             /** @description its files, directories and links, likewise */
             usedInodes?: number;
+            /** @description of a block volume, likewise; while it is not attached, more may be free */
+            fileSystem?: {
+                totalBytes: number;
+                freeBytes: number;
+            };
             backupRuns?: components["schemas"]["JobRunsInput"];
             /** @description how far the snapshot schedule is; times in ISO 8601 */
             snapshotRuns?: {
@@ -6743,6 +6808,18 @@ export interface components {
                 /** @description why the last try failed */
                 trouble?: string;
             };
+            /** @description why it is incomplete; while it has this, no container starts on it */
+            mark?: {
+                /**
+                 * @description a rebuild has made it empty
+                 * @constant
+                 */
+                hasNoBackup?: true;
+                /** @description digests of unfinished restores */
+                readonly restores: string[];
+                /** @description the snapshot of what it was before them */
+                kept?: string;
+            };
             /**
              * @description whose files were recognized there, until somebody chooses the access
              * @enum {string}
@@ -6755,8 +6832,9 @@ export interface components {
                 /** @description the moment whose content it has */
                 at: string;
                 repository: string;
+                /** @description with directories and links */
                 files: number;
-                /** @description of all files */
+                /** @description that the volume used: without holes, and of a block volume its image */
                 bytes: number;
                 /** @description from the volume */
                 bytesRead: number;
@@ -6852,7 +6930,16 @@ export interface components {
             usedBytes?: number;
             /** @description somebody has said that it needs no backup */
             isOptedOut: boolean;
-            /** @description the newest copy outside the cluster. Absent: the whole volume would be lost */
+            /**
+             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @enum {string}
+             */
+            level: "error" | "warning" | "ok" | "none";
+            /** @description 'nothing', 'everything', or a time span that is rounded up */
+            loses: string;
+            /** @description of changes at most, by the cluster's clock; 0 if it is unchanged, absent without a copy */
+            lostMs?: number;
+            /** @description the newest copy outside the cluster, or an older one that is in less doubt. Absent: the whole volume would be lost */
             recoveryPoint?: {
                 /** @description the moment whose content it has, in ISO 8601 */
                 at: string;
@@ -6866,8 +6953,18 @@ export interface components {
                 /** @description why it may not help */
                 doubt?: string;
             };
+            /** @description why newer backups do not count */
+            readonly missing?: string[];
         };
         FireInput: {
+            /**
+             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @enum {string}
+             */
+            level: "error" | "warning" | "ok" | "none";
+            summary: string;
+            /** @description the doubts and missing backups of all volumes */
+            readonly notes: string[];
             /** @description the worst first */
             readonly volumes: components["schemas"]["FireLossInput"][];
         };
@@ -7177,8 +7274,10 @@ export interface components {
             createdAt: string;
             /** @description ISO 8601 */
             removedAt: string;
-            /** @description when it is deleted for good; earlier when space is short */
+            /** @description when it is deleted for good, unless clones keep it */
             until: string;
+            /** @description also those in the trash; it stays as long as they do */
+            clones?: number;
             /** @description that it has */
             snapshots: number;
             /** @description the volume that it was cloned from */
@@ -7574,7 +7673,7 @@ export interface components {
             /** @enum {string} */
             health: "ok" | "warning" | "error";
             readonly reasons: components["schemas"]["Reason"][];
-            /** @description what is left to do of an upgrade, and volumes without a backup; they do not count for the health */
+            /** @description what is left to do of an upgrade, volumes without a backup, and refused database servers; they do not count for the health */
             readonly reminders: components["schemas"]["Reason"][];
             /** @description of all processes that run, on all hosts */
             readonly builds: components["schemas"]["Build"][];
@@ -7589,7 +7688,8 @@ export interface components {
                 settled: number;
                 moving: number;
             };
-            volumes: number;
+            /** @description absent if no member of the system shard answers */
+            volumes?: number;
             /** @description snapshot schedules, late ones first, at most 256; empty while nobody leads */
             readonly schedules: {
                 volume: string;
@@ -7624,8 +7724,9 @@ export interface components {
                     /** @description the moment whose content it has */
                     at: string;
                     repository: string;
+                    /** @description with directories and links */
                     files: number;
-                    /** @description of all files */
+                    /** @description that the volume used: without holes, and of a block volume its image */
                     bytes: number;
                     /** @description from the volume */
                     bytesRead: number;
@@ -7808,6 +7909,11 @@ export interface components {
             usedBytes?: number;
             /** @description its files, directories and links, likewise */
             usedInodes?: number;
+            /** @description of a block volume, likewise; while it is not attached, more may be free */
+            fileSystem?: {
+                totalBytes: number;
+                freeBytes: number;
+            };
             backupRuns?: components["schemas"]["JobRuns"];
             /** @description how far the snapshot schedule is; times in ISO 8601 */
             snapshotRuns?: {
@@ -7954,6 +8060,18 @@ export interface components {
                 /** @description why the last try failed */
                 trouble?: string;
             };
+            /** @description why it is incomplete; while it has this, no container starts on it */
+            mark?: {
+                /**
+                 * @description a rebuild has made it empty
+                 * @constant
+                 */
+                hasNoBackup?: true;
+                /** @description digests of unfinished restores */
+                readonly restores: string[];
+                /** @description the snapshot of what it was before them */
+                kept?: string;
+            };
             /**
              * @description whose files were recognized there, until somebody chooses the access
              * @enum {string}
@@ -7966,8 +8084,9 @@ export interface components {
                 /** @description the moment whose content it has */
                 at: string;
                 repository: string;
+                /** @description with directories and links */
                 files: number;
-                /** @description of all files */
+                /** @description that the volume used: without holes, and of a block volume its image */
                 bytes: number;
                 /** @description from the volume */
                 bytesRead: number;
@@ -8063,7 +8182,16 @@ export interface components {
             usedBytes?: number;
             /** @description somebody has said that it needs no backup */
             isOptedOut: boolean;
-            /** @description the newest copy outside the cluster. Absent: the whole volume would be lost */
+            /**
+             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @enum {string}
+             */
+            level: "error" | "warning" | "ok" | "none";
+            /** @description 'nothing', 'everything', or a time span that is rounded up */
+            loses: string;
+            /** @description of changes at most, by the cluster's clock; 0 if it is unchanged, absent without a copy */
+            lostMs?: number;
+            /** @description the newest copy outside the cluster, or an older one that is in less doubt. Absent: the whole volume would be lost */
             recoveryPoint?: {
                 /** @description the moment whose content it has, in ISO 8601 */
                 at: string;
@@ -8077,8 +8205,18 @@ export interface components {
                 /** @description why it may not help */
                 doubt?: string;
             };
+            /** @description why newer backups do not count */
+            readonly missing?: string[];
         };
         Fire: {
+            /**
+             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @enum {string}
+             */
+            level: "error" | "warning" | "ok" | "none";
+            summary: string;
+            /** @description the doubts and missing backups of all volumes */
+            readonly notes: string[];
             /** @description the worst first */
             readonly volumes: components["schemas"]["FireLoss"][];
         };
@@ -8388,8 +8526,10 @@ export interface components {
             createdAt: string;
             /** @description ISO 8601 */
             removedAt: string;
-            /** @description when it is deleted for good; earlier when space is short */
+            /** @description when it is deleted for good, unless clones keep it */
             until: string;
+            /** @description also those in the trash; it stays as long as they do */
+            clones?: number;
             /** @description that it has */
             snapshots: number;
             /** @description the volume that it was cloned from */
