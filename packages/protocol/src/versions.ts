@@ -26,6 +26,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    New objects of the bucket are sealed by the present authority.
  *    While one host writes alone beside a witness, a snapshot keeps each volume's last state with two copies.
  *    Restores and receives are not held to the quota. A volume that is partly restored, or had no backup, is marked.
+ *    A repository's saved settings have only its own secrets, unless it is named to hold all.
  */
 export const FEATURE_LEVEL: number = 4;
 

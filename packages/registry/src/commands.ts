@@ -59,6 +59,7 @@ export type KnownRepository = Pick<
   | 'place'
   | 'id'
   | 'hosts'
+  | 'holdsAllSecrets'
   | 'region'
   | 'ca'
   | 'pathStyle'

@@ -174,6 +174,7 @@ const repository = fieldsOf<KnownRepository>({
   endpoint: maybeText,
   sendBytesPerSecond: maybeNumber,
   fetchBytesPerSecond: maybeNumber,
+  holdsAllSecrets: FIELD_CHECKS.since(4, maybeFlag),
 });
 const token = fieldsOf<ChangeOf<'create-token'>['token']>({
   id: text,

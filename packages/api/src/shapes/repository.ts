@@ -24,6 +24,10 @@ export const REPOSITORY_FIELDS = {
   endpoint: z.string().exactOptional().describe('of the blobs of an account of Azure'),
   sendBytesPerSecond: RATE,
   fetchBytesPerSecond: RATE,
+  holdsAllSecrets: z
+    .boolean()
+    .exactOptional()
+    .describe('its password opens all other repositories, the bucket and the webhook'),
 };
 
 /** A repository without what opens it. */

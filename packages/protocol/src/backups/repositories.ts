@@ -30,6 +30,8 @@ export interface RepositoryRecord {
   /** Rate limits for each host, in bytes per second; absent: no limit. */
   readonly sendBytesPerSecond?: number;
   readonly fetchBytesPerSecond?: number;
+  /** The settings that are saved there have all secrets of the cluster, and not only its own. Since feature level 4. */
+  readonly holdsAllSecrets?: boolean;
   /** Schedules for pruning and verifying: five cron fields, in UTC. Absent: not scheduled. */
   readonly pruneSchedule?: string;
   readonly verifySchedule?: string;
