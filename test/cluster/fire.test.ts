@@ -7,6 +7,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { openRepository } from '@holdfast/backup';
+import { DirectoryStore } from '@holdfast/object-store';
 import { afterAll, expect, test } from 'vitest';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
@@ -170,10 +172,18 @@ test('one command brings the rest back, also when it is killed on the way', asyn
   await holdfast('volume', 'rm', '--force', 'fast');
   renameSync(SECOND, `${SECOND}.moved`);
   await holdfast('volume', 'rm', '--force', 'apart');
+  // The lost cluster has died during a prune.
+  const repository = await openRepository({
+    store: new DirectoryStore(REPOSITORY),
+    password: 'secret',
+  });
+  const lock = { time: new Date().toISOString(), exclusive: true, hostname: 'lost', pid: 1 };
+  const deadLock = await repository.save('locks', lock);
   const fromSecond = restore.with(3, `${SECOND}.moved`);
   expect(await holdfast(...fromSecond, '--yes')).toMatch(
     /^the rebuild has ended, with 5 volumes restored; without a backup: cache\n.*accept cache/m,
   );
+  await repository.store.delete(`locks/${deadLock}`);
   expect(readFileSync(join(mount, 'apart', 'file'), 'utf8')).toBe('of the group');
   expect(JSON.parse(await holdfast('--json', 'volume', 'inspect', 'later'))).toMatchObject({
     policy: { quotaBytes: 2 ** 20, quotaInodes: 1 },

@@ -38,8 +38,8 @@ const PAUSE_MS_MAX = 15_000;
 const PATIENCE_MS = 10 * 60_000;
 /** Names the stage in the volume: it is the same for all who go on with it. */
 const STAGE_ID = 'restore';
-/** Milliseconds to wait for others that have the repository locked. A lock of a lost cluster would stay for 30 minutes. */
-const LOCK_WAIT_MS = 10_000;
+/** Milliseconds to wait for others that have the repository locked. */
+const LOCK_WAIT_MS = 60_000;
 
 /** What a restorer tells; `fields` are JSON values. */
 export type RestorerReport = (event: string, fields: Readonly<Record<string, unknown>>) => void;
@@ -243,7 +243,10 @@ class Restorer {
     };
   }
 
-  /** Nobody sees the volume before it is complete, so a try without the repository's lock risks nothing. */
+  /**
+   * The lock of a lost cluster stays for 30 minutes. Nobody sees the volume before it is complete, so a try without a lock risks
+   * nothing.
+   */
   async #pastLock(
     onNotice: (text: string) => void,
     restore: (ignoresLocks: boolean) => Promise<unknown>,
@@ -252,7 +255,7 @@ class Restorer {
       return await restore(false);
     } catch (locked) {
       if (!isLockedOut(locked) || this.#needsLock) throw locked;
-      onNotice('the repository is still locked, so it is read without a lock');
+      onNotice(`the repository is read without a lock, since another process has locked it`);
       return restore(true).catch((error: unknown) => {
         if (codeOf(error) !== 'CORRUPT' && codeOf(error) !== 'NOT_FOUND') throw error;
         this.#needsLock = true;
@@ -296,8 +299,8 @@ class Restorer {
         { by: this.#by, backupId: snapshot.id },
         signal,
       );
-    const rules = { overwrite: 'if-changed', isExact: false, lockWaitMs: LOCK_WAIT_MS } as const;
-    return { snapshot, ...rules };
+    const lockWaitMs = this.#needsLock ? LOCK_WAIT_MS : 0;
+    return { snapshot, overwrite: 'if-changed', isExact: false, lockWaitMs } as const;
   }
 
   /** `undefined`: everything is in its place. */
