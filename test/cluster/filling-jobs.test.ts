@@ -16,6 +16,7 @@ import {
   restoreToVolume,
 } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
 import { receiveVolume } from '../../packages/volume-jobs/src/receive/receive-volume.ts';
+import { marksOfGroup } from '../../packages/volume-jobs/src/restore/marks.ts';
 import { sendVolume } from '../../packages/volume-jobs/src/send-volume.ts';
 import {
   copyFromSnapshot,
@@ -297,3 +298,23 @@ it.each(['file', 'block'] as const)(
     expect(await markOf()).toBeUndefined();
   },
 );
+
+it('marks all volumes of a group from the first change until the last is restored', async () => {
+  const all = ['pair-a', 'pair-b'];
+  for (const name of all) await client.volumes.create(name, {});
+  const keptOfEach = () =>
+    Promise.all(all.map(async (name) => (await client.volumes.byName(name)).mark?.kept));
+  const restoreGroup = async (volumes: readonly string[]) => {
+    const marks = await marksOfGroup(client, { all, overwritten: all });
+    const how = { names: [], force: false, overwrite: 'always', isExact: true, marks } as const;
+    for (const volume of volumes)
+      await restoreIntoVolume(client, repository, { ...one.backedUp, ...how, volume }, report);
+    return marks;
+  };
+  const { keptAs = 'none' } = await restoreGroup(['pair-a']);
+  expect(await keptOfEach()).toEqual([keptAs, keptAs]);
+  const again = await restoreGroup(all);
+  expect(await keptOfEach()).toEqual([keptAs, keptAs]);
+  await again.finish();
+  expect(await keptOfEach()).toEqual([undefined, undefined]);
+});

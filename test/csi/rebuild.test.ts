@@ -78,6 +78,7 @@ it('gives each claim its volume back, once, and only with its data', async () =>
   const lostDb = await claim('db', { options: BLOCK });
   await write(lostDb, 'db');
   for (const name of ['early', ...LONG]) await write(await claim(name), name);
+  await claim('cache', { options: { 'backup-schedule': 'none' } });
   await old.holdfast('backup', 'repo', 'add', 'nightly', ...REPOSITORY, '--init');
   await old.holdfast('backup', 'schedule', 'set', '*', '@yearly');
   await until('all backups', async () => {
@@ -108,6 +109,11 @@ it('gives each claim its volume back, once, and only with its data', async () =>
   await driver.call('DeleteVolume', { volumeId: lostDb.volumeId });
   expect(await read(db)).toBe('db');
   for (const name of LONG) expect(await read(await claim(name))).toBe(name);
+
+  const cache = await claim('cache');
+  await expect(namesIn(cache)).rejects.toThrow(/had no backup/);
+  await peer.holdfast('volume', 'accept', cache.volumeId.split(':')[0] ?? '');
+  expect(await namesIn(cache)).toEqual([]);
 
   await driver.call('DeleteVolume', { volumeId: tooEarly });
   await restore();
