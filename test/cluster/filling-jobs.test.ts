@@ -276,7 +276,7 @@ it.each(['file', 'block'] as const)(
       overwrite: 'always',
       mounts,
     } as const;
-    const markOf = async () => (await client.volumes.byName(volume)).mark;
+    const markOf = async () => (await client.volumes.get(volume))?.mark;
     const interrupt = async () => {
       const onProgress = (): never => {
         throw new HoldfastError('EINTR', 'stopped');
@@ -303,7 +303,7 @@ it('marks all volumes of a group from the first change until the last is restore
   const all = ['pair-a', 'pair-b'];
   for (const name of all) await client.volumes.create(name, {});
   const keptOfEach = () =>
-    Promise.all(all.map(async (name) => (await client.volumes.byName(name)).mark?.kept));
+    Promise.all(all.map(async (name) => (await client.volumes.get(name))?.mark?.kept));
   const restoreGroup = async (volumes: readonly string[]) => {
     const marks = await marksOfGroup(client, { all, overwritten: all });
     const how = { names: [], force: false, overwrite: 'always', isExact: true, marks } as const;

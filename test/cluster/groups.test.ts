@@ -281,7 +281,7 @@ describe('a backup of a group', () => {
       expect(await textsOf(both)).toEqual(['first', 'first']);
       const [kept = '', other] = said.match(/before-restore-\S+/g) ?? [];
       expect(other).toBe(kept);
-      for (const volume of both) expect((await client.volumes.byName(volume)).mark).toBeUndefined();
+      for (const volume of both) expect((await client.volumes.get(volume))?.mark).toBeUndefined();
       await holdfast('snapshot', 'rollback', `over-*@${kept}`, '--force');
       expect(await textsOf(both)).toEqual(['the third', 'the third']);
 

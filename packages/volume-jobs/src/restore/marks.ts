@@ -49,7 +49,9 @@ export async function marksOfGroup(
   { all, overwritten }: Readonly<Record<'all' | 'overwritten', readonly string[]>>,
 ): Promise<RestoreMarks> {
   const level = levelOf(cluster.map);
-  const records = await Promise.all(overwritten.map((name) => volumes.byName(name)));
+  const recordsOf = async (names: readonly string[]) =>
+    (await volumes.list()).filter(({ name }) => names.includes(name));
+  const records = await recordsOf(overwritten);
   // After an interruption, the marks have the name.
   const isFirst = records.length > 1 && level >= 3 && records.every(({ mark }) => !mark);
   const keptAs = isFirst ? keptNameNow() : undefined;
@@ -64,10 +66,8 @@ export async function marksOfGroup(
       await marking;
     },
     async finish() {
-      for (const name of all) {
-        const { number, mark } = await volumes.byName(name);
+      for (const { number, mark } of await recordsOf(all))
         if (mark !== undefined) await volumes.unmarkIncomplete(number, GROUP_RESTORE);
-      }
     },
   };
 }
