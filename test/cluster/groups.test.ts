@@ -154,17 +154,19 @@ describe('a snapshot of a group', () => {
     await shop.writer.goesOn();
   });
 
-  it("has a project's external volumes, which a rollback does not leave out", LONG, async () => {
-    await put(['blog_db', 'site', 'cache'], 'old');
-    const mounts = [
-      { Name: 'site', Driver: 'holdfast' },
-      { Name: 'cache', Driver: 'local' },
+  it("has a project's own volumes, and changes none on a guess", LONG, async () => {
+    await put(['blog_db', 'blog_eu_db', 'site', 'cache'], 'old');
+    const containerOf = (project: string, ...names: string[]) => ({
+      Labels: { 'com.docker.compose.project': project },
+      Mounts: names.map((Name) => ({ Name, Driver: Name === 'cache' ? 'local' : 'holdfast' })),
+    });
+    let containers = [
+      containerOf('blog', 'blog_db', 'site', 'cache'),
+      containerOf('blog_eu', 'blog_eu_db'),
     ];
-    let containers = [{ Mounts: mounts }];
     const socket = join(cluster.root, 'engine.sock');
-    const engine = createServer(({ url = '' }, response) => {
-      const isOfBlog = decodeURIComponent(url).includes('"com.docker.compose.project=blog"');
-      response.end(JSON.stringify(isOfBlog ? containers : []));
+    const engine = createServer(({ url }, response) => {
+      response.end(JSON.stringify(url === '/volumes' ? {} : containers));
     }).listen(socket);
     onTestFinished(() => void engine.close());
     const project = ['@day', '--project', 'blog', '--engine', socket];
@@ -172,6 +174,11 @@ describe('a snapshot of a group', () => {
       snapshots: [{ volume: 'blog_db' }, { volume: 'site' }],
     });
     containers = [];
+    for (const command of ['rollback', 'rm'])
+      await expect(holdfast('snapshot', command, ...project)).rejects.toThrow(
+        /nothing but their names says that blog_db, blog_eu_db belong to 'blog'/,
+      );
+    await client.volumes.noteProjects('blog_db', ['blog']);
     await expect(holdfast('snapshot', 'rollback', ...project)).rejects.toThrow(
       /such as blog_db,site@day/,
     );
@@ -266,7 +273,7 @@ describe('a backup of a group', () => {
       await put(both, 'second');
       const { backups } = await json<{ backups: { id: string }[] }>('backup', 'create', 'over-*');
       for (const volume of both) expect(await snapshotsOf(volume)).toHaveLength(1);
-      await holdfast('backup', 'forget', backups[1]?.id ?? '');
+      await holdfast('backup', 'forget', backups[1]?.id ?? '', '--split-groups');
       await put(both, 'the third');
 
       await expect(restore()).rejects.toThrow(/'over-a' is not empty/);

@@ -4,6 +4,7 @@ import { Workers } from '@holdfast/runtime';
 import { Registry as MetricsRegistry } from 'prom-client';
 import { afterEach, describe, expect, it } from 'vitest';
 import { BackupJobs } from '../../packages/control/src/jobs/backup-jobs.ts';
+import { FirstBackups } from '../../packages/control/src/jobs/first-backups.ts';
 import type { JobStatus } from '../../packages/control/src/jobs/job-status.ts';
 import { eventually } from '../../packages/node/src/testing/peers.ts';
 import { createLog } from '../../packages/runtime/src/create-log.ts';
@@ -29,7 +30,14 @@ class Bench {
     const facts = { name: 'a', zone: 'a', weight: 1, incarnation: '0'.repeat(32) };
     const at = { grpcAddress: 'a:1', wireAddress: 'a:2', adminAddress: 'a:3' };
     const peer = { ...facts, ...at, discoveryAddress: '' };
-    const init = { clusterId: 'c', name: 'c', volumeShards: 1, peer, serial: 'a1' } as const;
+    const init = {
+      clusterId: 'c',
+      name: 'c',
+      volumeShards: 1,
+      peer,
+      serial: 'a1',
+      level: 4,
+    } as const;
     this.do({ op: 'init-cluster', ...init });
     const repository = { name: 'r', place: '/r', id: 'ab'.repeat(32), hosts: [] };
     const secrets = { password: 'p', credentials: {} };
@@ -324,4 +332,101 @@ describe('the jobs of backup schedules', () => {
       volume: { name: 'v' },
     });
   });
+});
+
+describe('the backups of a group', () => {
+  let bench: Bench;
+  afterEach(() => bench.close());
+  const hour = new Date(HOUR).toISOString();
+  const dues = (order: JobOrder | undefined) =>
+    order?.group?.members.map(({ volume, due }) => [volume.name, due]);
+
+  function shop(): BackupJobs {
+    bench = new Bench('db', 'uploads', 'media');
+    for (const name of ['db', 'uploads', 'media'])
+      bench.do({ op: 'note-projects', name, projects: ['shop'] });
+    bench.do({ op: 'set-policy', name: 'media', policy: { backupSchedule: '0 0 1 1 *' } });
+    bench.nowMs = HOUR;
+    return bench.lead();
+  }
+
+  it('go to one worker together, also those that are not due', async () => {
+    const jobs = shop();
+    const order = await jobs.take('w1', 'h1', []);
+    expect(dues(order)).toEqual([
+      ['db', hour],
+      ['uploads', hour],
+      ['media', undefined],
+    ]);
+    expect(await jobs.take('w2', 'h2', [])).toBeUndefined();
+    expect(jobs.ofVolume(order?.group?.members[1]?.volume as never)?.running?.host).toBe('h1');
+    expect(await bench.lead().take('w2', 'h2', [])).toBeUndefined();
+  });
+
+  it('succeed or fail each by itself, and one that is tried again takes the others along', async () => {
+    const jobs = shop();
+    const order = (await jobs.take('w1', 'h1', [])) as JobOrder;
+    const others = [{ volume: 2 as VolumeNumber, due: hour, failure: 'damaged' }];
+    await jobs.end('w1', order, { others });
+    expect(['db', 'uploads', 'media'].map((name) => bench.runs(name))).toMatchObject([
+      { done: 1, failures: 0 },
+      { done: 0, failure: 'damaged' },
+      { done: 0, failures: 0 },
+    ]);
+    bench.nowMs += 60_000;
+    const again = await jobs.take('w2', 'h2', []);
+    expect(dues(again)).toEqual([
+      ['db', undefined],
+      ['uploads', hour],
+      ['media', undefined],
+    ]);
+  });
+
+  it('do not wait for a volume that is incomplete, or has left the group', async () => {
+    const jobs = shop();
+    bench.filling.add('media');
+    bench.do({ op: 'set-policy', name: 'uploads', policy: { group: '' } });
+    expect((await jobs.take('w1', 'h1', []))?.group).toMatchObject({
+      members: [{ volume: { name: 'db' } }],
+      incomplete: ['media'],
+    });
+    expect(await jobs.take('w2', 'h2', [])).not.toHaveProperty('group');
+  });
+});
+
+it('asks for a first backup soon after a volume has data, until a backup has some', async () => {
+  const bench = new Bench('v');
+  let usedBytes = 0;
+  const first = new FirstBackups({
+    registry: {
+      isLeader: true,
+      applied: () => bench.state,
+      executeAsLeader: async (change) => bench.do(change) as never,
+    },
+    space: { withUsage: async (volumes) => volumes.map((volume) => ({ ...volume, usedBytes })) },
+    workers: new Workers(),
+    now: () => bench.nowMs,
+    clock: () => bench.nowMs,
+  });
+  /** Lets two minutes pass. If a backup is asked for, it is made with so many files, of which one is the root. */
+  const isAsked = async (files: number): Promise<boolean> => {
+    for (let look = 0; look < 12; look++, bench.nowMs += 10_000) await first.look();
+    const { askedAt: due = '', due: done = '' } = bench.runs('v') ?? {};
+    if (due <= done) return false;
+    const run = { job: { kind: 'backup', volume: 1 as VolumeNumber }, due, worker: 'w' } as const;
+    const counts = { files, bytes: usedBytes, bytesRead: 0, bytesSent: 0, tookMs: 0 };
+    const backup = { id: 'ab'.repeat(32), at: due, repository: '/r', ...counts };
+    bench.do({ op: 'begin-job', ...run, host: 'h' });
+    bench.do({ op: 'note-backup', volume: run.job.volume, backup });
+    bench.do({ op: 'end-job', ...run });
+    return true;
+  };
+  expect(await isAsked(1)).toBe(false);
+  // The file system of a block volume takes space before it has a file.
+  usedBytes = 1_000;
+  expect([await isAsked(1), await isAsked(1)]).toEqual([true, false]);
+  usedBytes = 2_000;
+  expect(await isAsked(2)).toBe(true);
+  usedBytes = 3_000;
+  expect(await isAsked(3)).toBe(false);
 });

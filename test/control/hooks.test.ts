@@ -94,7 +94,7 @@ class World {
 
   snapshot(take = async (): Promise<unknown> => this.ran.push('snapshot')): Promise<unknown> {
     const id = randomUUID();
-    return withHooks((step) => this.leader.ask({ id, volume: V, step }), take);
+    return withHooks([(step) => this.leader.ask({ id, volume: V, step })], take);
   }
 
   readonly hooks = () => this.state.volume(V)?.hooks;

@@ -91,6 +91,7 @@ class Peer {
       workers: new Workers(),
       now: () => world.nowMs,
       lookMs: 5,
+      groups: { createScheduled: () => Promise.reject(new Error('no volume is in a group')) },
       hooks: { ask: (wish) => world.askForHooks(wish) },
       metrics: this.metrics,
       log: pino({ level: 'silent' }) as never,

@@ -2,6 +2,7 @@
 /** The volumes of a real Compose project and Swarm stack as groups, by docs/how-to/groups.md. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { VolumeRecord } from '@holdfast/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scriptsOf } from '../guides/page.ts';
 import { Lab } from '../lab/lab.ts';
@@ -57,7 +58,14 @@ it('takes a snapshot of what a Compose project mounts', { timeout: 300_000 }, as
   await expect.poll(marks, SLOWLY).toBe('ready\nready\n');
   const taken = await one.shell(commandWith('create --project'));
   expect(taken.match(/\w+(?=@before-upgrade)/g)).toEqual(['shop_db', 'uploads']);
+  const projectsOf = async (name: string): Promise<unknown> =>
+    (JSON.parse(await one.holdfast('--json', 'volume', 'inspect', name)) as VolumeRecord).projects;
+  await expect.poll(() => projectsOf('uploads'), SLOWLY).toEqual(['shop']);
   await compose('down');
+  await one.shell('rm /mnt/cluster/shop_db/mark /mnt/cluster/uploads/mark');
+  // The engine has no container of the project any more.
+  await one.shell(commandWith('rollback --project'));
+  expect(await marks()).toBe('ready\nready\n');
   await one.shell('rm /mnt/cluster/shop_db/mark /mnt/cluster/uploads/mark');
 });
 

@@ -13,9 +13,10 @@ export {
   type ForgetOptions,
   type ForgottenBackup,
   forget,
+  forgetChosen,
   forgetNamed,
 } from './repository/forget.ts';
-export { type LockFacts, listLocks, removeLocks } from './repository/locks.ts';
+export { type LockFacts, listLocks, removeLocks, withLock } from './repository/locks.ts';
 export { type PruneOptions, type PruneResult, prune } from './repository/prune.ts';
 export { type RepairResult, type RepositoryRepairOptions, repair } from './repository/repair.ts';
 export {

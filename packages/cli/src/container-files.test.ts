@@ -3,7 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { JobOrder } from '@holdfast/protocol';
-import { doRun, type RunParts } from '@holdfast/volume-jobs/worker/runs';
+import type { RunParts } from '@holdfast/volume-jobs/worker/backup-run';
+import { doRun } from '@holdfast/volume-jobs/worker/runs';
 import { afterAll, beforeEach, expect, it, vi } from 'vitest';
 import { runLine } from './testing/run-line.ts';
 
@@ -63,7 +64,7 @@ it.each([
 });
 
 it('refuses a scheduled backup into the container, but no verification', async () => {
-  const doing = (kind: string): Promise<void> => {
+  const doing = (kind: string): Promise<unknown> => {
     const order = { job: { kind }, repository: { place: own }, secrets: { password: 'secret' } };
     return doRun(order as JobOrder, { signal: new AbortController().signal } as RunParts);
   };

@@ -22,7 +22,7 @@ export function withPlace(command: Command): Command {
     .option('--limit-download <size>', 'bytes a second at most', parseSize)
     .option(
       '--retry-lock <seconds>',
-      'wait this many seconds while others have locked the repository',
+      "wait this many seconds while others have locked the repository; without it, only Holdfast's own locks are waited for",
       parseCount('--retry-lock', 0, 86_400),
       0,
     );

@@ -41,6 +41,7 @@ import { HealthWatch } from '@holdfast/control/history/health-watch';
 import { noteHostStates } from '@holdfast/control/history/host-events';
 import { PeerHistory } from '@holdfast/control/history/peer-history';
 import { BackupJobs } from '@holdfast/control/jobs/backup-jobs';
+import { FirstBackups } from '@holdfast/control/jobs/first-backups';
 import { HookRequests } from '@holdfast/control/jobs/hook-requests';
 import { BackupWatch } from '@holdfast/control/jobs/overdue-backups';
 import { SnapshotSchedules } from '@holdfast/control/jobs/snapshot-schedules';
@@ -87,7 +88,8 @@ export function openControl(
   // The status shows what the jobs do, and the jobs go by the status.
   const status = sharingRuns(() => clusterStatus(statusParts, source));
   const spaces = async () => spacesOf(await peerSpaces(statusParts, source));
-  const jobs = openJobs(core, chunks, spaces);
+  const groups = new VolumeGroups({ ...core, caller: core.shardCaller, look: queryShard });
+  const jobs = openJobs(core, chunks, { spaces, groups });
   const past = openHistory(core, chunks.store, status);
   const askHistory = past.history.ask;
   const replicas = { self, raft, map, peers, systemShard, replicaState, stopping };
@@ -98,8 +100,7 @@ export function openControl(
   const fire: FireSurvey = new FireSurvey({ ...core, space, status });
   const source = conditionSource({ ...facts, ...jobs, ...past, chunks, workers, fire });
   serveShards(rpc, core.shardCalls, (how) => answerHere(statusParts, source, how));
-  const { volumes, snapshots, freezes } = core;
-  const groups = new VolumeGroups({ ...core, caller: core.shardCaller, look: queryShard });
+  const { volumes, snapshots } = core;
   const { store, encryption, findAbsent } = chunks;
   const shown = statusForAdmins(core, statusParts, source);
   const createToken = tokenMaker(() => certificateDigest(identity.authority.cert), registry);
@@ -121,17 +122,10 @@ export function openControl(
     disks: diskHandlers({ self, store, map, encryption }),
     recovery,
     volumes: volumeHandlers({ ...common, volumes, snapshots, spaces, queryShard, fsck: check }),
-    attachments: attachmentHandlers({ registry, volumes, freezes }),
-    snapshots: snapshotHandlers(snapshots, groups, registry),
-    trash: trashHandlers({ registry, volumes }),
+    ...volumeWorkHandlers(core, jobs, groups),
     bucket: bucketHandlers(
       new BucketSettings({ registry, map, known: chunks.bucket, peers: withDisks }),
     ),
-    repositories: repositoryHandlers(registry, snapshots),
-    backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
-    schedules: scheduleHandlers({ registry, map }),
-    hooks: hookHandlers(jobs.hooks),
-    restores: restoreHandlers({ registry, volumes }),
     mirrors: mirrorHandlers({ ...core, groups, createToken }),
     tokens: accessHandlers({ registry, createToken }),
     authority: authorityHandlers(authority),
@@ -143,13 +137,33 @@ export function openControl(
     volumeName: (volume) => systemShard()?.state.volume(volume)?.name,
   });
   const health = new HealthMetrics({ registry, status, space, metrics, workers });
+  const firstBackups = new FirstBackups({ registry, space, workers, now: Date.now, clock });
   const { backups: _, hooks: _hooks, ...running } = jobs;
   return {
     dispatcher,
     status,
     statusParts,
-    services: { ...running, ...past, fire, health, groups, authority },
+    services: { ...running, ...past, fire, health, groups, authority, firstBackups },
   };
+}
+
+/** The calls about what is done with volumes that exist. */
+function volumeWorkHandlers(core: Core, jobs: ReturnType<typeof openJobs>, groups: VolumeGroups) {
+  const { registry, map, volumes, snapshots, freezes } = core;
+  return {
+    attachments: attachmentHandlers({ registry, volumes, freezes }),
+    snapshots: snapshotHandlers(snapshots, groups, registry),
+    trash: trashHandlers({ registry, volumes }),
+    repositories: repositoryHandlers(registry, snapshots),
+    backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
+    schedules: scheduleHandlers({ registry, map }),
+    hooks: hookHandlers(jobs.hooks),
+    restores: restoreHandlers({ registry, volumes }),
+  };
+}
+
+function clock(): number {
+  return performance.now();
 }
 
 function statusPartsOf(core: Core): StatusParts {
@@ -163,12 +177,11 @@ function statusPartsOf(core: Core): StatusParts {
 function openJobs(
   core: Core,
   { store, findAbsent }: OpenChunks,
-  spaces: VolumeCallParts['spaces'],
+  { spaces, groups }: Pick<VolumeCallParts, 'spaces'> & { readonly groups: VolumeGroups },
 ) {
   const { config, map, registry, volumes, snapshots, queryShard, queryStale } = core;
   const { metrics, log, workers } = core;
   const common = { registry, now: Date.now, metrics, log, workers };
-  const clock = (): number => performance.now();
   const backupJobs = new BackupJobs({ ...common, snapshots, clock });
   const hooks = new HookRequests({ registry, log, clock });
   const badCopies = (): number => badCopiesOf(store);
@@ -176,7 +189,7 @@ function openJobs(
   return {
     backupJobs,
     hooks,
-    schedules: new SnapshotSchedules({ ...common, snapshots, hooks }),
+    schedules: new SnapshotSchedules({ ...common, snapshots, groups, hooks }),
     backups: new BackupWatch({ registry, now: Date.now, metrics, jobs: backupJobs }),
     trash: new TrashKeeper({ ...common, volumes, queryShard, spaces }),
     absent,

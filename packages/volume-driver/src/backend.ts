@@ -27,6 +27,8 @@ export interface VolumeInfo {
   readonly isAccessUnset?: true;
   /** Present while an engine may be copying the files of an image into it. */
   readonly populating?: PopulateClaim;
+  /** The Compose projects and Swarm stacks that the cluster knows to use it. */
+  readonly projects?: readonly string[];
 }
 
 /** How far the filling of a volume is. */
@@ -77,6 +79,10 @@ export interface VolumeBackend extends UsesInCluster {
    * keeps it. Answers the volume as it is then, with `advice` in its status.
    */
   noteDatabase(name: string, database: Database, signal?: AbortSignal): Promise<VolumeInfo>;
+  /** Whether the cluster's feature level allows {@link noteProjects}. */
+  notesProjects(): boolean;
+  /** Adds to the projects that use a volume. NOT_FOUND. */
+  noteProjects(name: string, projects: readonly string[], signal?: AbortSignal): Promise<void>;
   /** Takes or renews the claim to populate the volume from an image. False: another token has it. */
   claimPopulate(
     name: string,

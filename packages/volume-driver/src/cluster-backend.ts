@@ -98,6 +98,14 @@ export class ClusterBackend extends ClusterUses implements VolumeBackend {
     return this.#describe(await this.#client.volumes.noteDatabase(name, database, { signal }));
   }
 
+  notesProjects(): boolean {
+    return this.#client.cluster.level >= 4;
+  }
+
+  noteProjects(name: string, projects: readonly string[], signal?: AbortSignal): Promise<void> {
+    return this.#client.volumes.noteProjects(name, projects, signal);
+  }
+
   claimPopulate(
     name: string,
     claim: Pick<PopulateClaim, 'host' | 'token'>,
@@ -127,7 +135,7 @@ function incompleteBy(restore: VolumeRestore): IncompleteVolume {
 }
 
 function describe(volume: VolumeRecord): VolumeInfo {
-  const { policy, restore, database, populating } = volume;
+  const { policy, restore, database, populating, projects } = volume;
   const isComplete = restore === undefined || restore.state === 'done';
   const refusal = whyMarked(volume);
   return {
@@ -162,6 +170,7 @@ function describe(volume: VolumeRecord): VolumeInfo {
     ...(/^[0-9a-f]{64}$/.test(restore?.source.backup ?? '') && { isRebuilt: true }),
     ...(policy.access === undefined && { isAccessUnset: true }),
     ...(populating !== undefined && { populating }),
+    ...(projects !== undefined && { projects }),
     inUseBy: volume.attachedTo,
   };
 }

@@ -7,6 +7,7 @@ import type { GivenUpContainers } from './given-up-containers.ts';
 import type { LocalVolumes } from './local-volumes.ts';
 import type { DriverLog } from './log.ts';
 import type { Populating } from './populating.ts';
+import type { ProjectNotes } from './project-notes.ts';
 import type { QuorumWatch } from './quorum-watch.ts';
 
 /** Milliseconds that a container waits for the mount, which starts again by itself. */
@@ -22,6 +23,8 @@ export interface DriverParts {
   readonly populating: Populating;
   /** Undefined: no engine is known. */
   readonly localVolumes?: LocalVolumes | undefined;
+  /** Undefined: no engine is known. */
+  readonly projects?: Pick<ProjectNotes, 'request'> | undefined;
   readonly host: string;
   readonly log: DriverLog;
   /** PATIENCE_MS, but for tests. */

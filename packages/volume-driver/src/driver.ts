@@ -38,8 +38,9 @@ export class VolumeDriver {
   }
 
   /** As {@link VolumeCreation.create}. */
-  create(name: string, options: Readonly<Record<string, string>>): Promise<void> {
-    return this.#creation.create(name, options);
+  async create(name: string, options: Readonly<Record<string, string>>): Promise<void> {
+    await this.#creation.create(name, options);
+    this.#parts.projects?.request();
   }
 
   /** As {@link VolumeCreation.difference}. */
@@ -49,6 +50,8 @@ export class VolumeDriver {
 
   /** As {@link Mounting.mount}. */
   mount(name: string, id: string): Promise<string> {
+    // At once, because a short-lived container may be gone soon after.
+    this.#parts.projects?.request();
     return this.#mounting.mount(name, id);
   }
 

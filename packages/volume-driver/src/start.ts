@@ -26,6 +26,7 @@ import { LocalVolumes } from './local-volumes.ts';
 import type { DriverLog } from './log.ts';
 import { DriverMetrics } from './metrics.ts';
 import { Populating } from './populating.ts';
+import { ProjectNotes } from './project-notes.ts';
 import { pluginServer } from './protocol.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { StrandedContainers } from './stranded-containers.ts';
@@ -82,7 +83,7 @@ export async function startVolumeDriver(
   await claimSocket(socketPath);
   const name = basename(socketPath, '.sock');
   const local = engineSocket === '' ? undefined : localEngine(engineSocket, name, options.log);
-  const { server, attachments, names, watches } = assemble(options, local);
+  const { server, attachments, names, projects, watches } = assemble(options, local);
   await listen(server, socketPath);
   if (options.notesDirectory !== undefined)
     leaveAbsenceNote(options.notesDirectory, name, options.log);
@@ -95,6 +96,7 @@ export async function startVolumeDriver(
           onIntroduced() {
             local.givenUp.request();
             names?.engineChanged();
+            projects?.request();
             attachments.reconciliation.request();
           },
           onGone: () => attachments.engineGone(),
@@ -120,6 +122,7 @@ export async function startVolumeDriver(
 /** The Docker Engine of this host, and what it did not start for want of this driver. */
 interface LocalEngine {
   readonly api: EngineApi;
+  readonly driverName: string;
   readonly engine: EngineClient;
   readonly givenUp: GivenUpContainers;
   readonly localVolumes: LocalVolumes;
@@ -129,6 +132,7 @@ function localEngine(socketPath: string, driverName: string, log: DriverLog): Lo
   const api = new EngineApi(socketPath);
   return {
     api,
+    driverName,
     engine: new EngineClient(api, driverName),
     givenUp: new GivenUpContainers(api, driverName, log),
     localVolumes: new LocalVolumes(api),
@@ -139,6 +143,7 @@ interface Assembly {
   readonly server: ReturnType<typeof pluginServer>;
   readonly attachments: Attachments;
   readonly names: VolumeNames | undefined;
+  readonly projects: ProjectNotes | undefined;
   readonly watches: readonly { start(): void; close(): Promise<void> }[];
 }
 
@@ -167,6 +172,8 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const { mountRoot, mounts } = attachments;
   const { patienceMs = PATIENCE_MS } = options;
   const populating = new Populating({ backend, mountRoot, engine: local?.engine, host, log });
+  const workers = new Workers(log);
+  const projects = local && new ProjectNotes({ ...local, engine: local.api, backend, workers });
   const driver = new VolumeDriver({
     backend,
     attachments,
@@ -176,13 +183,12 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     host,
     log,
     populating,
+    projects,
     patienceMs,
     givenUp: local?.givenUp,
     localVolumes: local?.localVolumes,
   });
-  const total = (): number => {
-    return mounts.volumes.reduce((sum, volume) => sum + mounts.count(volume), 0);
-  };
+  const total = (): number => mounts.volumes.reduce((sum, one) => sum + mounts.count(one), 0);
   const onActivate = (): void => {
     log.info({ event: 'engine.activated' });
     attachments.engineChanged();
@@ -192,7 +198,6 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     attachments,
     new FencedContainers({ mounts, log, engine: local?.engine }),
   );
-  const workers = new Workers(log);
   const stranded = local
     ? [new StrandedContainers({ engine: local.engine, mountRoot, log, workers })]
     : [];
@@ -206,11 +211,11 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     catalogue,
     containers,
     ...stranded,
-    ...(names ? [names] : []),
+    ...[names, projects].filter((watch) => watch !== undefined),
     ...reporters,
     ...hookAgentsOf(options, { local, attachments, workers }),
   ];
-  return { server, attachments, names, watches };
+  return { server, attachments, names, projects, watches };
 }
 
 function hookAgentsOf(

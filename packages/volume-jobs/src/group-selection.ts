@@ -1,56 +1,98 @@
-/** Turns what a user says of a group of volumes into their names. */
-import { fitsPattern, HoldfastError, matchVolumes } from '@holdfast/protocol';
+/** Turns what a user says of a group of volumes into their names. Pure. */
+import {
+  fitsPattern,
+  type GroupVolume,
+  HoldfastError,
+  isGroupName,
+  matchVolumes,
+  ownersOf,
+  projectsOf,
+} from '@holdfast/protocol';
 
-/** The volumes that a user means. Both parts add up. */
+/** The volumes that a user means. The parts add up. */
 export interface GroupSelection {
   /** Names, and patterns in which `*` stands for any characters. */
   readonly volumes: readonly string[];
-  /** A Compose project or a Swarm stack. */
+  /** A Compose project, a Swarm stack or a namespace. */
   readonly project?: string | undefined;
+  /** A value of the option `group`, which is the project where that is not set. */
+  readonly group?: string | undefined;
 }
 
-/** Resolves to the volumes that the containers or services of a project mount, whatever their names are. */
-export type ProjectMounts = (project: string) => Promise<readonly string[]>;
-
-/** What Compose and Swarm accept, and no `*`. */
-const PROJECT_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
-
-/** Throws BAD_REQUEST for what cannot be the name of a project or stack. */
-function checkProjectName(project: string): void {
-  if (PROJECT_NAME.test(project)) return;
-  throw new HoldfastError(
-    'BAD_REQUEST',
-    "the name of a project or stack has only letters, digits, '_', '.' and '-'",
+/** Whether a selection is known to have a volume. */
+export function isSelected(
+  { volumes, project, group }: GroupSelection,
+  volume: GroupVolume,
+): boolean {
+  const owners = ownersOf(volume);
+  const groups = volume.policy.group === undefined ? owners : [volume.policy.group];
+  return (
+    (project !== undefined && owners.includes(project)) ||
+    (group !== undefined && groups.includes(group)) ||
+    volumes.some((pattern) => fitsPattern(pattern.split('*'), volume.name))
   );
 }
 
-/** Whether a selection has a volume, as far as its name tells. */
-export function isSelected({ volumes, project }: GroupSelection, name: string): boolean {
-  if (project !== undefined && name.startsWith(`${project}_`)) return true;
-  return volumes.some((pattern) => fitsPattern(pattern.split('*'), name));
+/** What a selection means. */
+export interface SelectedVolumes {
+  /** In alphabetical order. */
+  readonly names: string[];
+  /** Those of them that count only by their names, because no volume is known to be the project's. */
+  readonly guessed: readonly string[];
+  /** For people: why a volume is not among them that the user may expect. */
+  readonly leftOut: readonly string[];
 }
 
-/**
- * The selected ones of the `existing` volumes, in alphabetical order. A project has those named PROJECT_…, as Compose and Swarm name
- * them, and those that `mountsOf` adds. Throws NOT_FOUND if a name, pattern or project has no volume, and BAD_REQUEST.
- */
-export async function selectVolumes(
-  { volumes, project }: GroupSelection,
-  existing: readonly string[],
-  mountsOf?: ProjectMounts,
-): Promise<string[]> {
-  if (project === undefined) {
-    if (volumes.length > 0) return matchVolumes(volumes, existing);
-    throw new HoldfastError('BAD_REQUEST', 'name volumes, a pattern, or a project or stack');
-  }
-  checkProjectName(project);
-  const mounted = new Set(await mountsOf?.(project));
-  const own = existing.filter(
-    (name) => isSelected({ volumes: [], project }, name) || mounted.has(name),
+/** Throws NOT_FOUND if a name, pattern, project or group has no volume, and BAD_REQUEST. */
+export function selectVolumes(
+  selection: GroupSelection,
+  existing: readonly GroupVolume[],
+): SelectedVolumes {
+  const { volumes, project, group } = selection;
+  const label = project ?? group;
+  if (label === undefined && volumes.length === 0)
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      'name volumes, a pattern, a project, a stack or a group',
+    );
+  if (label !== undefined && !isGroupName(label))
+    throw new HoldfastError(
+      'BAD_REQUEST',
+      "the name of a project, stack or group has only letters, digits, '_', '.' and '-'",
+    );
+  const namesOf = (some: readonly GroupVolume[]): string[] => some.map(({ name }) => name);
+  const own = existing.filter((one) => isSelected({ ...selection, volumes: [] }, one));
+  const others = existing.filter((one) => project !== undefined && !isSelected(selection, one));
+  const alike = others.filter(
+    (one) => one.name.startsWith(`${project}_`) && projectsOf(one).length === 0,
   );
-  if (own.length > 0) return matchVolumes([...volumes, ...own], existing);
-  throw new HoldfastError(
-    'NOT_FOUND',
-    `no volume belongs to a project or stack '${project}'; see 'holdfast volume ls', and name the volumes`,
+  const guessed = own.length === 0 ? namesOf(alike) : [];
+  if (label !== undefined && own.length + guessed.length === 0)
+    throw new HoldfastError(
+      'NOT_FOUND',
+      `no volume belongs to a ${group === undefined ? 'project or stack' : 'group'} '${label}'; see 'holdfast volume ls', and name the volumes`,
+    );
+  const borrowed = others.filter((one) => projectsOf(one).includes(project ?? ''));
+  return {
+    names: matchVolumes([...volumes, ...namesOf(own), ...guessed], namesOf(existing)),
+    guessed,
+    leftOut: [
+      ...(own.length === 0 ? [] : alike).map(
+        ({ name }) => `'${name}' is left out: no engine has seen '${project}' use it`,
+      ),
+      ...borrowed.map((one) => `'${one.name}' is left out: it belongs to '${ownersOf(one)[0]}'`),
+    ],
+  };
+}
+
+/** The refusal to change volumes that may be another project's. `instead`: how to name the volumes. */
+export function guessRefused(
+  project: string | undefined,
+  guessed: readonly string[],
+  instead: string,
+): HoldfastError {
+  return new HoldfastError(
+    'CONFLICT',
+    `nothing but their names says that ${guessed.join(', ')} belong to '${project}', so nothing is changed; if they do, name the volumes: ${instead}`,
   );
 }

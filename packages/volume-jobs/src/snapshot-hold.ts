@@ -292,7 +292,8 @@ function keptName(repository: string): string {
 
 /**
  * Runs the backup of each volume of a group in turn, with the group's snapshots of this name or, without a name, with new ones.
- * Of those, only the ones of good backups stay. Throws as {@link withBackupSnapshot}, and CONFLICT for snapshots of different instants.
+ * Of those, only the ones of good backups stay. With `onFailure`, it goes on after a backup that fails. Throws as
+ * {@link withBackupSnapshot}, and CONFLICT for snapshots of different instants.
  */
 export async function withGroupSnapshots<T>(
   client: ClusterClient,
@@ -301,16 +302,18 @@ export async function withGroupSnapshots<T>(
     name,
     repository,
     take,
+    onFailure,
   }: {
     readonly volumes: readonly VolumeRecord[];
     readonly name: string | undefined;
     readonly repository: string;
     readonly take: TakeSnapshot;
+    readonly onFailure?: (volume: VolumeRecord, error: unknown) => void;
   },
   backUp: (volume: VolumeRecord, snapshot: Snapshot) => Promise<T>,
 ): Promise<T[]> {
   const own = name ?? keptName(repository);
-  const results: T[] = [];
+  const results = new Map<VolumeRecord, T>();
   await using ending = new AsyncDisposableStack();
   if (name === undefined) {
     const [fileSystem, start] = [client.fileSystem(), lockedByteOf(own)];
@@ -322,7 +325,7 @@ export async function withGroupSnapshots<T>(
       );
     }
     ending.defer(async () => {
-      for (const volume of volumes.slice(results.length))
+      for (const volume of volumes.filter((one) => !results.has(one)))
         await client.snapshots.remove(volume, own).catch(() => {});
     });
     await take(() => client.snapshots.createGroup(volumes, own));
@@ -335,8 +338,14 @@ export async function withGroupSnapshots<T>(
     }),
   );
   checkOneInstant(members);
-  for (const { record, snapshot } of members) results.push(await backUp(record, snapshot));
-  return results;
+  for (const { record, snapshot } of members)
+    try {
+      results.set(record, await backUp(record, snapshot));
+    } catch (error) {
+      if (onFailure === undefined) throw error;
+      onFailure(record, error);
+    }
+  return [...results.values()];
 }
 
 /** The byte that stands for a snapshot which is to stay. */

@@ -10,6 +10,7 @@ const WITH_CAUSE: ReadonlySet<unknown> = new Set([
   'backup.failed',
   'backup.failed-again',
   'backup.failing',
+  'group.apart',
   'mirror.behind',
   'volume.restore-failed',
   'worker.failing',

@@ -27,6 +27,7 @@ export const REASON_CODES = [
   'disk.hanging',
   'disk.missing',
   'disk.stuck',
+  'group.apart',
   'history.forked',
   'hook.failed',
   'host.refused',

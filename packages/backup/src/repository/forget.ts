@@ -7,15 +7,8 @@ import { withLock } from './locks.ts';
 import type { Repository } from './repository.ts';
 import { findSnapshotId, listSnapshots, type ReportDamaged } from './snapshots.ts';
 
-/** Which snapshots a policy is applied to. */
-export interface ForgetOptions {
-  readonly policy: RetentionPolicy;
-  readonly hostname?: string;
-  readonly path?: string;
-  /** Only snapshots that carry all of these. */
-  readonly tags?: readonly string[];
-  /** Only snapshots with a tag that begins so. */
-  readonly tagPrefix?: string;
+/** How snapshots are removed. */
+export interface RemovalOptions {
   readonly dryRun?: boolean;
   /** Told of snapshots that cannot be read: no rule removes them. Without it they are CORRUPT. */
   readonly onDamaged?: ReportDamaged;
@@ -23,32 +16,57 @@ export interface ForgetOptions {
   readonly signal?: AbortSignal;
 }
 
+/** Which snapshots a policy is applied to. */
+export interface ForgetOptions extends RemovalOptions {
+  readonly policy: RetentionPolicy;
+  readonly hostname?: string;
+  /** Only snapshots with a path for which this holds. */
+  readonly hasPath?: (path: string) => boolean;
+  /** Only snapshots that carry all of these. */
+  readonly tags?: readonly string[];
+  /** Of the snapshots that the policy does not keep, those that stay all the same. `all` has the whole repository's. */
+  readonly spare?: (of: {
+    readonly all: readonly BackupSnapshot[];
+    readonly removed: readonly BackupSnapshot[];
+  }) => ReadonlySet<BackupSnapshot>;
+}
+
+/** Removes the snapshots that `choose` picks among all, which it gets oldest first under the exclusive lock. Resolves to them. */
+export function forgetChosen(
+  repository: Repository,
+  choose: (all: readonly BackupSnapshot[]) => readonly BackupSnapshot[],
+  { dryRun = false, onDamaged, lockWaitMs: waitMs = 0, signal }: RemovalOptions,
+): Promise<readonly BackupSnapshot[]> {
+  const lock = { exclusive: true, waitMs, ...(signal === undefined ? {} : { signal }) };
+  return withLock(repository, lock, async (held, both) => {
+    const removed = choose(await listSnapshots(repository, both, onDamaged));
+    for (const { id } of dryRun ? [] : removed) {
+      await held.confirm();
+      await repository.store.delete(`snapshots/${id}`, both);
+    }
+    return removed;
+  });
+}
+
 /**
- * Applies a policy to each group of host and paths on its own. The snapshots removed, and kept. BAD_REQUEST, and nothing is
- * removed, when a group would be left without any: that is mostly a mistyped tag. A dry run shows it instead.
+ * Applies a policy to each group of host and paths on its own. The snapshots removed, and kept, of which `spared` are so only by
+ * `spare`. BAD_REQUEST, and nothing is removed, when a group would be left without any: that is mostly a mistyped tag. A dry run
+ * shows it instead.
  */
 export async function forget(
   repository: Repository,
   options: ForgetOptions,
-): Promise<{
-  readonly removed: readonly BackupSnapshot[];
-  readonly kept: readonly BackupSnapshot[];
-}> {
-  const { hostname, path, tags = [], tagPrefix, signal, onDamaged } = options;
-  const lock = {
-    exclusive: true,
-    waitMs: options.lockWaitMs ?? 0,
-    ...(signal === undefined ? {} : { signal }),
-  };
-  return withLock(repository, lock, async (held, both) => {
-    const all = (await listSnapshots(repository, both, onDamaged)).filter(
+): Promise<Readonly<Record<'removed' | 'kept' | 'spared', readonly BackupSnapshot[]>>> {
+  const { hostname, hasPath, tags = [], spare } = options;
+  const [kept, spared]: [BackupSnapshot[], BackupSnapshot[]] = [[], []];
+  const choose = (all: readonly BackupSnapshot[]): BackupSnapshot[] => {
+    const meant = all.filter(
       (snapshot) =>
         (hostname === undefined || snapshot.hostname === hostname) &&
-        (path === undefined || snapshot.paths.includes(path)) &&
-        (tagPrefix === undefined || snapshot.tags.some((tag) => tag.startsWith(tagPrefix))) &&
+        (hasPath === undefined || snapshot.paths.some(hasPath)) &&
         tags.every((tag) => snapshot.tags.includes(tag)),
     );
-    const groups = Map.groupBy(all, ({ hostname, paths }) =>
+    const groups = Map.groupBy(meant, ({ hostname, paths }) =>
       JSON.stringify([hostname, paths.toSorted()]),
     );
     const decisions = [...groups.values()].map((group) => applyRetention(group, options.policy));
@@ -59,19 +77,20 @@ export async function forget(
         `the rule keeps no backup of ${last.paths.join(', ')} by ${last.hostname}; add --keep-last 1, or name the backups by id`,
       );
     const removed = decisions.flatMap(({ remove }) => remove);
-    for (const { id } of options.dryRun === true ? [] : removed) {
-      await held.confirm();
-      await repository.store.delete(`snapshots/${id}`, both);
-    }
-    return { removed, kept: decisions.flatMap(({ keep }) => keep) };
-  });
+    const staying = spare?.({ all, removed }) ?? new Set();
+    for (const one of decisions.flatMap(({ keep }) => keep)) kept.push(one);
+    for (const one of staying) spared.push(one);
+    return removed.filter((one) => !staying.has(one));
+  };
+  const removed = await forgetChosen(repository, choose, options);
+  return { removed, kept: [...kept, ...spared], spared };
 }
 
 /** Removes snapshots by their ids, under the exclusive lock; one that is gone already is passed over. */
 async function forgetSnapshots(
   repository: Repository,
   ids: readonly StorageId[],
-  options: Pick<ForgetOptions, 'lockWaitMs' | 'signal'> = {},
+  options: Pick<RemovalOptions, 'lockWaitMs' | 'signal'> = {},
 ): Promise<void> {
   const { lockWaitMs: waitMs = 0, signal } = options;
   const lock = { exclusive: true, waitMs, ...(signal === undefined ? {} : { signal }) };
@@ -93,7 +112,10 @@ export type ForgottenBackup = BackupSnapshot | Pick<BackupSnapshot, 'id'>;
 export async function forgetNamed(
   repository: Repository,
   names: readonly string[],
-  options: Pick<ForgetOptions, 'dryRun' | 'lockWaitMs' | 'onDamaged'>,
+  options: Omit<RemovalOptions, 'signal'> & {
+    /** Throws to refuse. */
+    readonly check?: (all: readonly BackupSnapshot[], ids: ReadonlySet<StorageId>) => void;
+  },
 ): Promise<{
   readonly removed: readonly ForgottenBackup[];
   readonly kept: readonly BackupSnapshot[];
@@ -103,6 +125,7 @@ export async function forgetNamed(
   const known = await listSnapshots(repository, undefined, (id, problem) => {
     if (!gone.has(id)) options.onDamaged?.(id, problem);
   });
+  options.check?.(known, gone);
   const removed = [...gone].map((id) => known.find((snapshot) => snapshot.id === id) ?? { id });
   if (options.dryRun !== true) await forgetSnapshots(repository, [...gone], options);
   return { removed, kept: known.filter(({ id }) => !gone.has(id)) };

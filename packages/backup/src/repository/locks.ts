@@ -78,6 +78,12 @@ function isStale(lock: LockFacts, own: Surroundings): boolean {
   return lock.pidScope === own.pidScope && lock.pid !== own.pid && !own.isAlive(lock.pid);
 }
 
+/** Whether a process of Holdfast holds the lock, and has missed no refresh. */
+function isOfLivingHoldfast({ pidScope, timeNs }: LockFacts, own: Surroundings): boolean {
+  const ageMs = own.nowMs() - Number(timeNs / 1_000_000n);
+  return pidScope !== '' && ageMs < LOCK_TIMES.refreshMs + 2 * LOCK_TIMES.retryMs;
+}
+
 /** Every lock of the repository but `except`; one that vanishes while it is read is none. */
 export async function listLocks(
   repository: Repository,
@@ -152,10 +158,11 @@ async function refuseOthers(
       );
     const { hostname, username, pid } = lock;
     const since = timeText(lock.timeNs);
+    const isHoldfast = isOfLivingHoldfast(lock, repository.surroundings);
     throw new HoldfastError(
       'EBUSY',
       `the repository is locked ${lock.exclusive ? 'exclusively ' : ''}by process ${pid} of ${username} on ${hostname}, which last confirmed it at ${since}; wait for it, or remove the lock with 'holdfast backup unlock --all' if you know that it is dead`,
-      { detail: { lock: lock.id, hostname, pid, since, exclusive: lock.exclusive } },
+      { detail: { lock: lock.id, hostname, pid, since, exclusive: lock.exclusive, isHoldfast } },
     );
   }
 }
@@ -204,7 +211,8 @@ export class RepositoryLock {
 
   /** Takes a lock, or EBUSY with the holder in words when others stand in the way. */
   static async acquire(repository: Repository, options: LockOptions): Promise<RepositoryLock> {
-    const { nowMs, sleep, random } = repository.surroundings;
+    const { nowMs, sleep, random, warn, waitsForHoldfast = false } = repository.surroundings;
+    let isTold = false;
     const deadline = nowMs() + (options.waitMs ?? 0);
     const stop = new AbortController();
     const ended = AbortSignal.any([stop.signal, ...(options.signal ? [options.signal] : [])]);
@@ -213,9 +221,16 @@ export class RepositoryLock {
       try {
         return await RepositoryLock.#attempt(repository, terms);
       } catch (error) {
-        const isBusy = error instanceof HoldfastError && error.code === 'EBUSY';
-        const leftMs = deadline - nowMs();
-        if (!isBusy || leftMs <= 0) throw error;
+        if (!(error instanceof HoldfastError) || error.code !== 'EBUSY') throw error;
+        const { isHoldfast, hostname, pid } = error.detail;
+        const isPatient = waitsForHoldfast && isHoldfast === true;
+        const leftMs = isPatient ? Number.POSITIVE_INFINITY : deadline - nowMs();
+        if (leftMs <= 0) throw error;
+        if (isPatient && !isTold)
+          warn?.(
+            `waiting for the lock of the repository, which Holdfast holds on ${hostname} (process ${pid})`,
+          );
+        isTold ||= isPatient;
         // A different pause for each waiter, so that two do not refuse one another for ever.
         const jitter = 0.5 + (random(1)[0] ?? 0) / 512;
         await sleep(Math.min(leftMs, pauseMs * jitter), options.signal);

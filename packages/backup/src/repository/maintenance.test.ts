@@ -112,6 +112,31 @@ describe('locks', () => {
     await held.release();
   });
 
+  it('of a living Holdfast are waited for by a command, which says so once', async () => {
+    let nowMs = Date.now();
+    const worker = quickSurroundings({ hostname: 'h2', pidScope: 'h2', nowMs: () => nowMs });
+    let held = await RepositoryLock.acquire(withStore(store, worker), { exclusive: true });
+    const said: string[] = [];
+    const command = (onSleep: () => Promise<void>): Repository =>
+      withStore(store, {
+        ...quickSurroundings({ waitsForHoldfast: true, nowMs: () => nowMs }),
+        warn: (text) => void said.push(text),
+        sleep: async (ms, signal) => {
+          if (ms >= LOCK_TIMES.refreshMs / 2) return quickSurroundings().sleep(ms, signal);
+          nowMs += Math.ceil(ms);
+          return onSleep();
+        },
+      });
+    let sleeps = 0;
+    await prune(command(async () => (++sleeps === 3 ? held.release() : undefined)));
+    expect(said).toEqual([expect.stringMatching(/^waiting for the lock .* on h2/)]);
+
+    // This one has died, and misses its refresh.
+    held = await RepositoryLock.acquire(withStore(store, worker), { exclusive: true });
+    await expect(prune(command(async () => {}))).rejects.toThrow(/backup unlock/);
+    await held.release();
+  });
+
   it('that are stale stand in no way where nothing can be deleted', async () => {
     await repository.save('locks', { time: '2020-01-01T00:00:00Z', exclusive: true, pid: 1 });
     const beforeDelete = () => Promise.reject(new HoldfastError('FORBIDDEN', 'immutable'));

@@ -19,7 +19,9 @@ export interface Surroundings {
   readonly pidScope: string;
   /** Whether a process of that scope lives: decides whether its lock is stale. */
   readonly isAlive: (pid: number) => boolean;
-  /** Told of a lock that stays although its task has ended. */
+  /** Whether a lock that another process of Holdfast holds is waited for, however long the wait was to be. */
+  readonly waitsForHoldfast?: boolean;
+  /** Told of a lock that is waited for in that way, and of one that stays although its task has ended. */
   readonly warn?: ((text: string) => void) | undefined;
 }
 

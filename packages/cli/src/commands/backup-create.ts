@@ -1,4 +1,4 @@
-import type { Repository } from '@holdfast/backup';
+import { type Repository, withLock } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
@@ -9,7 +9,12 @@ import {
   type VolumeBackup,
 } from '@holdfast/volume-jobs/backup/backup-volume';
 import { groupTags } from '@holdfast/volume-jobs/backup/group-backups';
-import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
+import { projectTags } from '@holdfast/volume-jobs/backup/project-tags';
+import {
+  explained,
+  openPlace,
+  type PlaceOptions,
+} from '@holdfast/volume-jobs/backup/repository-place';
 import type { GroupSelection } from '@holdfast/volume-jobs/group-selection';
 import { type TakeSnapshot, withGroupSnapshots } from '@holdfast/volume-jobs/snapshot-hold';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
@@ -116,30 +121,26 @@ async function backUpGroup(
   name: string | undefined,
 ): Promise<void> {
   const { client, repository, options, output } = work;
-  const all = await client.volumes.list();
-  const names = await volumesOf(
-    group,
-    all.map((one) => one.name),
-    options,
-    output,
-  );
-  const volumes = names.flatMap((one) => all.find((volume) => volume.name === one) ?? []);
+  const { names, volumes } = await volumesOf(group, await client.volumes.list(), options, output);
   const signal = (): AbortSignal => stopReason((by) => `stopped by ${by}; there is no backup`);
   const take: TakeSnapshot = (step) => between(options, { volume: names.join(','), signal }, step);
   const of = { volumes, name, repository: repository.config.id, take };
-  const results = await withGroupSnapshots(
-    client,
-    of,
-    async ({ name: volume, number }, snapshot) => {
+  const backUpAll = () =>
+    withGroupSnapshots(client, of, async (record, snapshot) => {
+      const [{ name: volume, number }, { name, generation, timeNs }] = [record, snapshot];
       const what = `backup of ${volume} (${names.indexOf(volume) + 1} of ${names.length})`;
-      const tags = groupTags(snapshot.timeNs, names.length, group.project);
-      const { name, generation } = snapshot;
+      // The engine may know projects that no driver has noted yet.
+      const tags = [...groupTags(timeNs, names.length, group.project), ...projectTags(record)];
       return {
         volume,
         result: await backUp(work, what, { volume, number, name, generation, tags }),
       };
-    },
-  );
+    });
+  // For all of them, so that no prune comes between two backups.
+  const lock = { exclusive: false, waitMs: lockWait(options), signal: signal() };
+  const results = await withLock(repository, lock, backUpAll).catch((error: unknown) => {
+    throw explained(error, options, { isOpen: true });
+  });
   const time = timeText(results[0]?.result.snapshot.timeNs ?? 0n);
   const backups = results.map(({ volume, result }) => backupValue(volume, result));
   output.result({ time, backups }, () => [

@@ -16,7 +16,11 @@ import {
   type PlaceOptions,
   pathsOfPlace,
 } from '@holdfast/volume-jobs/backup/repository-place';
-import { type GroupSelection, isSelected } from '@holdfast/volume-jobs/group-selection';
+import {
+  type GroupSelection,
+  guessRefused,
+  isSelected,
+} from '@holdfast/volume-jobs/group-selection';
 import { type MemberRestore, planGroupRestore } from '@holdfast/volume-jobs/restore/group-plan';
 import { marksOfGroup, type RestoreMarks } from '@holdfast/volume-jobs/restore/marks';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
@@ -64,7 +68,7 @@ export async function restoreGroup(
     const members = await chooseMembers(
       client,
       repository,
-      { id, group, isInPlace: to === '*' },
+      { id, group, isInPlace: to === '*', overwrites: overwrite !== undefined },
       output,
     );
     const request = {
@@ -119,7 +123,10 @@ function checkOptions(options: GroupRestoreOptions, command: Command): void {
     );
 }
 
-/** The backups by their volumes' names. CONFLICT if a selected volume would stay as it is beside those that go back. */
+/**
+ * The backups by their volumes' names. CONFLICT if a selected volume would stay as it is beside those that go back,
+ * and if one would be overwritten that may be another project's.
+ */
 async function chooseMembers(
   client: ClusterClient,
   repository: Repository,
@@ -127,7 +134,13 @@ async function chooseMembers(
     id,
     group,
     isInPlace,
-  }: { readonly id: string; readonly group: GroupSelection; readonly isInPlace: boolean },
+    overwrites,
+  }: {
+    readonly id: string;
+    readonly group: GroupSelection;
+    readonly isInPlace: boolean;
+    readonly overwrites: boolean;
+  },
   output: Output,
 ) {
   const all = await namingDamaged(output, (onDamaged) =>
@@ -136,21 +149,27 @@ async function chooseMembers(
   const of = id === 'latest' ? undefined : (await chooseBackup(repository, id)).id;
   const { clusterId } = client.cluster.map;
   const offered = of === undefined ? withoutDrills(all, clusterId) : all;
-  const { members, passedOver } = chooseGroup(offered, group, { of, clusterId });
+  const present = await client.volumes.list();
+  const { members, guessed, absent, passedOver } = chooseGroup(offered, group, {
+    of,
+    clusterId,
+    present,
+  });
+  if (overwrites && guessed.length > 0)
+    throw guessRefused(group.project, guessed, `--volume ${[...members.keys()].join(',')}`);
   const { warn } = warningTo(output);
   for (const why of passedOver) warn(`${why}, and is passed over`);
-  const leftOut = (names: readonly string[]): string =>
-    [...new Set(names)]
-      .filter((name) => name !== '' && isSelected(group, name) && !members.has(name))
-      .join(', ');
-  const staying = isInPlace ? leftOut((await client.volumes.list()).map(({ name }) => name)) : '';
+  const staying = (isInPlace ? present : [])
+    .filter((volume) => isSelected(group, volume) && !members.has(volume.name))
+    .map(({ name }) => name)
+    .join(', ');
   if (staying !== '')
     throw new HoldfastError(
       'CONFLICT',
       `the group has no backup of ${staying}; to restore the others all the same, name them: --volume ${[...members.keys()].join(',')}`,
     );
-  const absent = leftOut(all.map(backedUpVolume));
-  if (absent !== '') warn(`${absent}: backed up, but not in this group, and not restored`);
+  if (absent.length > 0)
+    warn(`${absent.join(', ')}: backed up, but not in this group, and not restored`);
   return members;
 }
 

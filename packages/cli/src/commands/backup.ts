@@ -1,22 +1,25 @@
 import {
   type BackupSnapshot,
+  type ForgetOptions,
   type ForgottenBackup,
   forget,
   forgetNamed,
   listSnapshots,
   type Repository,
 } from '@holdfast/backup';
-import { bytesText, HoldfastError } from '@holdfast/protocol';
+import { bytesText, countText, fitsPattern, HoldfastError } from '@holdfast/protocol';
 import { noteGone } from '@holdfast/volume-jobs/backup/backup-reports';
 import { volumePath } from '@holdfast/volume-jobs/backup/backup-volume';
 import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
+import { backedUpVolume } from '@holdfast/volume-jobs/backup/group-backups';
+import { restOfGroups, sparedForGroups } from '@holdfast/volume-jobs/backup/keep-rules';
 import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
 import { ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { table } from '../output.ts';
+import { type Output, table } from '../output.ts';
 import { withPlace } from '../place-options.ts';
 import { Warnings, warningTo } from '../warnings.ts';
 import { addCreate } from './backup-create.ts';
@@ -98,14 +101,19 @@ interface ForgetCommandOptions extends PlaceOptions, KeepOptions {
   readonly tag?: string;
   readonly dryRun?: boolean;
   readonly prune?: boolean;
+  readonly splitGroups?: boolean;
 }
 
 function addForget(backup: Command): void {
   const forgetting = withPlace(backup.command('forget [ids...]')).description(
-    'forget backups by id, or all that no rule keeps, separately for each host and path; prune gives their space back',
+    'forget backups by id, or all that no rule keeps, separately for each host and path; the backups of a group stay or go as one; prune gives their space back',
   );
   addKeepOptions(forgetting)
-    .option('--volume <name>', 'only backups of this volume')
+    .option(
+      '--volume <name>',
+      'only backups of this volume; with a rule also of several: db,uploads or a pattern',
+    )
+    .option('--split-groups', 'forget them although the rest of their group stays')
     .option(
       '--hostname <name>',
       "only backups of this cluster, by its name under HOST in 'holdfast backup ls'",
@@ -126,23 +134,18 @@ function addForget(backup: Command): void {
         );
       const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
       const warnings = new Warnings(output);
-      const onDamaged = damaged(warnings);
+      const how = {
+        onDamaged: damaged(warnings),
+        dryRun: options.dryRun === true,
+        lockWaitMs: lockWait(options),
+      };
       const { removed, kept } =
         ids.length > 0
           ? await forgetNamed(repository, await idsMeant(repository, ids, options, dataDirectory), {
-              onDamaged,
-              dryRun: options.dryRun === true,
-              lockWaitMs: lockWait(options),
+              ...how,
+              ...(!options.splitGroups && { check: refuseSplit }),
             })
-          : await forget(repository, {
-              onDamaged,
-              policy,
-              ...(options.hostname === undefined ? {} : { hostname: options.hostname }),
-              ...(options.volume === undefined ? {} : { path: volumePath(options.volume) }),
-              ...(options.tag === undefined ? {} : { tags: tagsOf(options.tag) }),
-              dryRun: options.dryRun === true,
-              lockWaitMs: lockWait(options),
-            });
+          : await forgetByRule(repository, { ...how, policy }, options, output);
       warnings.end();
       if (removed.length > 0 && options.dryRun !== true)
         await tellCluster(command, (client) => noteGone(client, place, repository));
@@ -155,6 +158,40 @@ function addForget(backup: Command): void {
         ...(pruned === undefined ? [] : [`${bytesText(pruned.bytesFreed)} given back`]),
       ]);
     });
+}
+
+async function forgetByRule(
+  repository: Repository,
+  how: ForgetOptions,
+  { hostname, volume, tag, splitGroups }: ForgetCommandOptions,
+  output: Output,
+): ReturnType<typeof forget> {
+  const paths = volume?.split(',').map((one) => volumePath(one).split('*'));
+  const result = await forget(repository, {
+    ...how,
+    ...(hostname !== undefined && { hostname }),
+    ...(paths && { hasPath: (path) => paths.some((pattern) => fitsPattern(pattern, path)) }),
+    ...(tag !== undefined && { tags: tagsOf(tag) }),
+    ...(!splitGroups && { spare: (of) => sparedForGroups(of, how.policy) }),
+  });
+  const advice =
+    volume === undefined ? '' : '; to drop a group, name all its volumes: --volume A,B';
+  if (result.spared.length > 0)
+    output.progress(
+      `keeping ${countText(result.spared.length, 'backup')} for the sake of groups${advice}`,
+    );
+  return result;
+}
+
+function refuseSplit(all: readonly BackupSnapshot[], ids: ReadonlySet<string>): void {
+  const rest = restOfGroups(all, ids);
+  if (rest.length === 0) return;
+  const volumes = [...new Set(rest.map(backedUpVolume))].join(', ');
+  const more = rest.map(({ id }) => id.slice(0, ID_SHOWN)).join(' ');
+  throw new HoldfastError(
+    'CONFLICT',
+    `nothing is forgotten, because that would break a group with the backups of ${volumes}; add their ids (${more}), or give --split-groups`,
+  );
 }
 
 /** Turns 'latest' into an id, and checks ids against `--volume`. Other ids are not looked into: their backups may be damaged. */

@@ -2,7 +2,7 @@ import { HoldfastError, parseDuration } from '@holdfast/protocol';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { type ProjectOptions, volumeNames, volumesOf, withProject } from '../group-options.ts';
+import { type ProjectOptions, readyVolumes, volumesOf, withProject } from '../group-options.ts';
 import { mirrorLines } from '../mirror-lines.ts';
 import { MEMBERSHIP } from '../mirror-membership.ts';
 import { parseSize } from '../sizes.ts';
@@ -116,8 +116,17 @@ function addCreate(mirror: Command): void {
       const context = contextOf(command);
       const { admin, output } = context;
       const named = asked.flatMap((list) => list.split(','));
-      const group = { volumes: named, project: options.project ?? options.stack };
-      const volumes = await volumesOf(group, await volumeNames(context), options, output);
+      const group = {
+        volumes: named,
+        project: options.project ?? options.stack,
+        group: options.group,
+      };
+      const { names: volumes } = await volumesOf(
+        group,
+        await readyVolumes(context),
+        options,
+        output,
+      );
       const request = { name, volumes, replace: options.replace === true, ...paceOf(options) };
       const made = await admin('POST /v1/mirrors', request);
       output.result(made, () => [

@@ -1,10 +1,21 @@
 /** What `holdfast snapshot create`, `rollback` and `rm` do with a group of volumes. */
 import { stopReason } from '@holdfast/host/stop-signal';
-import { askAnew, countText, HoldfastError } from '@holdfast/protocol';
-import type { GroupSelection } from '@holdfast/volume-jobs/group-selection';
+import {
+  askAnew,
+  countText,
+  type GroupVolume,
+  HoldfastError,
+  projectsOf,
+} from '@holdfast/protocol';
+import { type GroupSelection, guessRefused } from '@holdfast/volume-jobs/group-selection';
 import { between, type CommandOptions } from '../command-options.ts';
 import type { CommandContext } from '../context.ts';
-import { type ProjectOptions, volumeNames, volumesOf } from '../group-options.ts';
+import {
+  type FoundVolumes,
+  type ProjectOptions,
+  readyVolumes,
+  volumesOf,
+} from '../group-options.ts';
 import { sinceGeneration } from '../since.ts';
 
 /** Takes the snapshots at one instant. */
@@ -14,7 +25,7 @@ export async function snapshotGroup(
   options: ProjectOptions & CommandOptions,
 ): Promise<void> {
   const { admin, output } = context;
-  const names = await volumesOf(group, await volumeNames(context), options, output);
+  const { names } = await volumesOf(group, await readyVolumes(context), options, output);
   output.progress(`taking a snapshot of ${countText(names.length, 'volume')} at one instant`);
   const take = () =>
     askAnew(async () =>
@@ -35,9 +46,9 @@ export async function rollBackGroup(
   { force = false, ...options }: ProjectOptions & { readonly force?: boolean },
 ): Promise<void> {
   const { admin, output } = context;
-  const existing = await volumeNames(context);
-  const names = await volumesOf(group, existing, options, output);
-  if (group.project !== undefined) await refuseLeftOut(context, { names, existing, name });
+  const found = await certainVolumes(context, { group, name }, options);
+  const { names } = found;
+  if (group.project !== undefined) await refuseLeftOut(context, found, name);
   output.progress(`rolling ${countText(names.length, 'volume')} back to snapshot ${name}`);
   const request = { volumes: await membersOf(context, names), name, force };
   const { snapshots } = await admin('POST /v1/group-snapshots/{name}/rollback', request);
@@ -48,27 +59,31 @@ export async function rollBackGroup(
   ]);
 }
 
-/**
- * After `docker compose down`, nothing says any more that an external volume belongs to the project. Rolling back the others
- * alone would mix two instants.
- */
+/** The volumes of a group that is to be changed. Throws CONFLICT if only their names say that they are a project's. */
+async function certainVolumes(
+  context: CommandContext,
+  { group, name }: { readonly group: GroupSelection; readonly name: string },
+  options: ProjectOptions,
+): Promise<FoundVolumes<GroupVolume>> {
+  const found = await volumesOf(group, await readyVolumes(context), options, context.output);
+  if (found.guessed.length === 0) return found;
+  throw guessRefused(group.project, found.guessed, `${found.names.join(',')}@${name}`);
+}
+
+/** A volume of no known project may be this one's, if it has a snapshot of the same instant. Leaving it out would mix two instants. */
 async function refuseLeftOut(
   context: CommandContext,
-  {
-    names,
-    existing,
-    name,
-  }: { readonly names: string[]; readonly existing: string[]; readonly name: string },
+  { names, others: rest }: FoundVolumes<GroupVolume>,
+  name: string,
 ): Promise<void> {
-  const times = await timesOf(context, existing, name);
+  const unknown = rest.filter((one) => projectsOf(one).length === 0).map((one) => one.name);
+  const times = await timesOf(context, [...names.slice(0, 1), ...unknown], name);
   const instant = times.get(names[0] ?? '');
-  const others = [...times.keys()].filter(
-    (one) => times.get(one) === instant && !names.includes(one),
-  );
+  const others = unknown.filter((one) => instant !== undefined && times.get(one) === instant);
   if (others.length === 0) return;
   throw new HoldfastError(
     'CONFLICT',
-    `snapshot '${name}' was taken together with ${others.join(', ')}, of which nothing says now that they belong to the project; name the volumes to roll back instead, such as ${[...names, ...others].join(',')}@${name}`,
+    `snapshot '${name}' was taken together with ${others.join(', ')}, of which nothing says that they belong to the project; name the volumes to roll back instead, such as ${[...names, ...others].join(',')}@${name}`,
   );
 }
 
@@ -79,7 +94,7 @@ export async function removeOfGroup(
   options: ProjectOptions,
 ): Promise<void> {
   const { admin, output } = context;
-  const names = await volumesOf(group, await volumeNames(context), options, output);
+  const { names } = await certainVolumes(context, { group, name }, options);
   const having = [...(await timesOf(context, names, name)).keys()];
   if (having.length === 0)
     throw new HoldfastError('NOT_FOUND', `none of these volumes has a snapshot '${name}'`);

@@ -14,6 +14,7 @@ import {
   troubledDisks,
 } from './disk-reasons.ts';
 import { fewCopies } from './few-copies.ts';
+import { groupsApart } from './group-reasons.ts';
 import { hiddenByDocker } from './hidden-volumes.ts';
 import { failedHooks } from './hook-reasons.ts';
 import { downParts, shakyParts } from './host-parts.ts';
@@ -110,6 +111,7 @@ const WARNINGS: readonly Check[] = [
     ]),
   ({ schedules }) => lateSchedules(schedules),
   ({ known }) => failedHooks(known),
+  ({ known }) => groupsApart(known),
   goneBackups,
   ({ backups }) => overdueBackups(backups),
   ({ backups, repositories }) => failingBackups(backups, repositories),

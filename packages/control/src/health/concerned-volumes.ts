@@ -7,7 +7,17 @@ import type { VolumeRecord } from '@holdfast/protocol';
 /** What the status needs of a volume that is ready. */
 export type KnownVolume = Pick<
   VolumeRecord,
-  'name' | 'shard' | 'policy' | 'attachedTo' | 'lastBackup' | 'scheduleOrigins' | 'hooks'
+  | 'name'
+  | 'shard'
+  | 'policy'
+  | 'attachedTo'
+  | 'lastBackup'
+  | 'scheduleOrigins'
+  | 'hooks'
+  | 'projects'
+  | 'kubernetesClaim'
+  | 'groupFailures'
+  | 'isStandby'
 >;
 
 /** Adds the volumes to a reason and its message. Without any, the reason stays as it is. */

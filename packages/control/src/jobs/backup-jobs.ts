@@ -1,6 +1,7 @@
 /** Hands out scheduled backups, prunes and verifications to workers, on the leader of the system shard. */
 
 import {
+  type GroupOrder,
   HoldfastError,
   JOB_TIMES,
   type JobClaim,
@@ -8,10 +9,13 @@ import {
   type JobOrder,
   type JobRuns,
   jobKey,
+  levelOf,
   type RepositoryRecord,
   type RunEnd,
   type RunProgress,
   type RunReport,
+  type VolumeGroup,
+  type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RegistryState } from '@holdfast/registry';
@@ -32,6 +36,7 @@ import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { BackupJobMetrics } from './backup-job-metrics.ts';
 import type { JobStatus, RepositoryStatus } from './job-status.ts';
 import { oncePerScrape } from './once-per-scrape.ts';
+import { backupGroups } from './scheduled-groups.ts';
 
 /** Milliseconds between looks for workers that fell silent. */
 const LOOK_MS = 1_000;
@@ -67,6 +72,8 @@ interface Job extends JobChoice {
   readonly schedule: Schedule;
   /** The time whose run is wanted now, if any. */
   readonly dueMs: number | undefined;
+  /** The volumes that a run of it backs up together. */
+  readonly group?: VolumeGroup<VolumeRecord>;
 }
 
 interface Lease {
@@ -85,6 +92,8 @@ export class BackupJobs {
   readonly #counted = new WeakSet<JobClaim>();
   /** Jobs whose volumes were incomplete when they were last looked at, by key. */
   readonly #waits = new Map<string, { readonly why: string; readonly atMs: number }>();
+  /** For the status: by which job each volume of a group is backed up now. */
+  readonly #carriers = new Map<VolumeNumber, JobName>();
   readonly #metrics: BackupJobMetrics;
   /** Two workers that ask at once are served one after the other. */
   #turn: Promise<unknown> = Promise.resolve();
@@ -132,11 +141,11 @@ export class BackupJobs {
   ): Promise<JobOrder | undefined> {
     const { registry, now, clock, log } = this.#options;
     const state = await registry.read();
-    const jobs = this.#jobs(state, now());
+    const jobs = inGroups(state, this.#jobs(state, now()));
     const lost = jobs.find(
       ({ runs, key }) => runs.claim?.worker === worker && !running.includes(key),
     );
-    if (lost?.runs.claim !== undefined) return orderOf(state, lost, lost.runs.claim.due);
+    if (lost?.runs.claim !== undefined) return this.#order(state, lost, lost.runs.claim.due);
     const job = await this.#choose(state, jobs, host);
     if (job?.dueMs === undefined) return undefined;
     const due = new Date(job.dueMs).toISOString();
@@ -144,7 +153,29 @@ export class BackupJobs {
     const claim = { due, worker, host, since: new Date(now()).toISOString() };
     this.#leases.set(job.key, { claim, heardMs: clock() });
     log.info({ event: 'backup.job.begun', job: job.key, due, host });
-    return orderOf(registry.applied(), job, due);
+    return this.#order(registry.applied(), job, due);
+  }
+
+  /** A backup takes the whole group along, so that each of its backups can be restored together with the others. */
+  async #order(state: RegistryState, job: Job, due: string): Promise<JobOrder> {
+    const order = orderOf(state, job, due);
+    if (job.group === undefined) return order;
+    const { name, volumes } = job.group;
+    const memberOf = async (volume: VolumeRecord): Promise<GroupOrder['members']> => {
+      if (volume.number === order.volume?.number) return [{ volume, due }];
+      const key = jobKey({ kind: 'backup', volume: volume.number });
+      if ((await this.#whyWaits(key, volume)) !== undefined) return [];
+      this.#carriers.set(volume.number, job.name);
+      const { policy, backupRuns: runs } = volume;
+      const schedule = this.#parse(policy.backupSchedule ?? '');
+      // The pause after a failure would only leave it out of its group.
+      const progress = runs && { ...jobProgress(runs), failures: 0 };
+      const dueMs = schedule && progress && dueJob(schedule, progress, this.#options.now());
+      return [{ volume, ...(dueMs !== undefined && { due: new Date(dueMs).toISOString() }) }];
+    };
+    const found = await Promise.all(volumes.map(memberOf));
+    const incomplete = volumes.filter((_, at) => found[at]?.length === 0).map((one) => one.name);
+    return { ...order, group: { name, members: found.flat(), incomplete } };
   }
 
   /** The next job for a host; backups of volumes that are incomplete wait, and nothing waits for them. */
@@ -203,26 +234,44 @@ export class BackupJobs {
   async end(
     worker: string,
     { job, due }: RunReport,
-    { failure, waits = false, request }: RunEnd = {},
+    { failure, waits = false, others, request }: RunEnd = {},
   ): Promise<void> {
     const { registry, log } = this.#options;
     const why = { ...(failure !== undefined && { failure }), ...(waits && { waits }) };
-    const known = this.#jobs(await registry.read(), 0).find(({ key }) => key === jobKey(job));
+    const before = new Map(this.#jobs(await registry.read(), 0).map((one) => [one.key, one]));
+    const known = before.get(jobKey(job));
     const claim = known?.runs.claim;
     const isOver = known !== undefined && (claim?.worker !== worker || claim.due !== due);
     const id = request === undefined ? undefined : `job-end-${request}`;
-    await registry.execute({ op: 'end-job', job, due, worker, ...why }, id);
+    await registry.execute(
+      { op: 'end-job', job, due, worker, ...why, ...(others && { others }) },
+      id,
+    );
     if (isOver || (claim && this.#counted.has(claim))) return; // told before, and counted then
     if (claim) this.#counted.add(claim);
     this.#leases.delete(jobKey(job));
-    const kind = { kind: job.kind };
-    if (waits) this.#waits.delete(jobKey(job));
-    else if (failure === undefined) this.#metrics.runs.inc(kind);
-    else this.#metrics.failures.inc(kind);
+    for (const [volume, carrier] of this.#carriers)
+      if (jobKey(carrier) === jobKey(job)) this.#carriers.delete(volume);
     log.info({ event: 'backup.job.ended', job: jobKey(job), due, ...why });
-    if (waits || failure === undefined) return;
+    if (waits) this.#waits.delete(jobKey(job));
+    else this.#count(known ?? { name: job }, failure, claim);
+    for (const other of others ?? []) {
+      const name = { kind: 'backup', volume: other.volume } as const;
+      this.#count(before.get(jobKey(name)) ?? { name }, other.failure, claim);
+    }
+  }
+
+  /** `runs`: as they were before this one. */
+  #count(
+    { name: job, runs }: { readonly name: JobName; readonly runs?: JobRuns },
+    failure: string | undefined,
+    claim: JobClaim | undefined,
+  ): void {
+    const { registry, log } = this.#options;
+    this.#metrics[failure === undefined ? 'runs' : 'failures'].inc({ kind: job.kind });
+    if (failure === undefined) return;
     log.warn({
-      event: known?.runs.failures ? 'backup.failed-again' : 'backup.failed',
+      event: runs?.failures ? 'backup.failed-again' : 'backup.failed',
       ...(job.kind === 'backup' ? { volume: registry.applied().volume(job.volume)?.name } : job),
       host: claim?.host,
       reason: failure,
@@ -232,7 +281,13 @@ export class BackupJobs {
   /** The schedule of a volume's backups, where it is run. */
   ofVolume({ policy, backupRuns, number }: VolumeRecord): JobStatus | undefined {
     const job = { kind: 'backup', volume: number } as const;
-    const status = this.#statusOf(job, policy.backupSchedule, backupRuns);
+    const carrier = this.#carriers.get(number);
+    const claim =
+      carrier?.kind === 'backup'
+        ? this.#options.registry.applied().volume(carrier.volume)?.backupRuns?.claim
+        : undefined;
+    const runs = backupRuns && { ...(claim && { claim }), ...backupRuns };
+    const status = this.#statusOf(job, policy.backupSchedule, runs);
     const waits = this.#waits.get(jobKey(job))?.why;
     return status === undefined || waits === undefined ? status : { ...status, waits };
   }
@@ -311,6 +366,7 @@ export class BackupJobs {
       else {
         this.#leases.clear();
         this.#waits.clear();
+        this.#carriers.clear();
       }
     } catch (error) {
       // This peer may lead again by then, and another may have heard the workers in between.
@@ -408,6 +464,25 @@ export class BackupJobs {
       return undefined;
     }
   }
+}
+
+/** The jobs with their groups. While a worker has one job of a group, it has them all. */
+function inGroups(state: RegistryState, jobs: readonly Job[]): readonly Job[] {
+  const isWanted = jobs.some(({ dueMs, isTaken }) => dueMs !== undefined || isTaken);
+  if (!isWanted || levelOf(state.cluster) < 4) return jobs;
+  const volumes = jobs.flatMap(({ name }) =>
+    name.kind === 'backup' ? (state.volume(name.volume) ?? []) : [],
+  );
+  const ofVolume = new Map(
+    backupGroups(volumes).flatMap((group) => {
+      const isTaken = group.volumes.some(({ backupRuns }) => backupRuns?.claim !== undefined);
+      return group.volumes.map(({ number }) => [number, { group, isTaken }] as const);
+    }),
+  );
+  return jobs.map((job) => ({
+    ...job,
+    ...(job.name.kind === 'backup' && ofVolume.get(job.name.volume)),
+  }));
 }
 
 /** All that a worker needs for a run. NOT_FOUND when what it is about went meanwhile. */

@@ -5,15 +5,17 @@ import {
   codeOf,
   HoldfastError,
   isIncompleteError,
+  levelOf,
   type ShardId,
   type Snapshot,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import type { StoredVolume } from '@holdfast/registry';
+import type { RegistryState, StoredVolume } from '@holdfast/registry';
 import type { Log } from '@holdfast/runtime';
 import { forEachOf, type Rounds, type Workers } from '@holdfast/runtime';
 import {
+  type AskForHooks,
   dueRun,
   isLate,
   parseKeep,
@@ -30,18 +32,26 @@ import type { Registry as MetricsRegistry } from 'prom-client';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import type { HookRequests } from './hook-requests.ts';
 import { ScheduleMetrics, type ScheduleStatus } from './schedule-metrics.ts';
+import {
+  type DueGroup,
+  type GroupScheduleParts,
+  keptInstants,
+  takeTogether,
+} from './scheduled-group-snapshots.ts';
+import { scheduledGroups } from './scheduled-groups.ts';
 
 /** Milliseconds between looks at what is due. */
 const LOOK_MS = 1_000;
 /** Milliseconds after which a run that failed is tried again. */
 const RETRY_MS = 30_000;
-/** Volumes worked on at once. */
+/** Groups that are worked on at once, and volumes of each. */
 const RUNS_MAX = 8;
 
 /** What {@link SnapshotSchedules} works with. */
 export interface SnapshotSchedulesOptions {
   readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'read' | 'execute'>;
   readonly snapshots: Pick<VolumeSnapshots, 'list' | 'createScheduled' | 'remove' | 'isHeld'>;
+  readonly groups: GroupScheduleParts['groups'];
   readonly hooks: Pick<HookRequests, 'ask'>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
@@ -66,6 +76,12 @@ interface Scheduled {
   readonly progress: ScheduleProgress;
 }
 
+/** Runs that begin together: that of a volume, or those of a group that are due at the same time. */
+interface Batch {
+  readonly runs: readonly Scheduled[];
+  readonly together?: DueGroup;
+}
+
 /** What a run has of the round that began it. */
 interface Turn {
   /** Shards that did not answer in this round, and what was said; nobody waits for them again. */
@@ -73,6 +89,8 @@ interface Turn {
   readonly signal: AbortSignal;
   /** Lets the round go on without this run. */
   readonly leave: () => void;
+  /** See {@link keptInstants}. It is asked once for all volumes of a group. */
+  readonly keptByGroup?: () => Promise<ReadonlySet<bigint>>;
 }
 
 /**
@@ -144,32 +162,74 @@ export class SnapshotSchedules {
     const { registry } = this.#options;
     for (const number of this.#failures.keys())
       if (registry.applied().volume(number) === undefined) this.#failures.delete(number);
-    if (this.#due(registry.applied().volumes).length === 0) return;
+    if (this.#due(registry.applied()).length === 0) return;
     // Who was led away long ago and does not know it yet must not act on what it last saw.
-    const due = this.#due((await registry.read()).volumes);
+    const due = this.#due(await registry.read());
     const out = new Map<ShardId, string>();
     const isOver = (): boolean => signal.aborted || !registry.isLeader;
     await forEachOf(due, RUNS_MAX, (one) => this.#begin(one, { out, signal }), isOver);
   }
 
-  /** Resolves when the run has ended, or has left the round. */
-  #begin(one: Scheduled, round: Omit<Turn, 'leave'>): Promise<void> {
-    const { number } = one.record;
+  /** Resolves when the runs have ended, or have left the round. */
+  #begin(batch: Batch, round: Pick<Turn, 'out' | 'signal'>): Promise<void> {
+    const numbers = batch.runs.map(({ record }) => record.number);
     const { promise: left, resolve: leave } = Promise.withResolvers<void>();
-    const run = this.#run(one, { ...round, leave }).finally(() => this.#running.delete(number));
-    this.#running.set(number, run);
+    const run = this.#runAll(batch, { ...round, leave }).finally(() => {
+      for (const number of numbers) this.#running.delete(number);
+    });
+    for (const number of numbers) this.#running.set(number, run);
     return Promise.race([run, left]);
   }
 
-  #due(volumes: Iterable<StoredVolume>): readonly Scheduled[] {
+  async #runAll({ runs, together }: Batch, turn: Turn): Promise<void> {
+    const { registry, log } = this.#options;
+    const isOver = (): boolean => turn.signal.aborted || !registry.isLeader;
+    if (together === undefined) return forEachOf(runs, 1, (one) => this.#run(one, turn), isOver);
+    const { group, due, dueMs } = together;
+    await takeTogether(this.#options, together, (take) => this.#withHooks(due, turn, take)).catch(
+      (error: unknown) => log.warn({ event: 'schedule.unnoted', group: group.name, error }),
+    );
+    if (due.some((volume) => isUnsettled(registry.applied(), volume, dueMs))) return;
+    let kept: Promise<ReadonlySet<bigint>> | undefined;
+    const keptByGroup = () => {
+      kept ??= keptInstants(this.#options, group.volumes);
+      return kept;
+    };
+    await forEachOf(runs, RUNS_MAX, (one) => this.#run(one, { ...turn, keptByGroup }), isOver);
+  }
+
+  #due(state: RegistryState): readonly Batch[] {
     const nowMs = this.#options.now();
-    return this.#scheduled(volumes).filter(({ record, progress }) => {
+    const scheduled = this.#scheduled(state.volumes);
+    const due = scheduled.flatMap((one) => {
+      const dueMs = dueRun(one.progress, nowMs);
+      return dueMs === undefined ? [] : { ...one, dueMs };
+    });
+    if (due.length === 0) return [];
+    const records = levelOf(state.cluster) < 4 ? [] : scheduled.map(({ record }) => record);
+    const groups = new Map(
+      scheduledGroups('snapshot', records).flatMap((group) =>
+        group.volumes.map((volume) => [volume, group] as const),
+      ),
+    );
+    const isPausing = ({ record }: Scheduled): boolean => {
       const failedMs = this.#failures.get(record.number)?.atMs;
       // A clock that was put back must not hold a volume up.
-      const isWaiting = failedMs !== undefined && Math.abs(nowMs - failedMs) < RETRY_MS;
-      return (
-        !isWaiting && !this.#running.has(record.number) && dueRun(progress, nowMs) !== undefined
-      );
+      return failedMs !== undefined && Math.abs(nowMs - failedMs) < RETRY_MS;
+    };
+    const isBusy = ({ record, dueMs }: (typeof due)[number]): boolean =>
+      this.#running.has(record.number) || isUnsettled(state, record, dueMs);
+    const batches = Map.groupBy(due, ({ record, dueMs }) =>
+      groups.has(record) ? `${groups.get(record)?.name} ${dueMs}` : record,
+    );
+    return [...batches.values()].flatMap((runs) => {
+      const [first] = runs;
+      if (first === undefined || runs.some(isBusy) || runs.every(isPausing)) return [];
+      const [group, { dueMs }] = [groups.get(first.record), first];
+      return {
+        runs,
+        ...(group && { together: { group, dueMs, due: runs.map((one) => one.record) } }),
+      };
     });
   }
 
@@ -210,7 +270,7 @@ export class SnapshotSchedules {
       const listed = await this.#options.snapshots.list(record);
       const plan = await this.#make({ record, progress }, listed, turn);
       this.#failures.delete(number);
-      if (plan !== undefined) await this.#removeAll(record, plan, listed);
+      if (plan !== undefined) await this.#removeAll(record, plan, { ...turn, listed });
     } catch (error) {
       // Another leads: it does the run, and tells of it.
       if (!registry.isLeader || signal.aborted) return;
@@ -250,12 +310,12 @@ export class SnapshotSchedules {
         const remove = unkeptAmong(present, keep).flatMap(({ name, isHeld }) =>
           isHeld ? [] : name,
         );
-        await this.#removeAll(record, { ...plan, remove, held: [] }, listed);
+        await this.#removeAll(record, { ...plan, remove, held: [] }, { ...turn, listed });
       }
       throw error;
     });
     if (!isMade) return undefined; // the schedule has changed, so no old snapshot is removed
-    if (plan.create !== undefined) this.#metrics.made.inc();
+    if (plan.create !== undefined || turn.keptByGroup !== undefined) this.#metrics.made.inc();
     const snapshot = scheduledName(plan.dueMs);
     await registry.execute({
       op: 'note-snapshot-run',
@@ -270,16 +330,21 @@ export class SnapshotSchedules {
 
   /** A snapshot that is there already needs no hooks. */
   #take(record: VolumeRecord, { create, dueMs }: RunPlan, turn: Turn): Promise<boolean> {
-    const { snapshots, hooks } = this.#options;
-    const take = (): Promise<boolean> => snapshots.createScheduled(record, dueMs);
-    if (create === undefined) return take();
-    const request = { id: randomUUID(), volume: record.number };
-    return withHooks(async (step) => {
-      if (step === 'begin') turn.signal.throwIfAborted();
-      const progress = await hooks.ask({ ...request, step });
-      if (progress.state !== 'none') turn.leave();
-      return progress;
-    }, take);
+    const take = (): Promise<boolean> => this.#options.snapshots.createScheduled(record, dueMs);
+    return create === undefined ? take() : this.#withHooks([record], turn, take);
+  }
+
+  #withHooks<T>(volumes: readonly VolumeRecord[], turn: Turn, take: () => Promise<T>): Promise<T> {
+    const asks = volumes.map(({ number }): AskForHooks => {
+      const request = { id: randomUUID(), volume: number };
+      return async (step) => {
+        if (step === 'begin') turn.signal.throwIfAborted();
+        const progress = await this.#options.hooks.ask({ ...request, step });
+        if (progress.state !== 'none') turn.leave();
+        return progress;
+      };
+    });
+    return withHooks(asks, take);
   }
 
   #hasSameRule({ number, policy }: VolumeRecord): boolean {
@@ -291,7 +356,7 @@ export class SnapshotSchedules {
   async #removeAll(
     volume: VolumeRecord,
     { remove, held }: RunPlan,
-    listed: readonly Snapshot[],
+    { listed, keptByGroup }: Pick<Turn, 'keptByGroup'> & { readonly listed: readonly Snapshot[] },
   ): Promise<void> {
     const { snapshots, log } = this.#options;
     this.#metrics.held.inc(held.length);
@@ -300,6 +365,7 @@ export class SnapshotSchedules {
       const { name } = snapshot;
       if (!names.has(name)) continue;
       try {
+        if ((await keptByGroup?.())?.has(snapshot.timeNs)) continue;
         if (await snapshots.isHeld(volume, snapshot)) {
           this.#metrics.held.inc();
           continue;
@@ -317,4 +383,11 @@ export class SnapshotSchedules {
       }
     }
   }
+}
+
+/** Whether a volume's snapshot of that time may still be removed, because not all of its group have theirs. */
+function isUnsettled({ cluster }: RegistryState, { number }: VolumeRecord, dueMs: number): boolean {
+  return (cluster?.unsettledGroups ?? []).some(
+    ({ name, volumes }) => name === scheduledName(dueMs) && volumes.includes(number),
+  );
 }

@@ -13,6 +13,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
+import { scheduledName } from '@holdfast/schedule';
 import type { PauseInShard, QueryShard } from '@holdfast/shard/calls/shard-calls';
 import { pauseLost } from '@holdfast/shard/pauses';
 import type { Registry } from '@holdfast/shard/system/registry';
@@ -76,6 +77,19 @@ export class GroupSnapshots {
    */
   create(members: readonly AskedMember[], name: string, signal: AbortSignal): Promise<Snapshot[]> {
     refuseScheduledName(name);
+    return this.#create(members, name, signal);
+  }
+
+  /** As {@link create}, for the schedules that are due then, in milliseconds since the epoch. */
+  createScheduled(
+    members: readonly AskedMember[],
+    dueMs: number,
+    signal: AbortSignal,
+  ): Promise<Snapshot[]> {
+    return this.#create(members, scheduledName(dueMs), signal);
+  }
+
+  #create(members: readonly AskedMember[], name: string, signal: AbortSignal): Promise<Snapshot[]> {
     const numbers = members.map(({ number }) => number);
     return this.#inTurn(numbers, async () => {
       const { cluster } = await this.#options.registry.read();

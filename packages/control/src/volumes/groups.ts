@@ -9,6 +9,7 @@ import {
   type Snapshot,
   SYSTEM_SHARD,
   type VolumeNumber,
+  type VolumeRecord,
 } from '@holdfast/protocol';
 import { RPC, type RpcServer } from '@holdfast/rpc';
 import {
@@ -97,6 +98,14 @@ export class VolumeGroups {
     const caller = { ...this.#caller, stopping: AbortSignal.any([this.#caller.stopping, signal]) };
     const call = { here, path: RPC.group, tryMs: TRY_MS, waitMs: WAIT_MS };
     return withLeader(caller, { shard: SYSTEM_SHARD, name, members }, call);
+  }
+
+  /** See {@link GroupSnapshots.createScheduled}. Only where the system shard is led. */
+  async createScheduled(volumes: readonly VolumeRecord[], dueMs: number): Promise<Snapshot[]> {
+    const members = await this.#members(
+      volumes.map(({ name, number }) => ({ volume: name, number })),
+    );
+    return this.#leader.createScheduled(members, dueMs, this.#caller.stopping);
   }
 
   /**

@@ -3098,6 +3098,8 @@ export interface paths {
                         sendBytesPerSecond?: number;
                         /** @description bytes per second of one host */
                         fetchBytesPerSecond?: number;
+                        /** @description its password opens all other repositories, the bucket and the webhook */
+                        holdsAllSecrets?: boolean;
                         /** @description never answered again */
                         password: string;
                         /**
@@ -6111,6 +6113,8 @@ export interface components {
             sendBytesPerSecond?: number;
             /** @description bytes per second of one host */
             fetchBytesPerSecond?: number;
+            /** @description its password opens all other repositories, the bucket and the webhook */
+            holdsAllSecrets?: boolean;
             /** @description five fields of cron in UTC */
             pruneSchedule?: string;
             verifySchedule?: string;
@@ -7363,6 +7367,8 @@ export interface components {
             sendBytesPerSecond?: number;
             /** @description bytes per second of one host */
             fetchBytesPerSecond?: number;
+            /** @description its password opens all other repositories, the bucket and the webhook */
+            holdsAllSecrets?: boolean;
             /** @description five fields of cron in UTC */
             pruneSchedule?: string;
             verifySchedule?: string;

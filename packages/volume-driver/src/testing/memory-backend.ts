@@ -24,6 +24,7 @@ interface Volume {
   readonly users: Set<string>;
   /** With it, the volume counts as one for one host at a time. */
   database?: Database;
+  projects?: readonly string[];
   populating?: PopulateClaim | undefined;
 }
 
@@ -55,6 +56,17 @@ export class MemoryBackend implements VolumeBackend {
       throw new HoldfastError('CONFLICT', `volume '${name}' exists with another policy`);
     }
     if (known === undefined) this.volumes.set(name, { policy, users: new Set() });
+  }
+
+  notesProjects(): boolean {
+    return true;
+  }
+
+  async noteProjects(name: string, projects: readonly string[]): Promise<void> {
+    await this.#enter(`projects ${name} ${projects.join()}`);
+    const volume = this.volumes.get(name);
+    if (volume === undefined) throw new HoldfastError('NOT_FOUND');
+    volume.projects = [...new Set([...(volume.projects ?? []), ...projects])];
   }
 
   async clone(name: string, from: string, policy: Partial<VolumePolicy>): Promise<void> {
@@ -173,7 +185,7 @@ export class MemoryBackend implements VolumeBackend {
 }
 
 function describe(name: string, volume: Volume): VolumeInfo {
-  const { policy, incomplete, users, database, populating, refusal } = volume;
+  const { policy, incomplete, users, database, populating, refusal, projects } = volume;
   const advice = database === undefined ? {} : { advice: databaseAdvice(name, database, true) };
   return {
     name,
@@ -183,6 +195,7 @@ function describe(name: string, volume: Volume): VolumeInfo {
     ...(incomplete !== undefined && { incomplete }),
     ...(refusal !== undefined && { refusal }),
     ...(populating !== undefined && { populating }),
+    ...(projects !== undefined && { projects }),
     ...((policy.access ?? database) === undefined && { isAccessUnset: true }),
   };
 }

@@ -59,6 +59,7 @@ import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, type ExpectedWork } from '../work-done.ts';
 import { changedSource } from './change.ts';
 import { BASE_TAG, backupHost, lineageTags } from './lineage.ts';
+import { noteProjectsOf, projectTags } from './project-tags.ts';
 
 /** What long work tells while it goes on. */
 export interface WorkReport<Counts> {
@@ -176,7 +177,7 @@ export async function backupVolume(
           ...(name === undefined || name.startsWith(BACKUP_SNAPSHOTS) ? [] : [snapshotTag(name)]),
           baseTag(record, snapshot),
           ...lineageTags(record),
-          ...tags,
+          ...new Set([...projectTags(record), ...tags]),
         ],
         timeNs: snapshot.timeNs,
         extra: [{ path: RECORD_PATH, content: encodeRecord(record, { usedBytes, usedInodes }) }],
@@ -335,7 +336,9 @@ export async function restoreToVolume(
     const found = await lookInto(repository, request, report.signal);
     const isMade = isForNew || (await client.volumes.get(name)) === undefined;
     const ofThen =
-      isMade && request.withPolicy ? await policyOfThen(client, found, policy) : undefined;
+      isMade && request.withPolicy
+        ? await policyOfThen(client, { ...found, name }, policy)
+        : undefined;
     const policyIfNew = ofThen?.policy ?? {};
     const backupIn = async (stage: string): Promise<string | undefined> => {
       const all = await listSnapshots(repository, report.signal, () => {});
@@ -435,12 +438,13 @@ export async function restoreToDirectory(
 
 /** Has a volume's next backups say which one they continue. If that fails, `latest` will ask which volume is meant. */
 async function noteIfWhole(
-  { volumes, cluster }: ClusterClient,
+  client: ClusterClient,
   name: string,
   { snapshot, path, filter, found }: RestoreRequest & { readonly found: BackupContent },
   counts: RestoreCounts | undefined,
   { onNotice, signal }: WorkReport<RestoreCounts>,
 ): Promise<void> {
+  const { volumes, cluster } = client;
   const isWhole = path === undefined && filter === undefined && !counts?.problems;
   if (!isWhole || levelOf(cluster.map) < 3) return;
   try {
@@ -448,6 +452,7 @@ async function noteIfWhole(
     const over = overQuotaText(volume, found.record);
     if (over !== undefined) onNotice?.(over);
     await volumes.noteRestored(volume.number, snapshot.id, signal);
+    await noteProjectsOf(client, name, snapshot, signal);
   } catch (error) {
     onNotice?.(`the cluster has not noted which backup '${name}' has: ${describeFailure(error)}`);
   }

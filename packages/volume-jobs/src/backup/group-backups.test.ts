@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { GroupSelection } from '../group-selection.ts';
 import { chooseGroup, groupTags } from './group-backups.ts';
 
@@ -49,6 +49,41 @@ it('never makes a group of backups that were made one by one', () => {
 it("finds a project's external volumes by their tag", () => {
   const all = [...group(1, ['shop_db', 'site'], { project: 'shop' }), ...group(2, ['x', 'y'])];
   expect(chosen(all, { volumes: [], project: 'shop' })).toEqual(['shop_db@1', 'site@1']);
+});
+
+describe('the backups of a project', () => {
+  const shop = { volumes: [], project: 'shop' };
+  const of = (project: string, backups: ReturnType<typeof group>) =>
+    backups.map((one) => ({ ...one, tags: [...one.tags, `holdfast-project=${project}`] }));
+
+  it('are not those of another project whose name begins alike', () => {
+    const all = [
+      ...of('shop', group(1, ['shop_db', 'site'])),
+      ...of('shop_eu', group(2, ['shop_eu_a', 'shop_eu_b'])),
+    ];
+    expect(chosen(all, shop)).toEqual(['shop_db@1', 'site@1']);
+  });
+
+  it('are a guess where only the command has named it, unless the cluster knows better', () => {
+    const all = group(1, ['shop_db', 'shop_eu_db'], { project: 'shop' });
+    expect(chooseGroup(all, shop, {}).guessed).toEqual(['shop_db', 'shop_eu_db']);
+    const present = ['shop', 'shop_eu'].map((one) => ({
+      name: `${one}_db`,
+      projects: [one],
+      policy: {},
+    }));
+    const { members, guessed } = chooseGroup(all, shop, { present });
+    expect([[...members.keys()], guessed]).toEqual([['shop_db'], []]);
+  });
+
+  it('need no group if it has one volume', () => {
+    const singles = [1, 2].flatMap((second) => group(second, ['db']));
+    const all = of(
+      'shop',
+      singles.map((one) => ({ ...one, tags: one.tags.slice(0, 2) })),
+    );
+    expect(chosen(all, shop)).toEqual(['db@2']);
+  });
 });
 
 it('asks which is meant when other volumes have had the names', () => {

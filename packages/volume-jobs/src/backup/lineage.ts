@@ -64,8 +64,13 @@ export function withoutDrills<T extends Backup>(
   });
 }
 
-function tagValue({ tags }: Backup, prefix: string): string | undefined {
-  return tags.find((tag) => tag.startsWith(prefix))?.slice(prefix.length);
+/** What follows the prefix, in each tag that begins with it. */
+export function tagValues({ tags }: Pick<Backup, 'tags'>, prefix: string): string[] {
+  return tags.filter((tag) => tag.startsWith(prefix)).map((tag) => tag.slice(prefix.length));
+}
+
+function tagValue(backup: Backup, prefix: string): string | undefined {
+  return tagValues(backup, prefix)[0];
 }
 
 /**

@@ -168,6 +168,8 @@ export function storeOf(at: Omit<RepositoryPlace, 'password'>, warn?: Opening['w
 
 /** How a repository is opened. */
 interface Opening {
+  /** See Surroundings. */
+  readonly waitsForHoldfast?: boolean;
   readonly signal?: AbortSignal;
   /** Told of outages, of locks that could not be given back, and of a password that restic would not find. */
   readonly warn?: (text: string) => void;
@@ -260,7 +262,8 @@ export async function openPlace(
   opening: Opening,
 ): Promise<OpenPlace> {
   const at = await findPlace(options, dataDirectory);
-  return { repository: await openAt(at, opening), place: at.place };
+  const waitsForHoldfast = options.retryLock === 0;
+  return { repository: await openAt(at, { ...opening, waitsForHoldfast }), place: at.place };
 }
 
 /** Opens the repository at a place. NOT_FOUND, EACCES (a wrong password), UNREACHABLE. */
@@ -273,10 +276,10 @@ export async function unlockAt(
   at: RepositoryPlace,
   opening: Opening = {},
 ): Promise<{ readonly repository: Repository; readonly password: string }> {
-  const { signal, warn, isForBackup = false } = opening;
+  const { signal, warn, isForBackup = false, waitsForHoldfast = false } = opening;
   if (isForBackup) await checkLasting(at.place);
   const store = storeOf(at, warn);
-  const surroundings = { ...ownSurroundings(), warn };
+  const surroundings = { ...ownSurroundings(), warn, waitsForHoldfast };
   const openWith = async ({ password, flaw }: Passwords) => {
     const repository = await openRepository({ store, password, surroundings }, signal);
     if (flaw !== undefined)

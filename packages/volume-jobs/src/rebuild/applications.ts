@@ -7,8 +7,10 @@ type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs'>;
 /** A volume that has at least one backup. */
 export interface BackedUpVolume<T extends Backup> {
   readonly name: string;
-  /** Its option `group`; '' for none. */
+  /** The name of its group, by its option or its projects; '' for none. */
   readonly group: string;
+  /** Without a schedule its last backup may be very old, and must not take the others back with it. */
+  readonly isScheduled: boolean;
   /** Oldest first. */
   readonly backups: readonly T[];
   /** The backup that an earlier run has begun with, and that it keeps. */
@@ -33,7 +35,8 @@ export function chooseBackups<T extends Backup>(
 ): { chosen: ReadonlyMap<string, T | undefined>; applications: RebuiltApplication[] } {
   const chosen = new Map(volumes.map((one) => [one.name, one.begun ?? one.backups.at(-1)]));
   const applications = applicationsOf(volumes).map(({ members, ...named }) => {
-    const instant = isNewest ? undefined : bestInstant(members);
+    const scheduled = members.filter((one) => one.isScheduled);
+    const instant = isNewest ? undefined : bestInstant(scheduled.length > 0 ? scheduled : members);
     for (const { name, backups, begun } of members) {
       const backup = backups.findLast((one) => instantOf(one) === instant);
       if (backup !== undefined && begun === undefined) chosen.set(name, backup);

@@ -106,9 +106,9 @@ describe('a volume of the lost cluster', () => {
 });
 
 describe('the volumes of an application', () => {
-  /** Volume N is called vN, and has the Nth of the groups. */
+  /** Volume N is called vN, and has the Nth of the groups, or of the options. */
   function plan(
-    groups: readonly string[],
+    groups: readonly (string | Record<string, string>)[],
     backups: readonly ReturnType<typeof backup>[],
     { isNewest = false, present = [] as Parameters<typeof planVolumes>[2] } = {},
   ) {
@@ -116,7 +116,7 @@ describe('the volumes of an application', () => {
       ...DB,
       name: `v${at + 1}`,
       number: at + 1,
-      policy: { group },
+      policy: typeof group === 'string' ? { group } : group,
     }));
     const all = new Map([['r', backups]]);
     const made = planVolumes({ clusterId: 'old', volumes }, all, present, { isNewest });
@@ -155,6 +155,23 @@ describe('the volumes of an application', () => {
     expect(plan(['shop', 'blog'], [...PAIR, ...SINGLES]).days).toEqual([5, 6]);
     const backups = [...PAIR, member(1, 3), member(2, 1), member(2, 2), backup('c', 7, 'old', 3)];
     expect(plan(['shop', 'shop', ''], backups).days).toEqual([2, 2, 7]);
+  });
+
+  it('are known by the projects in their backups', () => {
+    const backups = SINGLES.map((one) => ({
+      ...one,
+      tags: [...one.tags, 'holdfast-project=shop'],
+    }));
+    expect(plan([{}, {}], backups).applications).toEqual([
+      { group: 'shop', volumes: ['v1', 'v2'], isOfOneInstant: false },
+    ]);
+  });
+
+  it('are not held back by one that is no longer backed up', () => {
+    const daily = { group: 'shop', backupSchedule: '0 0 * * *', backupRepository: 'r' };
+    const backups = [...PAIR, member(1, 3), member(2, 1), member(2, 2)];
+    const { days, applications } = plan([daily, daily, 'shop'], backups);
+    expect([days, applications[0]?.isOfOneInstant]).toEqual([[2, 2, 1], false]);
   });
 
   it('go on with the instant that an earlier run has begun with', () => {

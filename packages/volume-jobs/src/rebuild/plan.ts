@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import type { BackupSnapshot } from '@holdfast/backup';
 import {
+  groupsAmong,
   SCHEDULE_FIELDS,
   SCHEDULE_KINDS,
   type VolumePolicy,
@@ -9,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { readablePolicy } from '@holdfast/volume-options';
 import { backupHost, volumeNumberOf } from '../backup/lineage.ts';
+import { volumeInTags } from '../backup/project-tags.ts';
 import { chooseBackups, type RebuiltApplication } from './applications.ts';
 import { claimInName, notedClaim } from './claims.ts';
 import type { LostVolume } from './lost-volumes.ts';
@@ -81,17 +83,17 @@ export function planVolumes(
   const byId = new Map<string | undefined, (typeof all)[number]>(all.map((one) => [one.id, one]));
   const existing = new Map(present.map((volume) => [volume.name, volume]));
   const candidates = volumes.map((volume) => {
-    const { name, number, continues, policy } = volume;
+    const { name, number, continues } = volume;
     const there = existing.get(name);
     const origin = byId.get(continues);
     const own = byNumber.get(number) ?? (origin === undefined ? [] : [origin]);
     // What an earlier run has begun with goes on, even if the old cluster still makes backups.
     const last = byId.get(there?.restoredBackup ?? there?.restore?.source.backup);
     const begun = last === origin || own.some(({ id }) => id === last?.id) ? last : undefined;
-    return { volume, there, name, group: String(policy['group'] ?? ''), backups: own, begun };
+    return { volume, there, name, backups: own, begun };
   });
   const backedUp = candidates.filter((one) => one.backups.length > 0);
-  const { chosen, applications } = chooseBackups(backedUp, choice);
+  const { chosen, applications } = chooseBackups(withGroups(backedUp), choice);
   const claims = claimsOf(volumes);
   const plans = candidates.map(({ volume, there, name, backups: own, begun }): PlannedVolume => {
     const found = chosen.get(name);
@@ -114,6 +116,33 @@ export function planVolumes(
   });
   const claimed = plans.map((plan) => withClaim(plan, claims.get(plan.name), present));
   return { volumes: claimed, applications };
+}
+
+/** A volume's projects are in its newest backup, and its options in the settings. */
+function withGroups<T extends { readonly volume: LostVolume; readonly backups: readonly Backup[] }>(
+  candidates: readonly T[],
+): (T & { group: string; isScheduled: boolean })[] {
+  const known = candidates.map((candidate) => {
+    const { volume, backups } = candidate;
+    const { projects } = volumeInTags(backups.at(-1) ?? { tags: [] });
+    const claim = volume.claim ?? claimInName(volume.name);
+    const kubernetes = claim !== undefined && { kubernetesClaim: { name: claim } };
+    return {
+      candidate,
+      name: volume.name,
+      projects,
+      ...kubernetes,
+      policy: readablePolicy(volume.policy),
+    };
+  });
+  const groups = new Map(
+    groupsAmong(known).flatMap(({ name, volumes }) => volumes.map((one) => [one, name] as const)),
+  );
+  return known.map((one) => ({
+    ...one.candidate,
+    group: groups.get(one) ?? '',
+    isScheduled: one.policy.backupSchedule !== undefined,
+  }));
 }
 
 /** By the name of the volume. Of the volumes that a claim has had, and that a storage class has retained, it gets the last. */

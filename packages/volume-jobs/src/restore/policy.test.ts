@@ -9,10 +9,17 @@ const others = { replicas: 3, minReplicas: 2, quotaBytes: 2 ** 30 };
 const came = (known: string[], asked: Partial<VolumePolicy> = {}) => {
   const list = async () => known.map((name) => ({ name }) as RepositoryRecord);
   const record = { name: 'db', policy: { ...others, ...backups } };
-  return policyOfThen({ repositories: { list } as never }, { record }, asked);
+  return policyOfThen({ repositories: { list } as never }, { record, name: 'db' }, asked);
 };
 
 describe('the policy of a volume that is made from a backup', () => {
+  it('has the group only under the old name', async () => {
+    const record = { name: 'db', policy: { group: 'shop' } };
+    const as = async (name: string) =>
+      (await policyOfThen({} as never, { record, name }, {})).policy;
+    expect([await as('db'), await as('db-restored')]).toEqual([{ group: 'shop' }, {}]);
+  });
+
   it('has its backups where the cluster knows a repository of that name', async () => {
     const policy = { ...others, ...backups };
     expect(await came(['nightly', 'other'])).toEqual({ policy });

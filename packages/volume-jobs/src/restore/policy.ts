@@ -13,20 +13,22 @@ export interface PolicyOfThen {
 /**
  * The policy of then but for what is asked for now. As many durable copies as go with the copies that are
  * asked for; a schedule of backups when the cluster knows a repository of the name that they went into. Never
- * `archive-after`: a cluster that is begun anew has no bucket yet, and a restore must not fail for that.
+ * `archive-after`: a cluster that is begun anew has no bucket yet, and a restore must not fail for that. Under
+ * another `name` it is a copy, which does not join the group.
  */
 export async function policyOfThen(
   { repositories }: Pick<ClusterClient, 'repositories'>,
-  { record }: { readonly record: VolumeInBackup | undefined },
+  { record, name }: { readonly record: VolumeInBackup | undefined; readonly name: string },
   asked: Partial<VolumePolicy>,
 ): Promise<PolicyOfThen> {
-  const { archiveAfterMs: _archive, ...then } = forType(record?.policy ?? {}, asked);
+  const { archiveAfterMs: _archive, group, ...kept } = forType(record?.policy ?? {}, asked);
+  const then = record?.name === name && group !== undefined ? { ...kept, group } : kept;
   const { minReplicas: _, ...rest } = then;
   const policy = without(asked.replicas === undefined ? then : rest, asked);
   const { backupSchedule: _schedule, backupRepository, backupKeep: _keep, ...others } = policy;
   const into = asked.backupRepository ?? backupRepository;
   if (into === undefined || asked.backupSchedule === '' || into === '') return { policy: others };
-  const isKnown = (await repositories.list()).some(({ name }) => name === into);
+  const isKnown = (await repositories.list()).some((known) => known.name === into);
   if (isKnown || asked.backupRepository !== undefined) return { policy };
   return {
     policy: others,

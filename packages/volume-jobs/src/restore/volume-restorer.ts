@@ -17,6 +17,7 @@ import {
 } from '@holdfast/protocol';
 import { type BackupContent, lookInto, restoreInto } from '../backup/backup-volume.ts';
 import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
+import { noteProjectsOf } from '../backup/project-tags.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
 import { type OnThisHost, writeStage } from '../block/image-files.ts';
 import { presentName } from '../present-name.ts';
@@ -228,6 +229,7 @@ class Restorer {
     const found = await lookInto(repository, request, signal);
     return async (sink: TreeSink): Promise<void> => {
       await this.#givePolicy(found);
+      await noteProjectsOf(this.#client, this.#volume.name, request.snapshot, signal);
       const onProgress = (counts: RestoreCounts): void => this.#restored(counts, found.record);
       const onNotice = (text: string): void =>
         this.#report('restore.notice', { volume: this.#volume.name, text });
@@ -335,7 +337,9 @@ class Restorer {
 
   async #givePolicy(found: BackupContent): Promise<void> {
     const { asked, withPolicy } = this.#restore;
-    const ofThen = withPolicy ? await policyOfThen(this.#client, found, asked) : undefined;
+    const ofThen = withPolicy
+      ? await policyOfThen(this.#client, { ...found, name: this.#volume.name }, asked)
+      : undefined;
     if (ofThen?.left !== undefined)
       this.#report('restore.policy-left', { volume: this.#volume.name, left: ofThen.left });
     const policy = ofThen === undefined ? {} : { ...ofThen.policy, ...asked };

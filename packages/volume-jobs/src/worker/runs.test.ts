@@ -4,23 +4,37 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { backup, initRepository } from '@holdfast/backup';
+import { backup, initRepository, type Repository } from '@holdfast/backup';
 import { DirectorySource } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
 import type { JobOrder } from '@holdfast/protocol';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { doRun, type RunParts } from './runs.ts';
+import type { RunParts } from './backup-run.ts';
+import { doRun } from './runs.ts';
 
 afterEach(() => {
   vi.useRealTimers();
   vi.restoreAllMocks();
 });
 
+/** Scheduled backups of volume 1 on two days. */
+async function backUpTwice(repository: Repository, cluster: string): Promise<void> {
+  const source = await mkdtemp(join(tmpdir(), 'holdfast-runs-'));
+  onTestFinished(() => rm(source, { recursive: true }));
+  for (const day of [1, 2])
+    await backup(repository, {
+      source: new DirectorySource(source),
+      path: '/volumes/v',
+      hostname: `holdfast-${cluster}`,
+      tags: ['holdfast-schedule', `holdfast-base=1/${day}`, `holdfast-run=1/day${day}`],
+    });
+}
+
 function pruneAt(
   place: string,
   signal: AbortSignal,
   volumes: readonly object[] = [],
-): Promise<void> {
+): Promise<unknown> {
   const credentials = { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
   const order = {
     job: { kind: 'prune' },
@@ -28,7 +42,7 @@ function pruneAt(
     secrets: { password: 'p', credentials },
     volumes,
   };
-  const client = { cluster: { map: { clusterId: 'c' } }, volumes: { get: async () => volumes[0] } };
+  const client = { cluster: { map: { clusterId: 'c' } }, volumes: { list: async () => volumes } };
   const parts = { client, held: { confirm: async () => {} }, signal, report: () => {} };
   return doRun(order as unknown as JobOrder, parts as unknown as RunParts);
 }
@@ -41,6 +55,7 @@ it.each([
   onTestFinished(() => rm(place, { recursive: true }));
   const store = new DirectoryStore(place);
   const repository = await initRepository({ store, password: 'p' });
+  await backUpTwice(repository, 'c');
   await repository.save('locks', { time: new Date().toISOString(), hostname: 'dead', pid: 1 });
   const list = store.list.bind(store);
   const waited = new AbortController();
@@ -61,28 +76,25 @@ const VOLUME = { name: 'v', number: 1, policy: { backupKeep: 'last=1', backupRep
 async function backupsLeft(cluster: string, volumeNow: object | undefined): Promise<number> {
   const place = await mkdtemp(join(tmpdir(), 'holdfast-runs-'));
   onTestFinished(() => rm(place, { recursive: true }));
-  const source = await mkdtemp(join(tmpdir(), 'holdfast-runs-'));
-  onTestFinished(() => rm(source, { recursive: true }));
   const repository = await initRepository({ store: new DirectoryStore(place), password: 'p' });
-  for (const day of [1, 2])
-    await backup(repository, {
-      source: new DirectorySource(source),
-      path: '/volumes/v',
-      hostname: `holdfast-${cluster}`,
-      tags: ['holdfast-schedule', `holdfast-run=1/day${day}`],
-    });
+  await backUpTwice(repository, cluster);
   const secrets = { password: 'p', credentials: {} };
   const order = {
     job: { kind: 'backup' },
-    repository: { place },
+    repository: { name: 'r', place },
     secrets,
     volume: VOLUME,
     due: 'day2',
   };
-  const volumes = { get: async () => volumeNow, noteBackup: async () => {} };
+  const volumes = {
+    get: async () => volumeNow,
+    list: async () => [volumeNow],
+    noteBackup: async () => {},
+  };
   const client = { cluster: { map: { clusterId: 'c' } }, volumes };
   const parts = { client, signal: new AbortController().signal, report: () => {} };
-  await doRun(order as unknown as JobOrder, parts as unknown as RunParts);
+  const failures = await doRun(order as unknown as JobOrder, parts as unknown as RunParts);
+  if (failures.size > 0) throw failures.values().next().value;
   return (await repository.ids('snapshots')).length;
 }
 
@@ -111,7 +123,7 @@ it.each([
 });
 
 /** A run whose store has taken its first request, and never answers. */
-async function hangingRun(signal: AbortSignal): Promise<{ readonly run: Promise<void> }> {
+async function hangingRun(signal: AbortSignal): Promise<{ readonly run: Promise<unknown> }> {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');

@@ -8,6 +8,7 @@ import {
   type JobOrder,
   jobKey,
   type RunEnd,
+  type VolumeRecord,
 } from '@holdfast/protocol';
 import { HeldRun } from './held-run.ts';
 
@@ -107,13 +108,10 @@ export class BackupWorker {
       const { doRun } = await import('./runs.ts');
       own = await ClusterClient.connect({ dataDirectory });
       const both = AbortSignal.any([held.signal, signal]);
-      await doRun(order, { client: own, held, signal: both, report });
-      return {};
+      const failures = await doRun(order, { client: own, held, signal: both, report });
+      return endOf(order, (volume) => volume && failures.get(volume.number));
     } catch (error) {
-      if (signal.aborted) return { failure: 'the worker was stopped' };
-      // A volume that is incomplete since it was handed out is no failure.
-      const waits = isIncompleteError(error);
-      return { failure: reasonOf(error), ...(waits && { waits }) };
+      return endOf(order, () => (signal.aborted ? 'the worker was stopped' : error));
     } finally {
       await own?.close().catch(() => {});
     }
@@ -153,6 +151,21 @@ export class BackupWorker {
     // It is gone also when a try has ended it whose answer got lost. Only the answer to the same request tells.
     await tell(AbortSignal.timeout(UNANSWERED_MS));
   }
+}
+
+/** `errorOf` gives undefined for a volume whose backup is made. A volume that is incomplete since it was handed out is no failure. */
+function endOf({ volume, group }: JobOrder, errorOf: (volume?: VolumeRecord) => unknown): RunEnd {
+  const others = group?.members.flatMap(({ volume: other, due }) => {
+    const error = errorOf(other);
+    if (due === undefined || other.number === volume?.number || isIncompleteError(error)) return [];
+    return { volume: other.number, due, ...(error !== undefined && { failure: reasonOf(error) }) };
+  });
+  const error = errorOf(volume);
+  return {
+    ...(error !== undefined && { failure: reasonOf(error) }),
+    ...(isIncompleteError(error) && { waits: true }),
+    ...(others && { others }),
+  };
 }
 
 /** Whether the cluster answers that the run is another's, or that its schedule is gone. */
