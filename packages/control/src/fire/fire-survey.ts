@@ -4,12 +4,12 @@ import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import type { RepositoryRecord, VolumeRecord } from '@holdfast/protocol';
 import { type Rounds, sharingRuns, type Workers } from '@holdfast/runtime';
 import type { Registry } from '@holdfast/shard/system/registry';
-import type { GoneBackup } from '../health/missing-backups.ts';
+import type { BackupLook, GoneBackup } from '../health/missing-backups.ts';
 import type { SpaceSurvey } from '../space/space-survey.ts';
 import { fireLosses, type Outside, restoredIds, wayBack, whyMissing } from './losses.ts';
 import { RepositoryLooks, type RepositoryLooksParts } from './repository-looks.ts';
 
-/** Milliseconds between two looks of the leader, and between two of a peer that has found backups missing. */
+/** Milliseconds between two looks of the leader. A peer that finds backups missing looks again sooner, and ever less often. */
 const LOOK_MS = 15 * 60_000;
 const AGAIN_MS = 30_000;
 
@@ -34,15 +34,20 @@ export class FireSurvey {
   readonly #repositories: RepositoryLooks;
   readonly #rounds: Rounds;
   readonly #look = sharingRuns(() => this.#lookTwice());
-  #gone: readonly GoneBackup[] = [];
+  /** Undefined before the first look. */
+  #gone: readonly GoneBackup[] | undefined;
   #lookedMs = performance.now();
+  /** When a backup was last found missing for the first time. */
+  #alarmedMs = 0;
 
   constructor(parts: FireSurveyParts) {
     this.#parts = parts;
     this.#repositories = new RepositoryLooks(parts);
     this.#rounds = parts.workers.add('backup-watch', AGAIN_MS, async () => {
-      const isDue = parts.registry.isLeader && performance.now() - this.#lookedMs >= LOOK_MS;
-      if (isDue || this.#gone.length > 0) await this.#look();
+      const isAlarmed = Boolean(this.#gone?.length);
+      const restMs = isAlarmed ? Math.min(LOOK_MS, this.#lookedMs - this.#alarmedMs) : LOOK_MS;
+      const isDue = performance.now() - this.#lookedMs >= restMs;
+      if (isDue && (isAlarmed || parts.registry.isLeader)) await this.#look();
       return AGAIN_MS;
     });
   }
@@ -55,9 +60,9 @@ export class FireSurvey {
     await this.#rounds.stop();
   }
 
-  /** The last backups of volumes that this peer's last look has not found. */
-  goneBackups(): readonly GoneBackup[] {
-    return this.#gone;
+  /** What the last look of this peer has not found, if it has had one. */
+  goneBackups(): BackupLook | undefined {
+    return this.#gone && { ageMs: performance.now() - this.#lookedMs, gone: this.#gone };
   }
 
   /** Takes up to half a minute while repositories are silent. Throws NO_QUORUM if no replica of the registry answers. */
@@ -83,10 +88,12 @@ export class FireSurvey {
   async #lookTwice(): Promise<Findings> {
     let findings = await this.#lookOnce();
     // A newer backup may have replaced the last one during the look.
-    const isNew = ({ id }: GoneBackup): boolean => !this.#gone.some((one) => one.id === id);
+    const isNew = ({ id }: GoneBackup): boolean => !this.#gone?.some((one) => one.id === id);
     if (goneIn(findings).some(isNew)) findings = await this.#lookOnce();
-    this.#gone = goneIn(findings);
+    const gone = goneIn(findings);
     this.#lookedMs = performance.now();
+    if (gone.some(isNew)) this.#alarmedMs = this.#lookedMs;
+    this.#gone = gone;
     return findings;
   }
 

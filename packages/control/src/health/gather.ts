@@ -49,6 +49,9 @@ export async function clusterStatus(
     (peer): PeerStatus => (isSlow(peer) ? { ...peer, isSlow: true } : peer),
   );
   const goals = told.find((answer) => answer.copyGoals !== undefined)?.copyGoals ?? [];
+  const [newestLook] = told
+    .flatMap((answer) => answer.backupLook ?? [])
+    .sort((one, other) => one.ageMs - other.ageMs);
   const others = map.peers.filter(({ number }) => number !== parts.self && answers.has(number));
   return describeCluster({
     clusterName: parts.identity.clusterName,
@@ -69,7 +72,7 @@ export async function clusterStatus(
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],
     isDataUnchecked: !told.some((answer) => answer.isDataChecked),
     knownVolumes: volumes,
-    goneBackups: told.flatMap((answer) => answer.goneBackups ?? []),
+    goneBackups: newestLook?.gone ?? [],
     hiddenVolumes: told.flatMap((answer) => answer.hiddenVolumes ?? []),
     troubledImages: told.flatMap((answer) => answer.troubledImages ?? []),
     reportedWorkers: told.flatMap((answer) => answer.reportedWorkers ?? []),

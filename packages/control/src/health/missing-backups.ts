@@ -11,6 +11,12 @@ export interface GoneBackup {
   readonly why: string;
 }
 
+/** A peer's last look into the repositories. */
+export interface BackupLook {
+  readonly ageMs: number;
+  readonly gone: readonly GoneBackup[];
+}
+
 type BackupFacts = Pick<StatusInput, 'knownVolumes' | 'repositories' | 'goneBackups'>;
 
 /** One reason for each named repository that lacks last backups. A place without a name may be a disk that was taken away on purpose. */

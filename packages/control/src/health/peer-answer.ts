@@ -43,7 +43,7 @@ import type { KnownVolume } from './concerned-volumes.ts';
 import type { LeftVolume } from './left-volumes-watch.ts';
 import type { HaltedReplica, ReplicaLevel } from './levels.ts';
 import type { PeerSilence } from './liveness.ts';
-import type { GoneBackup } from './missing-backups.ts';
+import type { BackupLook } from './missing-backups.ts';
 import { lostVolumes } from './recovery-reasons.ts';
 import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
@@ -225,8 +225,7 @@ export interface PeerAnswer {
   readonly absentData?: readonly AbsentData[];
   /** Whether the same peers have run since that search began. */
   readonly isDataChecked?: boolean;
-  /** See FireSurvey.goneBackups. */
-  readonly goneBackups?: readonly GoneBackup[];
+  readonly backupLook?: BackupLook;
   /** What volume drivers have reported to this peer. */
   readonly hiddenVolumes?: readonly HiddenOnHost[];
   /** What mounts have reported to it. */
@@ -263,7 +262,7 @@ export interface ConditionSource {
   readonly trash: () => TrashStatus | undefined;
   readonly absentData: () => readonly AbsentData[];
   readonly isDataChecked: () => boolean;
-  readonly goneBackups: () => readonly GoneBackup[];
+  readonly goneBackups: () => BackupLook | undefined;
   readonly hiddenVolumes: () => readonly HiddenOnHost[];
   readonly troubledImages: () => readonly TroubleOnHost[];
   readonly reportedWorkers: () => readonly WorkerOnHost[];
@@ -315,7 +314,7 @@ export async function answerHere(
   const diskSpace = await parts.leaderDiskSpace().catch(() => undefined);
   const volumes = volumeCountHere(parts);
   const epoch = parts.map.current?.epoch ?? 0;
-  const trash = source.trash();
+  const [trash, backupLook] = [source.trash(), isBrief ? undefined : source.goneBackups()];
   const failure = source.diskFailure()?.message;
   const [encryption, bucketFailure] = [source.encryption(), source.bucketFailure()];
   const [repair, failingWorkers] = [source.repair(), source.failingWorkers()];
@@ -332,7 +331,7 @@ export async function answerHere(
     blockedVolumes: parts.blockedVolumes().slice(0, TOLD_MAX),
     absentData: source.absentData().slice(0, TOLD_MAX),
     isDataChecked: source.isDataChecked(),
-    goneBackups: isBrief ? [] : source.goneBackups(),
+    ...(backupLook && { backupLook }),
     hiddenVolumes: source.hiddenVolumes().slice(0, TOLD_MAX),
     troubledImages: source.troubledImages().slice(0, TOLD_MAX),
     reportedWorkers: source.reportedWorkers().slice(0, TOLD_MAX),
