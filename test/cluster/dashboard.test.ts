@@ -121,7 +121,13 @@ describe('the dashboard', () => {
     await button('Create volume').click();
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Name').fill('disk');
+    expect(await dialog.getByLabel('Copies').locator('option').allTextContents()).toEqual([
+      '1',
+      '2',
+      '3',
+    ]);
     await dialog.getByLabel('Type').selectOption('block');
+    await dialog.getByText('A block volume needs a size.').waitFor();
     const create = dialog.locator('[type=submit]');
     expect(await create.isDisabled()).toBe(true);
     await dialog.getByLabel('Size').fill('1G');
@@ -311,12 +317,13 @@ describe('the dashboard', () => {
 
   it('leads to another host, which tells what happened', async () => {
     const stale = page;
-    await page.getByRole('link', { name: 'Volumes' }).click();
+    await visit(page, '/volumes?search=notes');
     page = watched(await openOn('h1'));
     await page.getByRole('button', { name: 'Sign out' }).waitFor();
     // Closing it would close its browser, and the new tab too.
     await stale.goto('about:blank');
     await heading('Volumes').waitFor();
+    expect(await page.getByRole('searchbox').inputValue()).toBe('notes');
     await visit(page, '/');
     await heading('Warning').waitFor();
     await page.getByText('for all copies, without h3 (no answer)').waitFor();
@@ -327,6 +334,14 @@ describe('the dashboard', () => {
     expect.soft(await seriousFindings(page)).toEqual([]);
     await page.getByRole('link', { name: 'Show h3' }).first().click();
     await page.getByRole('heading', { name: 'History of h3' }).waitFor();
+    await visit(page, '/events?search=h3+down');
+    await page
+      .getByText(/'h3'.* down/)
+      .first()
+      .waitFor();
+    await visit(page, '/access');
+    await page.getByRole('link', { name: 'Open on h2' }).waitFor();
+    expect(await page.getByRole('link', { name: 'Open on h3' }).count()).toBe(0);
   });
 
   it("is started by 'holdfast run' without a quorum, where a viewer can only look", {
@@ -342,7 +357,10 @@ describe('the dashboard', () => {
         '--no-mount',
         '--no-driver',
       );
-      await page.goto(await first.dashboardLink('--role=viewer'));
+      const link = await first.dashboardLink('--role=viewer');
+      await page.evaluate("localStorage.removeItem('holdfast-session')");
+      await page.goto('about:blank');
+      await page.goto(link);
       await page.getByText('Viewer, can only look').waitFor();
       await heading('Error').waitFor();
       await visit(page, '/volumes');

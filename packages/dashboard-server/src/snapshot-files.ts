@@ -2,10 +2,11 @@
 import type { ClusterClient } from '@holdfast/client';
 import { isSafeName } from '@holdfast/file-tree';
 import { HoldfastError, nameText } from '@holdfast/protocol';
+import { isMatch } from '@holdfast/protocol/texts';
 import { openSnapshotFiles, type SnapshotFiles } from '@holdfast/volume-jobs/block/snapshot-source';
 import { presentOf, snapshotRoot } from '@holdfast/volume-jobs/snapshot-hold';
 
-/** Entries of a directory that are listed. */
+/** Entries of a directory in one answer. */
 const ENTRIES_MAX = 5_000;
 const READ_BYTES = 2 ** 20;
 
@@ -34,10 +35,13 @@ async function filesOf(
   return openSnapshotFiles(client, { volume, root, signal });
 }
 
-/** The first 5,000 entries of a directory, in any order. Throws NOT_FOUND, ENOTDIR, BAD_REQUEST. */
+/**
+ * One part of the entries of a directory whose names fit a search. Parts count from 1, and have 5,000 entries in the directory's
+ * own order, which never changes in a snapshot. Throws NOT_FOUND, ENOTDIR, BAD_REQUEST.
+ */
 export async function listDirectory(
   client: ClusterClient,
-  place: SnapshotPlace,
+  { search = '', part = 1, ...place }: SnapshotPlace & { search?: string; part?: number },
   signal: AbortSignal,
 ) {
   await using files = await filesOf(client, place, signal);
@@ -45,7 +49,9 @@ export async function listDirectory(
   const entry = await source.find(place.path);
   if (entry.kind !== 'directory') throw new HoldfastError('ENOTDIR', 'this is not a directory');
   const entries = [];
+  let before = (part - 1) * ENTRIES_MAX;
   for await (const { name, kind, size, mtimeNs, target } of source.list(place.path, entry)) {
+    if (!isMatch(search, nameText(name)) || before-- > 0) continue;
     if (entries.length === ENTRIES_MAX) return { entries, isComplete: false };
     entries.push({
       name: nameText(name),

@@ -32,10 +32,16 @@ export class OneTimeCodes<T> {
       .map(({ value }) => value);
   }
 
-  /** Uses a code up. Undefined when it is unknown, used or too old. */
-  redeem(code: string, nowMs: number): T | undefined {
+  /** The value of a code, which goes on working. Undefined when it is unknown, used or too old. */
+  peek(code: string, nowMs: number): T | undefined {
     const found = this.#waiting.get(code);
-    this.#waiting.delete(code);
     return found !== undefined && nowMs < found.untilMs ? found.value : undefined;
+  }
+
+  /** As {@link peek}, and uses the code up. */
+  redeem(code: string, nowMs: number): T | undefined {
+    const value = this.peek(code, nowMs);
+    this.#waiting.delete(code);
+    return value;
   }
 }

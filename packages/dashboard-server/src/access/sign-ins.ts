@@ -100,6 +100,11 @@ export class SignIns {
     );
   }
 
+  /** Whom a link is for, while it works. */
+  guestOf(code: string): DashboardSession | undefined {
+    return this.#links.peek(code, performance.now());
+  }
+
   /** Uses a link up, and answers the key of its session. Throws BAD_TOKEN. */
   signIn(code: string): string {
     const secret = this.#refresh();

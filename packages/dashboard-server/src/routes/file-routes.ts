@@ -35,10 +35,16 @@ const snapshotFiles = () => import('../snapshot-files.ts');
 /** Adds them. `admit` is told of connections that have shown a ticket. */
 export function addFiles(api: Api, parts: DashboardParts, admit: (socket: Socket) => void): void {
   const schema = {
-    summary: 'A directory of a snapshot, at most 5,000 entries',
+    summary: 'A directory of a snapshot, in parts of 5,000 entries',
     params,
-    querystring: z.strictObject({ path: PATH.default('') }),
-    response: answers(z.object({ entries: z.array(ENTRY), isComplete: z.boolean() })),
+    querystring: z.strictObject({
+      path: PATH.default(''),
+      search: z.string().default('').describe('only names that have each of its words'),
+      part: z.coerce.number().int().min(1).default(1),
+    }),
+    response: answers(
+      z.object({ entries: z.array(ENTRY), isComplete: z.boolean().describe('no part follows') }),
+    ),
   };
   api.get(`${SNAPSHOT}/files`, { schema }, async ({ params, query }, reply) => {
     const { listDirectory } = await snapshotFiles();

@@ -1,7 +1,7 @@
 /** Routes for signing in, and for the sessions that came of it. */
 import { NOTHING } from '@holdfast/api/shapes/fields';
 import { type Api, answers } from '@holdfast/node/http/api';
-import { codeOf } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import { z } from 'zod';
 import { type DashboardSignIn, SIGN_IN } from '../access/sessions.ts';
 import { LINK_REQUEST } from '../access/sign-ins.ts';
@@ -11,12 +11,16 @@ import type { DashboardParts } from './parts.ts';
 export function addSessions(api: Api, parts: DashboardParts): void {
   const signIn = {
     summary: 'Exchange the code of a link for the key of a session',
-    body: z.strictObject({ code: z.string() }),
+    body: z.strictObject({
+      code: z.string(),
+      key: z.string().optional().describe('of the session that this browser has'),
+    }),
     response: answers(z.object({ key: z.string().describe('send it as a bearer token') })),
   };
-  api.post('/ui/sessions', { schema: signIn, config: { access: 'public' } }, ({ body }) => ({
-    key: parts.signIns.signIn(body.code),
-  }));
+  api.post('/ui/sessions', { schema: signIn, config: { access: 'public' } }, async ({ body }) => {
+    await refuseDemotion(parts, body);
+    return { key: parts.signIns.signIn(body.code) };
+  });
   const signOut = {
     summary: "End the caller's own session on all hosts",
     querystring: z.strictObject({}),
@@ -54,6 +58,27 @@ export function addSessions(api: Api, parts: DashboardParts): void {
     response: answers(z.object({ sessions: z.array(SIGN_IN) })),
   };
   api.get('/ui/sessions', { schema: list }, async () => ({ sessions: await validSessions(parts) }));
+}
+
+/** Throws CONFLICT when an admin opens a viewer's link, most likely to check it. That would end the session and the link. */
+async function refuseDemotion(
+  { signIns, peer }: DashboardParts,
+  { code, key }: { readonly code: string; readonly key?: string | undefined },
+): Promise<void> {
+  const guest = signIns.guestOf(code);
+  if (key === undefined || guest?.role !== 'viewer') return;
+  try {
+    const session = signIns.verify(`Bearer ${key}`);
+    if (session.role !== 'admin') return;
+    await peer.confirm(session);
+  } catch (error) {
+    // A peer that does not answer has not revoked the session.
+    if (codeOf(error) === 'BAD_TOKEN') return;
+  }
+  throw new HoldfastError(
+    'CONFLICT',
+    `this link is for the viewer ${guest.name}, and is still unused; you stay signed in. To use it yourself, open it in a private window, or sign out first`,
+  );
 }
 
 /** The sessions and unused links of this host that are neither expired nor revoked. Throws UNREACHABLE. */

@@ -1,31 +1,13 @@
 /** Every change goes through one dialog, which first shows its effect and the command that does the same. */
-import {
-  Button,
-  Checkbox,
-  Group,
-  Modal,
-  NativeSelect,
-  Stack,
-  Text,
-  TextInput,
-} from '@mantine/core';
+import { Button, Checkbox, Group, NativeSelect, Stack, Text, TextInput } from '@mantine/core';
 import type { LucideIcon } from 'lucide-react';
-import { createContext, type ReactNode, use, useEffect, useRef, useState } from 'react';
-import { queries } from '../api/client.ts';
+import { type ReactNode, useId, useState } from 'react';
 import { useIsStale } from '../api/live.ts';
 import { useIsAdmin } from '../api/session.ts';
-import { Watched } from '../api/watched.ts';
 import { Problem } from '../parts/layout.tsx';
 import { CommandLine } from '../parts/marks.tsx';
-import { useOpenDialog } from '../parts/under-dialog.ts';
-
-/** What the last action has done, or why it has failed after its dialog had gone. The shell shows it. */
-export const notice = new Watched<
-  { readonly text: string; readonly isFailure?: boolean } | undefined
->(undefined);
-
-/** `lock` keeps the dialog open, since closing it would look as if it stopped the action. */
-const Dialog = createContext({ title: '', close: () => {}, lock: (_isLocked: boolean) => {} });
+import { useDialog } from './dialog.tsx';
+import { type Run, useRun } from './run.ts';
 
 interface ActionProps {
   label: string;
@@ -39,35 +21,22 @@ interface ActionProps {
 
 /** A button that opens a dialog. Viewers do not see it. */
 export function Action({ label, title, icon: Icon, look = 'plain', children }: ActionProps) {
-  const [isOpen, setOpen] = useState(false);
-  const [isLocked, lock] = useState(false);
+  const open = useDialog(title, children);
   const isStale = useIsStale();
-  useOpenDialog(isOpen);
   if (!useIsAdmin()) return null;
-  const close = (): void => setOpen(false);
   return (
-    <>
-      <Button
-        variant={look === 'primary' ? 'filled' : 'default'}
-        size={look === 'row' ? 'compact-xs' : 'sm'}
-        h={look === 'row' ? 26 : undefined}
-        leftSection={Icon && <Icon size={16} />}
-        aria-label={title}
-        disabled={isStale}
-        onClick={() => setOpen(true)}
-      >
-        {label}
-      </Button>
-      <Modal
-        opened={isOpen}
-        onClose={() => isLocked || close()}
-        closeButtonProps={{ disabled: isLocked, 'aria-label': 'Close' }}
-        size="lg"
-        title={<b className="file-name">{title}</b>}
-      >
-        <Dialog value={{ title, close, lock }}>{children}</Dialog>
-      </Modal>
-    </>
+    <Button
+      variant={look === 'primary' ? 'filled' : 'default'}
+      size={look === 'row' ? 'compact-xs' : 'sm'}
+      h={look === 'row' ? 26 : undefined}
+      leftSection={Icon && <Icon size={16} />}
+      aria-label={title}
+      title={isStale ? 'Nothing can be changed while this page is out of date.' : undefined}
+      disabled={isStale}
+      onClick={open}
+    >
+      {label}
+    </Button>
   );
 }
 
@@ -80,11 +49,11 @@ interface ActionFormProps {
   commandNote?: string;
   /** The text of the button that does it. */
   verb: string;
-  /** Does it. A text is announced when the dialog closes, and anything else is shown in the dialog. */
-  run: (signal: AbortSignal) => Promise<ReactNode>;
+  run: Run;
   /** The signal stops the work, so the user is offered that. */
   canStop?: boolean;
-  isReady?: boolean;
+  /** What the user has to fill in or correct first, as a sentence. It stands beside the disabled button. */
+  missing?: string | false | undefined;
   /** Why it cannot be done now, and what to do first. */
   obstacle?: string | false | undefined;
   isHarmful?: boolean;
@@ -92,47 +61,6 @@ interface ActionFormProps {
   confirmWith?: string;
   /** The fields. */
   children?: ReactNode;
-}
-
-/** Runs an action once at a time. A failure is never lost: without the dialog, it becomes a notice. */
-function useRun(run: ActionFormProps['run']) {
-  const { title, close, lock } = use(Dialog);
-  const [state, setState] = useState<{ isRunning?: boolean; failure?: string; shown?: ReactNode }>(
-    {},
-  );
-  // Not in the state, since the second click of a double click can come before that has changed.
-  const running = useRef<AbortController>(undefined);
-  const isShown = useRef(true);
-  useEffect(() => {
-    isShown.current = true;
-    return () => {
-      isShown.current = false;
-    };
-  }, []);
-  const start = async (): Promise<void> => {
-    if (running.current !== undefined) return;
-    running.current = new AbortController();
-    const { signal } = running.current;
-    setState({ isRunning: true });
-    lock(true);
-    try {
-      const result = await run(signal);
-      if (typeof result !== 'string') return setState({ shown: result });
-      notice.set({ text: result });
-      close();
-    } catch (error) {
-      const failure = signal.aborted
-        ? 'Stopped. Nothing has changed, unless it was just ending.'
-        : (error as Error).message;
-      running.current = undefined;
-      setState({ failure });
-      if (!isShown.current) notice.set({ text: `${title}: ${failure}`, isFailure: true });
-    } finally {
-      lock(false);
-      void queries.invalidateQueries(); // Each query shows its own error.
-    }
-  };
-  return { ...state, start, stop: () => running.current?.abort(), close };
 }
 
 function Caption({ children }: { children: string }) {
@@ -147,16 +75,19 @@ function Caption({ children }: { children: string }) {
 export function ActionForm(props: ActionFormProps) {
   const { effect, command, commandNote, verb, canStop, obstacle, isHarmful, confirmWith } = props;
   const [typed, setTyped] = useState('');
-  const { isRunning = false, failure, shown, start, stop, close } = useRun(props.run);
+  const { isRunning = false, isLooking, failure, doubt, shown, ...run } = useRun(props.run);
+  const reasonId = useId();
   if (shown !== undefined) return <Stack>{shown}</Stack>;
-  const isReady = (props.isReady ?? true) && !obstacle;
-  const mayRun = isReady && (confirmWith === undefined || typed === confirmWith);
+  const isReady = !props.missing && !obstacle;
+  const isConfirmed = confirmWith === undefined || typed === confirmWith;
+  const mayRun = isReady && isConfirmed && !isLooking;
+  const missing = props.missing || (!isConfirmed && 'Type the name to confirm.');
   const problem = failure ?? obstacle;
   return (
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        if (mayRun) void start(); // It never rejects.
+        if (mayRun) void run.start(); // It never rejects.
       }}
     >
       <Stack>
@@ -183,19 +114,24 @@ export function ActionForm(props: ActionFormProps) {
             set={setTyped}
           />
         )}
+        {doubt && <Problem tone="warning">{doubt}</Problem>}
         {problem && <Problem>{problem}</Problem>}
         <Group justify="flex-end" gap="xs">
+          <Text id={reasonId} size="sm" c="dimmed" flex="1 1 10rem">
+            {isRunning ? 'Waiting for the cluster…' : !obstacle && missing}
+          </Text>
           <Button
             variant="default"
             disabled={isRunning && !canStop}
-            onClick={isRunning ? stop : close}
+            onClick={isRunning ? run.stop : run.close}
           >
-            {isRunning && canStop ? 'Stop' : 'Cancel'}
+            {isRunning && canStop ? 'Stop' : doubt ? 'Leave' : 'Cancel'}
           </Button>
           <Button
             type="submit"
             color={isHarmful ? 'red' : undefined}
             disabled={!mayRun}
+            aria-describedby={reasonId}
             loading={isRunning}
           >
             {verb}

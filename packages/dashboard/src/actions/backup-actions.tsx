@@ -1,9 +1,15 @@
 /** Backing a volume up, at once or by schedule. */
-import { useDefaultSchedules } from '../api/backups.ts';
-import { api, ask, type Shapes, sinceRevisionOf } from '../api/client.ts';
+import { useDefaultSchedules, useRepositories } from '../api/backups.ts';
+import { api, ask, type Shapes } from '../api/client.ts';
+import { groupWith } from '../api/groups.ts';
+import { Problem } from '../parts/layout.tsx';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm } from './action.tsx';
 import { useRepositoryChoice, useScheduleFields } from './schedule-fields.tsx';
+import { settingOptions } from './set-options.ts';
+
+/** Milliseconds within which a free worker takes a run. Each asks for one every 2 seconds, and one may still be starting. */
+const TAKEN_MS = 15_000;
 
 interface OfVolume {
   volume: Shapes['Volume'];
@@ -39,20 +45,19 @@ export function BackupActions({ volume }: OfVolume) {
 /** `holdfast volume set NAME backup-schedule=…` */
 function ScheduleForm({ volume }: OfVolume) {
   const { name, policy, scheduleOrigins } = volume;
-  const { schedule, repository, keep, kept, obstacle, fields } = useScheduleFields({
+  const { schedule, kept, edited, missing, obstacle, fields, ...all } = useScheduleFields({
     schedule: policy.backupSchedule,
     repository: policy.backupRepository,
     keep: policy.backupKeep,
   });
   const isOff = schedule === '';
-  const settings = isOff
-    ? ['backup-schedule=none']
-    : [
-        `backup-repository=${repository}`,
-        `backup-schedule=${schedule}`,
-        `backup-keep=${keep || 'all'}`,
-      ];
   const pattern = scheduleOrigins?.backup?.pattern;
+  const hasOwn = policy.backupSchedule !== undefined && pattern === undefined;
+  const sent = hasOwn ? edited : { schedule, ...all };
+  const options = isOff
+    ? { backupSchedule: '' }
+    : { backupRepository: sent.repository, backupSchedule: sent.schedule, backupKeep: sent.keep };
+  const done = isOff ? `${name} has no backup schedule.` : `The backups of ${name} are scheduled.`;
   const leaves = pattern === undefined ? '' : ` It stops following the default of ${pattern}.`;
   const effect = isOff
     ? `${name} is no longer backed up. Its backups stay.`
@@ -60,17 +65,10 @@ function ScheduleForm({ volume }: OfVolume) {
   return (
     <ActionForm
       verb={isOff ? 'End the schedule' : 'Schedule'}
-      isReady={repository !== ''}
+      missing={missing || (Object.keys(sent).length === 0 && 'Change a value first.')}
       obstacle={obstacle}
       effect={effect + leaves}
-      command={holdfast('volume', 'set', name, ...settings)}
-      run={async () => {
-        const params = { path: { name }, query: await sinceRevisionOf(volume) };
-        const own = { backupRepository: repository, backupKeep: keep };
-        const body = { policy: { backupSchedule: schedule, ...(!isOff && own) } };
-        await ask(api.PATCH('/v1/volumes/{name}', { params, body }));
-        return isOff ? `${name} has no backup schedule.` : `The backups of ${name} are scheduled.`;
-      }}
+      {...settingOptions(volume, options, done)}
     >
       {fields}
     </ActionForm>
@@ -95,32 +93,63 @@ function ResetForm({ volume: { name } }: OfVolume) {
 
 /** `holdfast backup schedule run` */
 function RunScheduleForm({ volume: { name, policy } }: OfVolume) {
+  const { hosts = [] } =
+    useRepositories().data?.repositories.find((one) => one.name === policy.backupRepository) ?? {};
   return (
     <ActionForm
       verb="Back up"
-      effect={`A host takes a snapshot of ${name}, and sends what has changed to the repository ${policy.backupRepository}. Containers keep running.`}
+      effect={`The next host that is free takes a snapshot of ${name}, and sends what has changed to the repository ${policy.backupRepository}. Containers keep running.`}
       command={holdfast('backup', 'schedule', 'run', name)}
       run={async () => {
         await ask(api.POST('/v1/volumes/{name}/backup', { params: { path: { name } } }));
-        return `The backup of ${name} begins.`;
+        const taken = await untilTaken(name);
+        if (taken !== undefined) return taken;
+        const which = hosts.length === 0 ? 'a host' : hosts.join(' or ');
+        return (
+          <Problem tone="warning">{`the backup has not begun, because no host has taken it. It stays due, and begins when ${which} is free for it. If no other backup, prune or verification is under way, see that 'holdfast run' or 'holdfast backup worker' runs there`}</Problem>
+        );
       }}
     />
   );
 }
 
+/** Says what has become of the run that was just asked for. Undefined when no worker takes it. Throws if it fails. */
+async function untilTaken(name: string): Promise<string | undefined> {
+  for (const endMs = performance.now() + TAKEN_MS; performance.now() < endMs;) {
+    const { volumes } = await ask(api.GET('/v1/volumes'));
+    const runs = volumes.find((one) => one.name === name)?.backupRuns;
+    if (runs === undefined) throw new Error(`the schedule of ${name} has ended meanwhile`);
+    const { askedAt = '', due = '', failedAt, failure } = runs;
+    // The claim on one volume of a group stands for all of them.
+    const ofGroup = groupWith(name, volumes)?.volumes.find((one) => one.backupRuns?.claim);
+    const claim = runs.claim ?? ofGroup?.backupRuns?.claim;
+    if (due >= askedAt) return `The backup of ${name} is complete.`;
+    if (claim !== undefined)
+      return claim.since >= askedAt
+        ? `The backup of ${name} runs on ${claim.host}.`
+        : `An earlier backup of ${name} runs on ${claim.host}. This one follows it.`;
+    // Asking clears the time of the last failure.
+    if (failedAt !== undefined) throw new Error(`the backup has failed: ${failure}`);
+    await new Promise((resolve) => setTimeout(resolve, 500));
+  }
+  return undefined;
+}
+
 /** `holdfast backup create` */
 function BackUpForm({ volume }: OfVolume) {
   const { name } = volume;
-  const { repository, obstacle, field } = useRepositoryChoice(volume.policy.backupRepository);
+  const { repository, missing, obstacle, field } = useRepositoryChoice(
+    volume.policy.backupRepository,
+  );
   return (
     <ActionForm
       verb="Back up"
       canStop
-      isReady={repository !== ''}
+      missing={missing}
       obstacle={obstacle}
       effect={`This host takes a snapshot of ${name}, and sends what has changed. Containers keep running. Keep this page open until it is done.`}
       command={holdfast('backup', 'create', name, `--repo=${repository}`)}
-      run={async (signal) => {
+      run={async ({ signal }) => {
         const request = { params: { path: { name: repository } }, body: { volume: name }, signal };
         const { id } = await ask(api.POST('/ui/repositories/{name}/backups', request));
         return `Backup ${id.slice(0, 8)} of ${name} is complete.`;

@@ -49,10 +49,12 @@ function DefaultForm({ before }: { before?: DefaultSchedule }) {
   const problem = isTaken
     ? 'This pattern has a schedule. Change it in the table.'
     : !pattern.includes('*') && 'A pattern has a * in it.';
-  const { schedule, repository, keep, kept, obstacle, fields } = useScheduleFields({
-    ...before,
-    schedule: before && (before.schedule ?? ''),
-  });
+  const { schedule, repository, keep, kept, edited, missing, obstacle, fields } = useScheduleFields(
+    {
+      ...before,
+      schedule: before && (before.schedule ?? ''),
+    },
+  );
   const isOff = schedule === '';
   const whose = `the volumes that fit ${pattern}, present and future`;
   const effect = isOff
@@ -62,13 +64,21 @@ function DefaultForm({ before }: { before?: DefaultSchedule }) {
   return (
     <ActionForm
       verb="Schedule"
-      isReady={repository !== '' && !problem}
+      missing={problem ? 'Correct the pattern.' : missing}
       obstacle={obstacle}
       effect={`${effect} A volume's own schedule goes first, and then the most exact pattern.`}
       command={holdfast('backup', 'schedule', 'set', pattern, ...settings)}
       run={async () => {
-        const where = !isOff && { repository, keep };
-        const body = { kind: 'backup' as const, pattern, schedule, ...where };
+        // The call replaces all three, and the page may be half a minute behind.
+        const { defaults } = await ask(api.GET('/v1/default-schedules'));
+        const now = defaults.find((one) => one.kind === 'backup' && one.pattern === pattern);
+        const theirs = before && now && { schedule: '', keep: '', ...now };
+        const wanted = { schedule, repository, keep, ...theirs, ...edited };
+        const where = wanted.schedule !== '' && {
+          repository: wanted.repository,
+          keep: wanted.keep,
+        };
+        const body = { kind: 'backup' as const, pattern, schedule: wanted.schedule, ...where };
         await ask(api.POST('/v1/default-schedules', { body }));
         return `The default of ${pattern} is set.`;
       }}

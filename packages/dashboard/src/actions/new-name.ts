@@ -9,5 +9,6 @@ export function useNewName(first: string) {
   const [name, set] = useState(first);
   const isTaken = useLive('/v1/volumes').data?.volumes.some((one) => one.name === name) === true;
   const field = { value: name, set, error: isTaken && 'There is a volume of this name.' };
-  return { name, isFree: name !== '' && !isTaken, field };
+  const missing = name === '' ? 'Give the volume a name.' : isTaken && 'Choose another name.';
+  return { name, missing, field };
 }

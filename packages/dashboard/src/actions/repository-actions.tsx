@@ -7,6 +7,7 @@ import { api, ask, type Shapes } from '../api/client.ts';
 import { useLive, useThisHost } from '../api/live.ts';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Choice, Field, Tick } from './action.tsx';
+import { unless, useEdits } from './edits.ts';
 import { CRON_HINT } from './schedule-fields.tsx';
 
 /** For each kind of store: how its place begins, the labels of its credentials, and its one option. */
@@ -89,7 +90,7 @@ function useStore(host: string) {
   );
   return {
     fields,
-    isReady: place.startsWith(prefix) && given.length !== 1,
+    missing: (!place.startsWith(prefix) || given.length === 1) && 'Say how to reach the store.',
     body: {
       place,
       hosts,
@@ -115,10 +116,12 @@ function AddForm() {
   const [password, setPassword] = useState('');
   const [again, setAgain] = useState('');
   const [init, setInit] = useState(true);
+  const passwordMissing =
+    password === '' ? 'Give a password.' : password !== again && 'Type the same password again.';
   return (
     <ActionForm
       verb="Add"
-      isReady={name !== '' && store.isReady && password !== '' && password === again}
+      missing={(name === '' && 'Give the repository a name.') || store.missing || passwordMissing}
       effect="The repository is opened to check the password, which the cluster then keeps. Keep the password somewhere else too: if the cluster is lost, nothing can be restored without it."
       command={holdfast(
         'backup',
@@ -174,7 +177,7 @@ export function RepositoryActions({ repository }: { repository: Shapes['Reposito
             inUseBy !== undefined &&
             `the schedule of ${inUseBy} uses this repository; end it first, or give it another`
           }
-          effect="The cluster forgets the repository and its password. The backups stay, but only somebody who has the password can read them."
+          effect="The cluster forgets the repository and its password, and removes the snapshots that it kept for the next backups there. The backups stay, but only somebody who has the password can read them."
           command={holdfast('backup', 'repo', 'rm', name)}
           run={async () => {
             await ask(api.DELETE('/v1/repositories/{name}', { params: { path: { name } } }));
@@ -188,19 +191,25 @@ export function RepositoryActions({ repository }: { repository: Shapes['Reposito
 
 function UpkeepForm({ repository }: { repository: Shapes['Repository'] }) {
   const { name } = repository;
-  const [pruneSchedule, setPrune] = useState(repository.pruneSchedule ?? '');
-  const [verifySchedule, setVerify] = useState(repository.verifySchedule ?? '');
+  const { edited, missing, field } = useEdits({
+    prune: repository.pruneSchedule ?? '',
+    verify: repository.verifySchedule ?? '',
+  });
+  const [pruneSchedule, verifySchedule] = [edited.prune, edited.verify].map(
+    (text) => text && unless('none', text),
+  );
   return (
     <ActionForm
       verb="Schedule"
+      missing={missing}
       effect="A prune gives back the space of backups that are no longer kept. A verification looks for damage."
       command={holdfast(
         'backup',
         'repo',
         'schedule',
         name,
-        `--prune=${pruneSchedule || 'none'}`,
-        `--verify=${verifySchedule || 'none'}`,
+        pruneSchedule !== undefined && `--prune=${pruneSchedule || 'none'}`,
+        verifySchedule !== undefined && `--verify=${verifySchedule || 'none'}`,
       )}
       run={async () => {
         const request = { params: { path: { name } }, body: { pruneSchedule, verifySchedule } };
@@ -208,8 +217,8 @@ function UpkeepForm({ repository }: { repository: Shapes['Repository'] }) {
         return `The schedules of ${name} are set.`;
       }}
     >
-      <Field label="When to prune" description={CRON_HINT} value={pruneSchedule} set={setPrune} />
-      <Field label="When to verify" value={verifySchedule} set={setVerify} />
+      <Field label="When to prune" description={CRON_HINT} {...field('prune')} />
+      <Field label="When to verify" {...field('verify')} />
     </ActionForm>
   );
 }

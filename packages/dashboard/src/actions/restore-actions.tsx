@@ -1,9 +1,11 @@
 /** Making a volume from a backup, and trying that again. */
 import { useQuery } from '@tanstack/react-query';
 import { api, ask, type Shapes, sinceRevisionOf } from '../api/client.ts';
+import { volumeNow } from '../api/looks.ts';
 import { holdfast, momentText } from '../parts/texts.ts';
 import { Action, ActionForm, Field } from './action.tsx';
 import { useNewName } from './new-name.ts';
+import type { Run } from './run.ts';
 import { policyFlags, useShape } from './volume-shape.tsx';
 
 type Restore = NonNullable<Shapes['Volume']['restore']>;
@@ -13,7 +15,7 @@ function restoring(
   name: string,
   policy: Restore['asked'],
   { source, withPolicy }: Pick<Restore, 'source' | 'withPolicy'>,
-) {
+): { command: string; run: Run } {
   const { repository, volume, backup } = source;
   const short = /^[0-9a-f]{64}$/.test(backup) ? backup.slice(0, 8) : backup;
   const from = `--from-backup=${repository}:${volume}@${short}`;
@@ -26,15 +28,20 @@ function restoring(
       ...policyFlags(policy),
       !withPolicy && '--without-policy',
     ),
-    run: async () => {
+    run: async ({ ifUnanswered }) => {
       const params = { path: { name: repository, id: backup } };
+      const done = `Volume ${name} is being restored.`;
+      ifUnanswered(async () => {
+        const restore = (await volumeNow(name))?.restore;
+        return restore?.source.backup === backup && restore.state !== 'failed' && done;
+      });
       await ask(
         api.POST('/ui/repositories/{name}/backups/{id}/restores', {
           params,
           body: { volume, name, policy, withPolicy },
         }),
       );
-      return `Volume ${name} is being restored.`;
+      return done;
     },
   };
 }
@@ -54,7 +61,7 @@ export function RestoreBackup(props: OfBackup) {
 }
 
 function RestoreForm({ repository, backup: { id, volume, at } }: OfBackup) {
-  const { name, isFree, field } = useNewName(`${volume}-restored`);
+  const { name, missing, field } = useNewName(`${volume}-restored`);
   const params = { path: { name: repository, id }, query: { volume } };
   const then = useQuery({
     queryKey: ['backup', params],
@@ -62,12 +69,12 @@ function RestoreForm({ repository, backup: { id, volume, at } }: OfBackup) {
     staleTime: 'static',
     gcTime: 0,
   });
-  const { fields, policy } = useShape(then.data);
+  const { fields, policy, ...shape } = useShape(then.data);
   const source = { repository, volume, backup: id };
   return (
     <ActionForm
       verb="Restore"
-      isReady={isFree && then.isSuccess && policy !== undefined}
+      missing={then.isPending ? 'The backup is being read…' : missing || shape.missing}
       obstacle={then.error?.message}
       effect={`A new volume of this type and size, with only the default schedules, gets the files that ${volume} had on ${momentText(at)}. No other volume changes. This page shows how far it is, and containers can use it when it is done.`}
       {...restoring(name, policy ?? {}, { source, withPolicy: false })}
@@ -94,9 +101,9 @@ export function RetryRestore({ volume, restore }: { volume: Shapes['Volume']; re
             : holdfast('volume', 'fill', name)
         }
         commandNote={isFailed ? 'These commands begin anew.' : undefined}
-        run={async () => {
+        run={async (means) => {
           await sinceRevisionOf(volume); // It throws if the volume has gone, which the restore would make again.
-          return run();
+          return run(means);
         }}
       />
     </Action>

@@ -1,13 +1,16 @@
 /** Taking, cloning, rolling back to and removing snapshots, and copying files out of them. */
+import { ROLLBACK_SNAPSHOTS } from '@holdfast/protocol/snapshot-names';
 import { bytesText } from '@holdfast/protocol/texts';
 import { useQuery } from '@tanstack/react-query';
 import { Camera } from 'lucide-react';
 import { useState } from 'react';
-import { useLocation } from 'wouter';
 import { api, ask, type Shapes, sinceGeneration, sinceRevisionOf } from '../api/client.ts';
-import { volumePage } from '../parts/marks.tsx';
+import { useGroupWith } from '../api/groups.ts';
+import { useMirrorCopies } from '../api/live.ts';
+import { snapshotsNow } from '../api/looks.ts';
 import { holdfast, momentText } from '../parts/texts.ts';
 import { Action, ActionForm, Field, Tick } from './action.tsx';
+import { making } from './make-volume.ts';
 import { useNewName } from './new-name.ts';
 
 interface OfSnapshot {
@@ -32,8 +35,9 @@ function TakeForm({ volume }: { volume: Shapes['Volume'] }) {
       verb="Take snapshot"
       effect="The volume is kept as it is at this moment, and containers keep running. The snapshot takes space only as the volume changes."
       command={holdfast('snapshot', 'create', called === '' ? name : `${name}@${called}`)}
-      run={async () => {
+      run={async ({ ifUnanswered }) => {
         const params = { path: { volume: name }, query: await sinceGeneration(volume) };
+        ifUnanswered(() => findTaken(name, params.query.since, called));
         const body = called === '' ? {} : { name: called };
         const { snapshot } = await ask(
           api.POST('/v1/volumes/{volume}/snapshots', { params, body }),
@@ -44,6 +48,20 @@ function TakeForm({ volume }: { volume: Shapes['Volume'] }) {
       <Field label="Name" placeholder="the time in UTC" value={called} set={setCalled} />
     </ActionForm>
   );
+}
+
+/** Announces the snapshot that a user has taken of a volume from a generation on, if there is one. `called` may be ''. */
+export async function findTaken(volume: string, since: number, called: string) {
+  const taken = (await snapshotsNow(volume, since)).find(({ name, madeBy }) =>
+    called === '' ? madeBy === 'user' && /^\d{4}-/.test(name) : name === called,
+  );
+  return taken && `Snapshot ${taken.name} is taken.`;
+}
+
+/** The name of the snapshot that a rollback has left from a generation on, if there was one. */
+export async function findKept(volume: string, since: number): Promise<string | undefined> {
+  const newer = await snapshotsNow(volume, since);
+  return newer.find(({ name }) => name.startsWith(ROLLBACK_SNAPSHOTS))?.name;
 }
 
 /** What can be done with one snapshot. */
@@ -57,12 +75,26 @@ export function SnapshotActions(props: OfSnapshot) {
       <Action label="Roll back" title={`Roll back to ${path.name}`} look="row">
         <RollBackForm {...props} />
       </Action>
-      <Action label="Remove" title={`Remove ${path.name}`} look="row">
-        <RemoveForm {...props} />
-      </Action>
+      <RemoveSnapshot {...props} />
     </>
   );
 }
+
+/** `holdfast snapshot rm` */
+export function RemoveSnapshot(props: OfSnapshot) {
+  return (
+    <Action label="Remove" title={`Remove ${props.snapshot.name}`} look="row">
+      <RemoveForm {...props} />
+    </Action>
+  );
+}
+
+/** What else follows from a removal, by who has taken the snapshot. */
+const WITHOUT: Partial<Record<Shapes['Snapshot']['madeBy'], string>> = {
+  backup:
+    ' No backup is lost, but the next one has to look at every file. A backup or an export that reads this snapshot now will fail.',
+  receive: ' A receive that was interrupted can then no longer be undone.',
+};
 
 function RemoveForm({ volume, snapshot }: OfSnapshot) {
   const path = { volume: volume.name, name: snapshot.name };
@@ -81,70 +113,96 @@ function RemoveForm({ volume, snapshot }: OfSnapshot) {
     <ActionForm
       verb="Remove"
       isHarmful
-      effect={`The state of ${momentText(snapshot.createdAt)} is gone for good. ${freed} The volume, its other snapshots and its clones stay as they are.`}
+      effect={`The state of ${momentText(snapshot.createdAt)} is gone for good. ${freed} The volume, its other snapshots and its clones stay as they are.${WITHOUT[snapshot.madeBy] ?? ''}`}
       command={holdfast('snapshot', 'rm', `${path.volume}@${path.name}`)}
-      run={async () => {
+      run={async ({ ifUnanswered }) => {
         const params = { path, query: await sinceGeneration(volume) };
+        const done = `Snapshot ${path.name} is removed.`;
+        ifUnanswered(async () => {
+          const left = await snapshotsNow(volume.name);
+          return left.every(({ generation }) => generation !== snapshot.generation) && done;
+        });
         await ask(api.DELETE('/v1/volumes/{volume}/snapshots/{name}', { params }));
-        return `Snapshot ${path.name} is removed.`;
+        return done;
       }}
     />
   );
 }
 
 function CloneForm({ volume, snapshot }: OfSnapshot) {
-  const [, navigate] = useLocation();
-  const { name, isFree, field } = useNewName(`${volume.name}-clone`);
+  const { name, missing, field } = useNewName(`${volume.name}-clone`);
   const from = `${volume.name}@${snapshot.name}`;
   return (
     <ActionForm
       verb="Clone"
-      isReady={isFree}
+      missing={missing}
       effect={`A new volume begins at once with the files that ${volume.name} had on ${momentText(snapshot.createdAt)}. The two share their data until one of them changes.`}
       command={holdfast('volume', 'create', name, `--from=${from}`)}
-      run={async () => {
-        const params = { query: await sinceRevisionOf(volume) };
-        await ask(api.POST('/v1/volumes', { params, body: { name, from } }));
-        navigate(volumePage(name));
-        return `Volume ${name} is ready.`;
-      }}
+      run={making({ name, from }, () => sinceRevisionOf(volume))}
     >
       <Field label="Name of the new volume" {...field} />
     </ActionForm>
   );
 }
 
+/** What the use of some volumes means for their rollback: the properties of its form, its field, and whether it is forced. */
+export function useRollBack(volumes: readonly Shapes['Volume'][]) {
+  const [isTicked, setTicked] = useState(false);
+  const hosts = [...new Set(volumes.flatMap(({ attachedTo }) => attachedTo))].join(', ');
+  const mounted = volumes.find(
+    ({ policy, attachedTo }) => policy.type === 'block' && attachedTo.length > 0,
+  );
+  const copies = useMirrorCopies();
+  const copy = volumes.find(({ name }) => copies.includes(name));
+  const obstacle = copy
+    ? `${copy.name} is a mirror's read-only copy; clone the snapshot, or roll back on the primary`
+    : mounted &&
+      `a block volume cannot be rolled back while it is mounted; first stop what uses ${mounted.name} on ${mounted.attachedTo.join(', ')}`;
+  const isInUse = hosts !== '';
+  return {
+    force: isTicked && isInUse,
+    form: {
+      verb: 'Roll back',
+      isHarmful: true,
+      obstacle,
+      missing: isInUse && !isTicked && 'Stop the containers, or tick the box.',
+    },
+    field: isInUse && obstacle === undefined && (
+      <Tick
+        label={`Do it although containers on ${hosts} use the ${volumes.length === 1 ? 'volume' : 'volumes'}, and have to open their files again`}
+        value={isTicked}
+        set={setTicked}
+      />
+    ),
+  };
+}
+
 function RollBackForm({ volume, snapshot }: OfSnapshot) {
-  const { name, attachedTo } = volume;
-  const [force, setForce] = useState(false);
-  const isInUse = attachedTo.length > 0;
-  const isBlock = volume.policy.type === 'block';
-  const ofOpenFiles = !isBlock
-    ? ' Files that are open have to be opened again.'
-    : isInUse
-      ? ` First stop what uses it on ${attachedTo.join(', ')}: a block volume cannot be rolled back while it is mounted.`
-      : '';
+  const { name } = volume;
+  const { force, form, field } = useRollBack([volume]);
+  const group = useGroupWith(name);
+  const alone = group
+    ? ` The other volumes of group ${group.name} stay as they are; the group's page rolls all back together.`
+    : '';
+  const done = (kept: string): string =>
+    `Volume ${name} is rolled back. Snapshot ${kept} has what it was before.`;
   return (
     <ActionForm
-      verb="Roll back"
-      isHarmful
-      isReady={force || !isInUse}
-      effect={`All files of ${name} become what they were on ${momentText(snapshot.createdAt)}. The present state is kept as a new snapshot, so you can undo this.${ofOpenFiles}`}
+      {...form}
+      effect={`All files of ${name} become what they were on ${momentText(snapshot.createdAt)}. The present state is kept as a new snapshot, so you can undo this.${alone}`}
       command={holdfast('snapshot', 'rollback', `${name}@${snapshot.name}`, force && '--force')}
-      run={async () => {
+      run={async ({ ifUnanswered }) => {
         const path = { volume: name, name: snapshot.name };
         const request = { params: { path, query: await sinceGeneration(volume) }, body: { force } };
+        ifUnanswered(async () => {
+          const kept = await findKept(name, request.params.query.since);
+          return kept && done(kept);
+        });
         const kept = await ask(api.POST('/v1/volumes/{volume}/snapshots/{name}/rollback', request));
-        return `Volume ${name} is rolled back. Snapshot ${kept.snapshot.name} has what it was before.`;
+        return done(kept.snapshot.name);
       }}
     >
-      {isInUse && !isBlock && (
-        <Tick
-          label={`Do it although containers on ${attachedTo.join(', ')} use the volume`}
-          value={force}
-          set={setForce}
-        />
-      )}
+      {field}
     </ActionForm>
   );
 }
@@ -176,7 +234,7 @@ function RestoreFileForm({ place, above, entry }: OfFile) {
       verb="Restore"
       canStop
       isHarmful={overwrite}
-      isReady={to.startsWith('/')}
+      missing={!to.startsWith('/') && 'Begin the directory with a slash.'}
       effect={`The ${isDirectory ? 'directory' : 'file'} is copied into the volume with its owner and times, completely or not at all. ${overwrite ? replaced : 'If its name is taken, nothing changes.'} Keep this page open until it is done.`}
       command={holdfast(
         'snapshot',
@@ -185,7 +243,7 @@ function RestoreFileForm({ place, above, entry }: OfFile) {
         `${place.name}:${to.replace(/\/*$/, '/')}`,
         overwrite && '--overwrite',
       )}
-      run={async (signal) => {
+      run={async ({ signal }) => {
         const request = {
           params: { path: place },
           body: { path: entry.path, to, overwrite },

@@ -144,7 +144,7 @@ function InviteForm() {
   return (
     <ActionForm
       verb="Make the link"
-      isReady={name !== ''}
+      missing={name === '' && 'Give the viewer a name.'}
       effect="Whoever opens the link first is signed in as a viewer, who can only look, and sees no files or tokens."
       command={holdfast('ui', '--role=viewer', `--name=${name}`, `--expires=${life}`)}
       run={async () => {

@@ -1,17 +1,20 @@
 /** Making, changing, removing and bringing back volumes. */
 import { bytesText, countText, durationText } from '@holdfast/protocol/texts';
-import { DEFAULT_POLICY, POLICY_FIELDS } from '@holdfast/protocol/volume-policy';
+import { DEFAULT_POLICY, POLICY_FIELDS, whyWrong } from '@holdfast/protocol/volume-policy';
 import { SimpleGrid } from '@mantine/core';
 import { Plus, Scaling, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { api, ask, type Shapes, sinceRevision, sinceRevisionOf } from '../api/client.ts';
-import { useLive } from '../api/live.ts';
+import { useDataHosts, useLive, useMirrorCopies } from '../api/live.ts';
+import { volumeNow } from '../api/looks.ts';
 import { useTrash } from '../api/trash.ts';
-import { volumePage } from '../parts/marks.tsx';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Choice, Field, Tick } from './action.tsx';
+import { unless, useEdits } from './edits.ts';
+import { making } from './make-volume.ts';
 import { useNewName } from './new-name.ts';
+import { settingOptions } from './set-options.ts';
 import { bytesOf, policyFlags, SIZE_HINT, sizeText, useShape } from './volume-shape.tsx';
 
 type Volume = Shapes['Volume'];
@@ -28,13 +31,18 @@ export function CreateVolume() {
 }
 
 function CreateForm() {
-  const [, navigate] = useLocation();
-  const { name, isFree, field } = useNewName('');
+  const { name, missing, field } = useNewName('');
+  const hosts = useDataHosts();
   const { isBlock, ...shape } = useShape(undefined);
   const [copies, setCopies] = useState(String(DEFAULT_POLICY.replicas));
   const [isTicked, setSingle] = useState(false);
   const isSingle = isTicked && !isBlock;
   const replicas = Number(copies);
+  // The default stays on offer in a smaller cluster, where the volume then gains copies as hosts join.
+  const most = Math.min(
+    POLICY_FIELDS.replicas.range[1],
+    Math.max(hosts, replicas, DEFAULT_POLICY.replicas),
+  );
   const policy = {
     ...shape.policy,
     ...(replicas !== DEFAULT_POLICY.replicas && { replicas }),
@@ -43,21 +51,16 @@ function CreateForm() {
   return (
     <ActionForm
       verb="Create"
-      isReady={isFree && shape.policy !== undefined}
-      effect={creationEffect(isBlock, policy.quotaBytes, replicas)}
+      missing={missing || shape.missing}
+      effect={`${creationEffect(isBlock, policy.quotaBytes)} ${copiesEffect(replicas, hosts)}`}
       command={holdfast('volume', 'create', name, ...policyFlags(policy))}
-      run={async () => {
-        const params = { query: await sinceRevision() };
-        await ask(api.POST('/v1/volumes', { params, body: { name, policy } }));
-        navigate(volumePage(name));
-        return `Volume ${name} is ready.`;
-      }}
+      run={making({ name, policy }, sinceRevision)}
     >
       <Field label="Name" {...field} />
       {shape.fields}
       <Choice
         label="Copies"
-        data={['1', '2', '3', '4', '5', '6', '7']}
+        data={Array.from({ length: most }, (_, index) => String(index + 1))}
         value={copies}
         set={setCopies}
       />
@@ -66,15 +69,24 @@ function CreateForm() {
   );
 }
 
-function creationEffect(
-  isBlock: boolean,
-  quotaBytes: number | undefined,
-  replicas: number,
-): string {
+function creationEffect(isBlock: boolean, quotaBytes: number | undefined): string {
   const where = isBlock
     ? 'An empty volume appears for Docker, and is mounted on whichever host uses it.'
     : 'An empty volume appears on every host, for Docker and in /mnt/cluster.';
-  return `${where} It takes space only as it fills${quotaBytes ? `, up to ${bytesText(quotaBytes)}` : ''}, and keeps ${countText(replicas, 'copy', 'copies')} of its data.${replicas === 1 ? ' The loss of any one disk loses data.' : ''}`;
+  return `${where} It takes space only as it fills${quotaBytes ? `, up to ${bytesText(quotaBytes)}` : ''}.`;
+}
+
+function copiesEffect(replicas: number, hosts: number): string {
+  const copies = Math.min(replicas, hosts);
+  const until = copies < replicas ? `, and ${replicas} once ${replicas} hosts store data` : '';
+  return `It keeps ${countText(copies, 'copy', 'copies')} of its data${until}.${copies === 1 ? ' The loss of any one disk loses data.' : ''}`;
+}
+
+function useCopyObstacle(name: string): string | false {
+  return (
+    useMirrorCopies().includes(name) &&
+    "this is a mirror's copy, which follows its primary; change it there"
+  );
 }
 
 /** `holdfast volume set NAME size=…` */
@@ -88,8 +100,9 @@ export function ResizeVolume(props: { volume: Volume; usedBytes: number | undefi
 
 function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0]) {
   const { name, policy } = volume;
+  const obstacle = useCopyObstacle(name);
   const [size, setSize] = useState('');
-  const quotaBytes = size === 'none' ? 0 : bytesOf(size);
+  const quotaBytes = bytesOf(size);
   const isBlock = policy.type === 'block';
   const isShrinking = isBlock && size !== '' && (quotaBytes ?? 0) < policy.quotaBytes;
   const isReady = size !== '' && quotaBytes !== undefined && !isShrinking;
@@ -103,18 +116,14 @@ function ResizeForm({ volume, usedBytes = 0 }: Parameters<typeof ResizeVolume>[0
   return (
     <ActionForm
       verb="Resize"
-      isReady={isReady}
+      obstacle={obstacle}
+      missing={!isReady && (size === '' ? 'Give a size.' : 'Correct the size.')}
       effect={
         isReady
           ? `The size limit changes from ${before} to ${after}. ${result}`
           : `The size limit is ${before} now, and the volume holds ${bytesText(usedBytes)}.`
       }
-      command={holdfast('volume', 'set', name, `size=${size}`)}
-      run={async () => {
-        const params = { path: { name }, query: await sinceRevisionOf(volume) };
-        await ask(api.PATCH('/v1/volumes/{name}', { params, body: { policy: { quotaBytes } } }));
-        return `The size limit of ${name} is ${after}.`;
-      }}
+      {...settingOptions(volume, { quotaBytes }, `The size limit of ${name} is ${after}.`)}
     >
       <Field
         label="Size limit"
@@ -140,44 +149,40 @@ export function LimitVolume({ volume }: { volume: Volume }) {
 
 function LimitForm({ volume }: { volume: Volume }) {
   const { name, policy } = volume;
-  const [count, setCount] = useState(String(policy.iops ?? ''));
-  const [size, setSize] = useState(sizeText(policy.bytesPerSecond ?? 0));
-  const isCount = /^\d*$/.test(count);
-  const [iops, bytesPerSecond] = [Number(count), bytesOf(size)];
+  const obstacle = useCopyObstacle(name);
+  const { values, edited, missing, field } = useEdits({
+    count: String(policy.iops ?? ''),
+    size: sizeText(policy.bytesPerSecond ?? 0),
+  });
+  const count = unless('none', values.count);
+  const [iops, bytesPerSecond] = [Number(count), bytesOf(values.size)];
+  const countError = /^\d*$/.test(count) ? whyWrong('iops', iops) : 'Write a whole number.';
+  const sizeError =
+    bytesPerSecond === undefined ? SIZE_HINT : whyWrong('bytesPerSecond', bytesPerSecond);
+  const changed = {
+    ...(edited.count !== undefined && { iops }),
+    ...(edited.size !== undefined && { bytesPerSecond }),
+  };
   return (
     <ActionForm
       verb="Set the limits"
-      isReady={isCount && bytesPerSecond !== undefined}
+      obstacle={obstacle}
+      missing={missing || ((countError ?? sizeError) && 'Correct the limit.')}
       effect={`On each host, reads and writes of ${name} wait when they go beyond a limit. Containers keep running.`}
-      command={holdfast(
-        'volume',
-        'set',
-        name,
-        `iops=${iops || 'none'}`,
-        `bandwidth=${size || 'none'}`,
-      )}
-      run={async () => {
-        const params = { path: { name }, query: await sinceRevisionOf(volume) };
-        await ask(
-          api.PATCH('/v1/volumes/{name}', { params, body: { policy: { iops, bytesPerSecond } } }),
-        );
-        return `The limits of ${name} are set.`;
-      }}
+      {...settingOptions(volume, changed, `The limits of ${name} are set.`)}
     >
       <SimpleGrid cols={{ base: 1, xs: 2 }}>
         <Field
           label="Reads and writes a second"
-          placeholder="no limit"
-          value={count}
-          set={setCount}
-          error={!isCount && 'Write a whole number.'}
+          placeholder="none"
+          {...field('count')}
+          error={countError}
         />
         <Field
           label="Bytes a second"
-          placeholder="no limit, or such as 50M"
-          value={size}
-          set={setSize}
-          error={bytesPerSecond === undefined && SIZE_HINT}
+          placeholder="none, or such as 50M"
+          {...field('size')}
+          error={sizeError}
         />
       </SimpleGrid>
     </ActionForm>
@@ -222,7 +227,12 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
         confirmWith={trashMs === 0 ? name : undefined}
         effect={fate}
         command={holdfast('volume', 'rm', name, '--force')}
-        run={async () => {
+        run={async ({ ifUnanswered }) => {
+          ifUnanswered(async () => {
+            if ((await volumeNow(name))?.number === volume.number) return false;
+            navigate('/volumes');
+            return `Volume ${name} is removed.`;
+          });
           const params = {
             path: { name },
             query: { force: true, ...(await sinceRevisionOf(volume)) },
@@ -265,12 +275,12 @@ export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) 
 }
 
 function BringBackForm({ removed }: { removed: Shapes['TrashedVolume'] }) {
-  const { name, isFree, field } = useNewName(removed.name);
+  const { name, missing, field } = useNewName(removed.name);
   const { number } = removed;
   return (
     <ActionForm
       verb="Bring back"
-      isReady={isFree}
+      missing={missing}
       effect={`The volume appears on every host again, with its files, its options and ${countText(removed.snapshots, 'snapshot')}.`}
       command={holdfast(
         'trash',
@@ -279,10 +289,12 @@ function BringBackForm({ removed }: { removed: Shapes['TrashedVolume'] }) {
         `--number=${number}`,
         name !== removed.name && `--as=${name}`,
       )}
-      run={async () => {
+      run={async ({ ifUnanswered }) => {
         const params = { path: { number }, query: await sinceRevision() };
+        const done = `Volume ${name} is back.`;
+        ifUnanswered(async () => (await volumeNow(name))?.number === number && done);
         await ask(api.POST('/v1/trash/{number}/restore', { params, body: { name } }));
-        return `Volume ${name} is back.`;
+        return done;
       }}
     >
       <Field label="Name" {...field} />

@@ -10,6 +10,7 @@ import {
 import { SimpleGrid } from '@mantine/core';
 import { useState } from 'react';
 import { Choice, Field } from './action.tsx';
+import { unless } from './edits.ts';
 
 type VolumeType = 'file' | 'block';
 
@@ -21,9 +22,9 @@ const TYPES = [
   { value: 'block', label: 'Block: one host at a time, faster with small files' },
 ] as const;
 
-/** Bytes of a size, 0 for an empty text. Undefined when it has no unit, or is no size. */
+/** Bytes of a size, 0 for an empty text and for 'none'. Undefined when it has no unit, or is no size. */
 export function bytesOf(text: string): number | undefined {
-  if (text === '') return 0;
+  if (unless('none', text) === '') return 0;
   return (/[a-z]/i.test(text) && parseSize(text)) || undefined;
 }
 
@@ -69,5 +70,7 @@ export function useShape(first: { type: VolumeType; quotaBytes: number } | undef
   const policy = isRight
     ? { ...(isBlock && { type }), ...(quotaBytes > 0 && { quotaBytes }) }
     : undefined;
-  return { fields, isBlock, policy };
+  const missing =
+    !isRight && (quotaBytes === undefined ? 'Correct the size.' : 'A block volume needs a size.');
+  return { fields, isBlock, policy, missing };
 }

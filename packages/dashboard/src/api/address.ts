@@ -17,7 +17,8 @@ function parameters(): URLSearchParams {
 
 /** Goes to a path with its parameters. With `replace`, Back passes over the place that is left. */
 export function navigate(to: string, { replace = false } = {}): void {
-  history[replace ? 'replaceState' : 'pushState'](null, '', `#${to}`);
+  const isSame = location.hash === `#${to}`;
+  history[replace || isSame ? 'replaceState' : 'pushState'](null, '', `#${to}`);
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
@@ -27,13 +28,37 @@ export function useAddress(): [string, typeof navigate] {
 }
 useAddress.hrefs = (href: string): string => `#${href}`;
 
-/** A parameter of the page, '' when it is absent, and what changes it without a step in the history. */
+/** The path of the page that is shown, with its parameters. */
+export function presentPlace(): string {
+  return placeWith(parameters());
+}
+
+function placeWith(all: URLSearchParams): string {
+  return all.size === 0 ? presentPath() : `${presentPath()}?${all}`;
+}
+
+/** Changes the parameters of the page, without a step in the history. '' removes one. */
+export function setParameters(changes: Readonly<Record<string, string>>): void {
+  const all = Object.entries({ ...Object.fromEntries(parameters()), ...changes });
+  navigate(placeWith(new URLSearchParams(all.filter(([, value]) => value !== ''))), {
+    replace: true,
+  });
+}
+
+/** The changes that take each list of the page back to its beginning. Their parameters end in 'page'. */
+export function firstPages(): Record<string, string> {
+  const names = [...parameters().keys()].filter((name) => name.endsWith('page'));
+  return Object.fromEntries(names.map((name) => [name, '']));
+}
+
+/** A parameter of the page, '' when it is absent, and what changes it. */
 export function useParameter(name: string): [string, (value: string) => void] {
-  const set = (value: string): void => {
-    const all = parameters();
-    if (value === '') all.delete(name);
-    else all.set(name, value);
-    navigate(all.size === 0 ? presentPath() : `${presentPath()}?${all}`, { replace: true });
-  };
-  return [useSyncExternalStore(subscribe, () => parameters().get(name) ?? ''), set];
+  const value = useSyncExternalStore(subscribe, () => parameters().get(name) ?? '');
+  return [value, (to) => setParameters({ [name]: to })];
+}
+
+/** The same for a whole number from 1 on, such as that of a page. */
+export function useOrdinal(name: string): [number, (value: number) => void] {
+  const [text, set] = useParameter(name);
+  return [/^[1-9]\d{0,8}$/.test(text) ? Number(text) : 1, (to) => set(to === 1 ? '' : String(to))];
 }

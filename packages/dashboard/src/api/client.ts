@@ -1,4 +1,5 @@
 /** Calls the server, with the types that are made from its OpenAPI documents. */
+import { describeFailure, fromWireError, isRefusal } from '@holdfast/protocol/errors';
 import { QueryClient } from '@tanstack/react-query';
 import createClient from 'openapi-fetch';
 import type { components, paths } from '../generated/api.ts';
@@ -14,8 +15,47 @@ export type AnswerOf<Path extends keyof paths> = paths[Path] extends {
   ? Body
   : never;
 
+/** A change was sent, and no answer says whether it has taken effect. */
+export class UnknownOutcome extends Error {}
+
+const SILENT = 'this host does not answer';
+
+/** As fetch, but a change that is neither confirmed nor refused throws {@link UnknownOutcome}. */
+async function send(request: Request): Promise<Response> {
+  if (request.method === 'GET') return fetch(request);
+  const lost = (cause: unknown): never => {
+    throw new UnknownOutcome(SILENT, { cause });
+  };
+  const response = await fetch(request).catch(lost);
+  await response.clone().arrayBuffer().catch(lost);
+  if (response.ok) return response;
+  const body: unknown = await response
+    .clone()
+    .json()
+    .catch(() => undefined);
+  // What has no code is a proxy's answer.
+  if (isFailure(body) ? isFinal(body, request) : response.status < 500) return response;
+  throw new UnknownOutcome(failureText(body, response));
+}
+
+function isFailure(body: unknown): body is Shapes['Failure'] {
+  return typeof body === 'object' && body !== null && 'code' in body && 'message' in body;
+}
+
+/** Under /ui the server does the work itself, so a store that it cannot reach or read is a plain failure. */
+function isFinal(failure: Shapes['Failure'], { url }: Request): boolean {
+  if (isRefusal(fromWireError(failure))) return true;
+  const isOwnWork = url.startsWith(new URL('ui/', location.href).href);
+  return isOwnWork && !['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(failure.code);
+}
+
+function failureText(body: unknown, { status }: Response): string {
+  if (!isFailure(body)) return `the server answered with status ${status}`;
+  return describeFailure(fromWireError(body)).replace(` (${body.code})`, '');
+}
+
 /** Sends the session's key with each request, and signs out when that is refused. */
-export const api = createClient<paths>({ baseUrl: new URL('.', location.href).href });
+export const api = createClient<paths>({ baseUrl: new URL('.', location.href).href, fetch: send });
 api.use({
   onRequest({ request, schemaPath }) {
     const key = session.value.signedIn?.key;
@@ -44,11 +84,10 @@ export async function ask<T>(
   call: Promise<{ data?: T; error?: unknown; response: Response }>,
 ): Promise<T> {
   const { data, error, response } = await call.catch((cause: unknown) => {
-    throw new Error('this host does not answer', { cause });
+    throw cause instanceof UnknownOutcome ? cause : new Error(SILENT, { cause });
   });
   if (response.ok) return data as T;
-  const { message } = (error ?? {}) as Partial<Shapes['Failure']>;
-  throw new Error(message ?? `the server answered with status ${response.status}`);
+  throw new Error(failureText(error, response));
 }
 
 /** The query that keeps a delayed change of volumes from undoing a later one (docs/decisions/0028-late-changes.md). */

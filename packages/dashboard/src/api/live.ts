@@ -38,6 +38,22 @@ export function useThisHost() {
   return status?.nodes.find(({ number }) => number === status.answeredBy);
 }
 
+/** How many hosts are meant to store data. Each copy of a volume needs one of its own. */
+export function useDataHosts(): number {
+  const hosts = useLive('/v1/status').data?.nodes ?? [];
+  return hosts.filter(
+    ({ state, isDrained, isWitness }) => state !== 'out' && !isDrained && !isWitness,
+  ).length;
+}
+
+/** The names of the volumes that are read-only here, because their mirror has another primary or is changing it. */
+export function useMirrorCopies(): readonly string[] {
+  const mirrors = useLive('/v1/status').data?.mirrors ?? [];
+  return mirrors.flatMap(({ role, volumes }) =>
+    role === 'primary' ? [] : volumes.map(({ volume }) => volume),
+  );
+}
+
 /** Whether what the page shows may be out of date. */
 export function useIsStale(): boolean {
   return useWatched(contact, ({ trouble }) => trouble !== undefined);

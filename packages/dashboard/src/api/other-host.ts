@@ -2,7 +2,7 @@
  * Takes a session along to another host's page, which has its own storage in the browser. Any program may listen on that
  * host's port, and the browser cannot tell by the certificate. So the key goes only to a page that proves to come from a peer.
  */
-import { presentPath } from './address.ts';
+import { presentPlace } from './address.ts';
 import { api, ask } from './client.ts';
 import { session } from './session.ts';
 
@@ -14,11 +14,11 @@ export function openOnHost(origin: string): void {
   const key = session.value.signedIn?.key;
   // Browsers offer no cryptography to a page that came by plain HTTP from another machine. Its user signs in anew.
   if (key === undefined || !isSecureContext) {
-    open(origin, '_blank', 'noopener');
+    open(`${origin}/#${presentPlace()}`, '_blank', 'noopener');
     return;
   }
   const nonce = crypto.randomUUID();
-  const tab = open(`${origin}/#challenge=${key.split('.')[0]}.${nonce}.${presentPath()}`);
+  const tab = open(`${origin}/#challenge=${key.split('.')[0]}.${nonce}.${presentPlace()}`);
   const expected = hmac(key, `${nonce} ${origin}`);
   const check = async ({ source, data }: MessageEvent<unknown>): Promise<void> => {
     if (source !== tab) return;

@@ -1,5 +1,6 @@
 import { navigate } from './address.ts';
 import { api, ask } from './client.ts';
+import { notice } from './notice.ts';
 import { receiveKey } from './other-host.ts';
 import { dropKey, keepKey, session } from './session.ts';
 
@@ -12,13 +13,16 @@ export async function signInFromLink(): Promise<void> {
   try {
     keepKey(await (kind === 'code' ? redeem(value) : receiveKey(value)));
   } catch (error) {
-    // Who opens a used link again, and still has its session, stays signed in.
-    if (session.value.signedIn === undefined) dropKey((error as Error).message);
+    // Who still has a session stays signed in.
+    const { message } = error as Error;
+    if (session.value.signedIn === undefined) dropKey(message);
+    else if (kind === 'code') notice.set({ text: message, isFailure: true });
   }
 }
 
 async function redeem(code: string): Promise<string> {
-  return (await ask(api.POST('/ui/sessions', { body: { code } }))).key;
+  const body = { code, key: session.value.signedIn?.key };
+  return (await ask(api.POST('/ui/sessions', { body }))).key;
 }
 
 /** Ends the session on all hosts. */

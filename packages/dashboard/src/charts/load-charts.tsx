@@ -2,7 +2,8 @@
 import { bytesText } from '@holdfast/protocol/texts';
 import { SegmentedControl, SimpleGrid } from '@mantine/core';
 import { ChartSpline } from 'lucide-react';
-import { useMemo, useState } from 'react';
+import { useMemo } from 'react';
+import { useParameter } from '../api/address.ts';
 import type { Shapes } from '../api/client.ts';
 import { type HistoryScope, SPANS, type SpanName, useEvents, useHistory } from '../api/history.ts';
 import { Empty, Loaded, Panel } from '../parts/layout.tsx';
@@ -90,7 +91,8 @@ export function SpanChoice({
 
 /** A panel of charts that share one span of time. */
 export function LoadCharts({ title, ...shown }: LoadChartsProps) {
-  const [span, setSpan] = useState<SpanName>('1 h');
+  const [wanted, setSpan] = useParameter('span');
+  const span = ALL_SPANS.find((one) => one === wanted) ?? '1 h';
   return (
     <Panel title={title} aside={<SpanChoice spans={ALL_SPANS} span={span} set={setSpan} />}>
       <Charts {...shown} span={span} />

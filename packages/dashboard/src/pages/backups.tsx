@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Archive, Database, Flame } from 'lucide-react';
 import { Link } from 'wouter';
 import { BackupActions } from '../actions/backup-actions.tsx';
+import { CreateMirror } from '../actions/mirror-actions.tsx';
 import { AddRepository, RepositoryActions } from '../actions/repository-actions.tsx';
 import { RestoreBackup } from '../actions/restore-actions.tsx';
 import { backupsIn, useRepositories } from '../api/backups.ts';
@@ -15,25 +16,33 @@ import { DataTable, type TableColumn } from '../parts/data-table.tsx';
 import { DefaultSchedules } from '../parts/default-schedules.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
-import { Ago, CommandLine, Muted, Pill, Sentence, VolumeLink } from '../parts/marks.tsx';
+import { Ago, CommandLine, Muted, Pill, Sentence, useNow, VolumeLink } from '../parts/marks.tsx';
 import { Mirrors } from '../parts/mirrors.tsx';
 import { Restores } from '../parts/restores.tsx';
 import { commandLine, holdfast, momentText } from '../parts/texts.ts';
-import { useHeldUnderDialog } from '../parts/under-dialog.ts';
 
 type Volume = Shapes['Volume'];
 
 function JobState({ job }: { job: Shapes['Job'] | undefined }) {
+  const nowMs = useNow(5_000);
   if (job === undefined) return <Muted>no schedule</Muted>;
   if (job.running) return <Pill tone="accent">running on {job.running.host}</Pill>;
-  const why = job.failures > 0 ? job.failure : job.waits;
-  if (why !== undefined)
-    return (
-      <span className="toned" data-tone="warning">
-        <Sentence>{why}</Sentence>
-      </span>
-    );
-  return job.nextAt === undefined ? job.schedule : <Ago at={job.nextAt} />;
+  const at = job.retryAt ?? job.nextAt;
+  if (at === undefined) return job.schedule;
+  return Date.parse(at) > nowMs ? <Ago at={at} /> : <Pill tone="warning">due, not begun</Pill>;
+}
+
+/** Why a job fails or waits. A cell is too narrow for that. */
+function troubleOf(job: Shapes['Job'] | undefined, what: string) {
+  const isFailing = job !== undefined && job.failures > 0;
+  const why = isFailing ? job.failure : job?.waits;
+  return (
+    why !== undefined && (
+      <div className="toned" data-tone="warning">
+        <Sentence>{`the ${what} ${isFailing ? 'has failed' : 'waits'}: ${why}`}</Sentence>
+      </div>
+    )
+  );
 }
 
 /** Somebody has said that the volume needs no backup, by its name or by a pattern. */
@@ -70,6 +79,7 @@ export function BackupsPage() {
           >
             What would a fire take?
           </Button>
+          <CreateMirror />
           <AddRepository />
         </>
       }
@@ -145,7 +155,8 @@ function Jobs({ volumes }: { volumes: readonly Volume[] }) {
         rows={volumes}
         empty={<Empty icon={Database} title="No volumes yet" />}
         columns={jobColumns(jobs)}
-        keyOf={({ name }) => name}
+        keyOf={({ number }) => number}
+        noteOf={({ name }) => troubleOf(jobs.get(name), 'backup')}
         sortedBy="Volume"
       />
     </Panel>
@@ -194,11 +205,10 @@ function Repository({ repository }: { repository: Shapes['Repository'] }) {
   const status = useLive('/v1/status').data;
   const jobs = status?.repositories.find((one) => one.name === name);
   const times = status?.backups.map(({ last }) => last?.at ?? '');
-  const { data, error } = useQuery({
+  const listing = useQuery({
     ...backupsIn(name, times?.toSorted().at(-1)),
     enabled: status !== undefined,
   });
-  const listing = useHeldUnderDialog({ data, error });
   const facts = {
     Place: place,
     'Used by': hosts.length === 0 ? 'all hosts' : hosts.join(', '),
@@ -225,7 +235,11 @@ function Repository({ repository }: { repository: Shapes['Repository'] }) {
       }
     >
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="md" p="md">
-        <Facts facts={facts} />
+        <Stack gap="xs">
+          <Facts facts={facts} />
+          {troubleOf(jobs?.verify, 'verification')}
+          {troubleOf(jobs?.prune, 'prune')}
+        </Stack>
         {newest && <WithRestic place={place} backup={newest} />}
       </SimpleGrid>
       <Loaded of={listing} isFlush>

@@ -1,4 +1,5 @@
 /** What happened, day by day. */
+import { isMatch } from '@holdfast/protocol/texts';
 import { Group, SegmentedControl } from '@mantine/core';
 import { ScrollText } from 'lucide-react';
 import { useParameter } from '../api/address.ts';
@@ -7,7 +8,7 @@ import { SpanChoice } from '../charts/load-charts.tsx';
 import { EventList } from '../parts/event-list.tsx';
 import { Empty, Loaded, Page, Panel } from '../parts/layout.tsx';
 import { Muted, Sentence } from '../parts/marks.tsx';
-import { isMatch, SearchBox, useSearch } from '../parts/search-box.tsx';
+import { SearchBox, useSearch } from '../parts/search-box.tsx';
 
 const EVENTS_MAX = 500;
 const SPANS: readonly SpanName[] = ['1 h', '24 h', '7 d', '30 d'];
@@ -48,7 +49,7 @@ export function EventsPage() {
               ({ level, by }) =>
                 kind === 'All' || (kind === 'Problems' ? level !== 'info' : by !== undefined),
             )
-            .filter(({ text, by, host, volume }) => isMatch(search, text, by, host, volume));
+            .filter((one) => isMatch(search, one.text, one.kind, one.by, one.host, one.volume));
           return (
             <>
               {[...Map.groupBy(shown, dayOf)].toReversed().map(([day, ofDay]) => (

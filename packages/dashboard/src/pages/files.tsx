@@ -1,25 +1,77 @@
 /** The files of a snapshot. Their names are hostile text. */
-import { bytesText } from '@holdfast/protocol/texts';
-import { Box, Breadcrumbs, Button, Group, UnstyledButton } from '@mantine/core';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { bytesText, isMatch } from '@holdfast/protocol/texts';
+import { Breadcrumbs, Button, Group, Text, UnstyledButton } from '@mantine/core';
+import { useDebouncedValue } from '@mantine/hooks';
+import { queryOptions, useMutation, useQuery } from '@tanstack/react-query';
 import { File, FileSymlink, Folder, FolderOpen } from 'lucide-react';
-import { notice } from '../actions/action.tsx';
 import { RestoreFile } from '../actions/snapshot-actions.tsx';
-import { navigate, presentPath, useParameter } from '../api/address.ts';
+import {
+  firstPages,
+  navigate,
+  presentPath,
+  setParameters,
+  useOrdinal,
+  useParameter,
+} from '../api/address.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
+import { notice } from '../api/notice.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
-import { Empty, Loaded, Page, Problem } from '../parts/layout.tsx';
+import { Empty, Loaded, Page } from '../parts/layout.tsx';
 import { Muted, VolumeLink } from '../parts/marks.tsx';
-import { isMatch, SearchBox, useSearch } from '../parts/search-box.tsx';
+import { SearchBox, useSearch } from '../parts/search-box.tsx';
 import { momentText } from '../parts/texts.ts';
 
 type Entry = Shapes['FileEntry'];
 type Step = Pick<Entry, 'name' | 'path'>;
 type Place = { name: string; snapshot: string };
 
-function listDirectory(place: Place, path: string, signal: AbortSignal) {
-  const params = { path: place, query: { path } };
-  return ask(api.GET('/ui/volumes/{name}/snapshots/{snapshot}/files', { params, signal }));
+/** Milliseconds without a key after which the server is asked to search. */
+const TYPING_MS = 300;
+
+function listing(place: Place, query: { path: string; search: string; part: number }) {
+  return queryOptions({
+    queryKey: ['files', place, query],
+    queryFn: ({ signal }) => {
+      const params = { path: place, query };
+      return ask(api.GET('/ui/volumes/{name}/snapshots/{snapshot}/files', { params, signal }));
+    },
+    refetchOnWindowFocus: false,
+  });
+}
+
+/** The entries that fit a search. The browser searches a directory that came whole, and the server a larger one. */
+function useEntries(place: Place, path: string, search: string, part: number) {
+  const first = useQuery(listing(place, { path, search: '', part: 1 }));
+  const [typed] = useDebouncedValue(search, TYPING_MS);
+  const isLarge = first.data?.isComplete === false && (search !== '' || part > 1);
+  const found = useQuery({
+    ...listing(place, { path, search, part }),
+    enabled: isLarge && typed === search,
+  });
+  return isLarge ? found : first;
+}
+
+/** Leads through a listing that is too long for one answer. */
+function Parts({ part, hasMore }: { part: number; hasMore: boolean }) {
+  const go = (to: number) => () => setParameters({ ...firstPages(), 'listing-page': String(to) });
+  return (
+    <Group px="md" py="xs" gap="xs">
+      <Text size="sm" c="dimmed" flex="1 1 16rem">
+        This is part {part} of a long list, and only this part is sorted. A search covers the whole
+        directory.
+      </Text>
+      {part > 1 && (
+        <Button variant="default" size="xs" onClick={go(part - 1)}>
+          Previous part
+        </Button>
+      )}
+      {hasMore && (
+        <Button variant="default" size="xs" onClick={go(part + 1)}>
+          Next part
+        </Button>
+      )}
+    </Group>
+  );
 }
 
 /** The directories down to a path, which has one character for each byte. */
@@ -41,11 +93,8 @@ export function FilesPage(place: Place) {
   const [path] = useParameter('path');
   const trail = trailOf(path);
   const search = useSearch();
-  const listing = useQuery({
-    queryKey: ['files', place, path],
-    queryFn: ({ signal }) => listDirectory(place, path, signal),
-    refetchOnWindowFocus: false,
-  });
+  const [part] = useOrdinal('listing-page');
+  const answer = useEntries(place, path, search, part);
   const lead = (
     <>
       The files of <VolumeLink name={place.name} /> as this snapshot has them.
@@ -69,14 +118,10 @@ export function FilesPage(place: Place) {
           </Breadcrumbs>
           <SearchBox label="Search this directory" />
         </Group>
-        <Loaded of={listing} isFlush>
+        <Loaded of={answer} isFlush>
           {({ entries, isComplete }) => (
             <>
-              {!isComplete && (
-                <Box p="md">
-                  <Problem tone="warning">{`only ${entries.length} entries are listed; restore the whole directory to get the others`}</Problem>
-                </Box>
-              )}
+              {(!isComplete || part > 1) && <Parts part={part} hasMore={!isComplete} />}
               <DataTable
                 key={path}
                 label="Files"

@@ -4,22 +4,23 @@ import { bytesText } from '@holdfast/protocol/texts';
 import { Box, Button, Group, Text } from '@mantine/core';
 import { useQueries, useQuery } from '@tanstack/react-query';
 import { Archive, Camera, History } from 'lucide-react';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { BackupActions } from '../actions/backup-actions.tsx';
 import { RestoreBackup } from '../actions/restore-actions.tsx';
-import { SnapshotActions } from '../actions/snapshot-actions.tsx';
+import { RemoveSnapshot, SnapshotActions } from '../actions/snapshot-actions.tsx';
+import { useOrdinal } from '../api/address.ts';
 import { backupsIn, useRepositories } from '../api/backups.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
+import { useLive } from '../api/live.ts';
 import { useIsAdmin } from '../api/session.ts';
 import { Empty, Loaded, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, Halo, volumePage } from '../parts/marks.tsx';
 import { momentText } from '../parts/texts.ts';
-import { useHeldUnderDialog } from '../parts/under-dialog.ts';
 
 type Volume = Shapes['Volume'];
 
-/** Entries at first, and with each wish for more. */
+/** Entries at first. Each wish for more shows four times as many. */
 const STEP = 8;
 
 const MAKERS = {
@@ -28,6 +29,13 @@ const MAKERS = {
   backup: 'Snapshot for a backup',
   receive: 'Snapshot of a receive',
   mirror: 'Snapshot for a mirror',
+};
+
+/** Why Holdfast has taken a snapshot for itself, and when that goes. */
+const PURPOSES: Partial<Record<keyof typeof MAKERS, string>> = {
+  backup: 'It lets the next backup read only what has changed, and that backup replaces it.',
+  receive: 'It undoes the receive if that is interrupted, and goes when that is complete.',
+  mirror: 'The mirror sends what has changed since, and removes it after a later round.',
 };
 
 function useBackupRows({ name, policy, lastBackup }: Volume) {
@@ -49,7 +57,7 @@ function useBackupRows({ name, policy, lastBackup }: Volume) {
       })),
   );
   return {
-    backups: useHeldUnderDialog(backups),
+    backups,
     problem: listings.find(({ error }) => error)?.error,
   };
 }
@@ -57,7 +65,8 @@ function useBackupRows({ name, policy, lastBackup }: Volume) {
 /** The panel with that list. */
 export function TimeLine({ volume }: { volume: Volume }) {
   const { name } = volume;
-  const [count, setCount] = useState(STEP);
+  const [wishes, setWishes] = useOrdinal('older');
+  const count = STEP * 4 ** (wishes - 1);
   const snapshots = useQuery({
     queryKey: ['snapshots', volume.number],
     queryFn: () =>
@@ -99,7 +108,7 @@ export function TimeLine({ volume }: { volume: Volume }) {
             <>
               <div className="time-line">{all.slice(0, count).map(({ row }) => row)}</div>
               {all.length > count && (
-                <Button variant="default" size="xs" mt="sm" onClick={() => setCount(4 * count)}>
+                <Button variant="default" size="xs" mt="sm" onClick={() => setWishes(wishes + 1)}>
                   Show older ones ({all.length - count})
                 </Button>
               )}
@@ -116,10 +125,11 @@ interface RowProps {
   name: string;
   at: string;
   about: string;
+  purpose?: string | undefined;
   children: ReactNode;
 }
 
-function Row({ isBackup, name, at, about, children }: RowProps) {
+function Row({ isBackup, name, at, about, purpose, children }: RowProps) {
   return (
     <Group gap="sm" wrap="nowrap" align="flex-start">
       <Halo icon={isBackup ? Archive : Camera} tone={isBackup ? 'ok' : 'accent'} />
@@ -131,6 +141,9 @@ function Row({ isBackup, name, at, about, children }: RowProps) {
           <Text size="xs" c="dimmed">
             {about} · {momentText(at)}, <Ago at={at} />
           </Text>
+          <Text size="xs" c="dimmed">
+            {purpose}
+          </Text>
         </Box>
         <Group gap={6}>{children}</Group>
       </Group>
@@ -140,8 +153,14 @@ function Row({ isBackup, name, at, about, children }: RowProps) {
 
 function SnapshotRow({ volume, snapshot }: { volume: Volume; snapshot: Shapes['Snapshot'] }) {
   const { name, createdAt, madeBy, usedBytes } = snapshot;
+  const isMirrored = useLive('/v1/status').data?.mirrors?.some(({ volumes }) =>
+    volumes.some((one) => one.volume === volume.name),
+  );
+  // What a mirror has left behind at its end is the user's.
+  const purpose = madeBy === 'mirror' && !isMirrored ? undefined : PURPOSES[madeBy];
+  const about = `${MAKERS[madeBy]} of ${bytesText(usedBytes)}`;
   return (
-    <Row name={name} at={createdAt} about={`${MAKERS[madeBy]} of ${bytesText(usedBytes)}`}>
+    <Row name={name} at={createdAt} {...{ about, purpose }}>
       {useIsAdmin() && (
         <Button
           component={Link}
@@ -154,8 +173,10 @@ function SnapshotRow({ volume, snapshot }: { volume: Volume; snapshot: Shapes['S
           Browse
         </Button>
       )}
-      {(madeBy === 'user' || madeBy === 'schedule') && (
+      {purpose === undefined ? (
         <SnapshotActions volume={volume} snapshot={snapshot} />
+      ) : (
+        madeBy !== 'mirror' && <RemoveSnapshot volume={volume} snapshot={snapshot} />
       )}
     </Row>
   );

@@ -5,13 +5,16 @@ import { Grid, Group, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { SearchX } from 'lucide-react';
 import { Link } from 'wouter';
+import { useDialogEndsWith } from '../actions/dialog.tsx';
 import { TakeSnapshot } from '../actions/snapshot-actions.tsx';
 import { LimitVolume, RemoveVolume, ResizeVolume } from '../actions/volume-actions.tsx';
 import { api, ask, type Shapes } from '../api/client.ts';
-import { useLive } from '../api/live.ts';
+import { useGroupWith } from '../api/groups.ts';
+import { useDataHosts, useLive } from '../api/live.ts';
 import { LoadCharts } from '../charts/load-charts.tsx';
 import { TierFigures } from '../parts/disks.tsx';
 import { RecentEvents } from '../parts/event-list.tsx';
+import { GroupLink } from '../parts/groups.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Facts, Figure, Loaded, Page, Panel, Problem } from '../parts/layout.tsx';
 import { Ago, Muted, Sentence } from '../parts/marks.tsx';
@@ -41,7 +44,6 @@ export function VolumePage({ name }: { name: string }) {
     enabled: answer.data !== undefined && volume === undefined,
     gcTime: 0,
   });
-  // The key closes an open dialog when the volume is made anew.
   if (volume !== undefined) return <KnownVolume key={volume.number} volume={volume} />;
   return (
     <Page title={name}>
@@ -64,7 +66,10 @@ export function VolumePage({ name }: { name: string }) {
 
 function KnownVolume({ volume }: { volume: Volume }) {
   const { name, createdAt, from, usedBytes } = volume;
+  // A dialog about this volume must not act on another one that has got its name.
+  useDialogEndsWith(volume.number);
   const activity = useActivities().get(name);
+  const group = useGroupWith(name);
   const reasons = useReasonsOf(name);
   const { data: tiers } = useQuery({
     queryKey: ['tiers', name],
@@ -77,6 +82,11 @@ function KnownVolume({ volume }: { volume: Volume }) {
         {from ? `Cloned from ${from.volumeName}@${from.snapshot}` : 'Created'}{' '}
         <Ago at={createdAt} />
       </span>
+      {group && (
+        <span>
+          · in group <GroupLink name={group.name} />
+        </span>
+      )}
       <VolumeType volume={volume} />
       <VolumeState volume={volume} />
     </Group>
@@ -127,6 +137,7 @@ function KnownVolume({ volume }: { volume: Volume }) {
 
 function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivity | undefined }) {
   const { usedBytes, usedInodes = 0, policy, lastBackup } = volume;
+  const hosts = useDataHosts() || policy.replicas;
   const limit = policy.quotaBytes === 0 ? 'no size limit' : `limit ${bytesText(policy.quotaBytes)}`;
   return (
     <SimpleGrid cols={{ base: 2, md: 4 }}>
@@ -141,8 +152,9 @@ function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivit
       <Figure label="Throughput" value={rateText(trafficOf(activity))}>
         {numberText(activity?.load.operationsPerSecond ?? 0)} operations a second
       </Figure>
-      <Figure label="Copies" value={policy.replicas}>
-        fsync waits for {policy.minReplicas}
+      <Figure label="Copies" value={Math.min(policy.replicas, hosts)}>
+        {hosts < policy.replicas && `${policy.replicas} once there are so many hosts; `}
+        fsync waits for {Math.min(policy.minReplicas, hosts)}
       </Figure>
       <Figure label="Last backup" value={<LastBackup volume={volume} />}>
         {lastBackup

@@ -1,15 +1,16 @@
 /** All volumes, and the trash. */
-import { bytesText, countText } from '@holdfast/protocol/texts';
+import { bytesText, countText, isMatch } from '@holdfast/protocol/texts';
 import { Box, Group, Text } from '@mantine/core';
 import { Database, SearchX } from 'lucide-react';
 import { CreateVolume } from '../actions/volume-actions.tsx';
 import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { DataTable, type TableColumn } from '../parts/data-table.tsx';
+import { Groups } from '../parts/groups.tsx';
 import { LastBackup } from '../parts/last-backup.tsx';
 import { Empty, Loaded, Page, Problem } from '../parts/layout.tsx';
 import { Muted, VolumeLink } from '../parts/marks.tsx';
-import { isMatch, SearchBox, useSearch } from '../parts/search-box.tsx';
+import { SearchBox, useSearch } from '../parts/search-box.tsx';
 import { numberText, rateText } from '../parts/texts.ts';
 import { Trash } from '../parts/trash.tsx';
 import {
@@ -143,6 +144,7 @@ export function VolumesPage() {
           )}
         </Loaded>
       </div>
+      <Groups volumes={all} />
       <Trash />
     </Page>
   );

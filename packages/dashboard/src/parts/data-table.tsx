@@ -3,10 +3,9 @@
 import { Group, Pagination, Table, Text, UnstyledButton, VisuallyHidden } from '@mantine/core';
 import { useMediaQuery } from '@mantine/hooks';
 import { ArrowDown, ArrowUp } from 'lucide-react';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
+import { setParameters, useOrdinal, useParameter } from '../api/address.ts';
 import { Muted } from './marks.tsx';
-import { useSearch } from './search-box.tsx';
-import { useHeldUnderDialog } from './under-dialog.ts';
 
 const PAGE_ROWS = 50;
 const NAMES = new Intl.Collator('en', { numeric: true });
@@ -32,6 +31,8 @@ interface DataTableProps<Row> {
   keyOf: (row: Row) => string | number;
   /** The title of the column that sorts at first. Without it, the rows keep their order. */
   sortedBy?: string;
+  /** A sentence about a row. It gets the whole width, below the row. */
+  noteOf?: (row: Row) => ReactNode;
   /** Stands in for a table without rows. */
   empty: ReactNode;
 }
@@ -61,28 +62,30 @@ export function DataTable<Row>({
   columns,
   keyOf,
   sortedBy,
+  noteOf,
   empty,
 }: DataTableProps<Row>) {
-  const [order, setOrder] = useState<Order>({ title: sortedBy, isReversed: false });
-  const search = useSearch();
-  const [wanted, setWanted] = useState({ page: 1, search });
-  if (wanted.search !== search) setWanted({ page: 1, search });
-  const setPage = (page: number): void => setWanted({ page, search });
-  const isNarrow = useHeldUnderDialog(
-    useMediaQuery('(width < 62em)', false, { getInitialValueInEffect: false }),
-  );
+  // Both are in the address, under the table's name, since a page may have several tables.
+  const name = label.toLowerCase().replaceAll(' ', '-');
+  const [wantedOrder] = useParameter(`${name}.sort`);
+  const [wantedPage, setPage] = useOrdinal(`${name}.page`);
+  const order = {
+    title: wantedOrder.replace(/^-/, '') || sortedBy,
+    isReversed: wantedOrder.startsWith('-'),
+  };
+  const isNarrow = useMediaQuery('(width < 62em)', false, { getInitialValueInEffect: false });
   const below = columns.filter(({ isWide }) => isWide && isNarrow);
   const beside = columns.filter((column) => !below.includes(column));
   const [first] = rows;
   if (first === undefined) return empty;
   const pages = Math.ceil(rows.length / PAGE_ROWS);
-  const page = Math.min(wanted.page, pages);
+  const page = Math.min(wantedPage, pages);
   const sortBy = columns.find(({ title }) => title === order.title)?.sortBy;
   const start = (page - 1) * PAGE_ROWS;
   const shown = sorted(rows, sortBy, order.isReversed).slice(start, start + PAGE_ROWS);
   const sort = (title: string): void => {
-    setOrder({ title, isReversed: order.title === title && !order.isReversed });
-    setPage(1);
+    const isReversed = order.title === title && !order.isReversed;
+    setParameters({ [`${name}.sort`]: isReversed ? `-${title}` : title, [`${name}.page`]: '' });
   };
   return (
     <>
@@ -98,7 +101,7 @@ export function DataTable<Row>({
           </Table.Thead>
           <Table.Tbody>
             {shown.map((row) => (
-              <Lines key={keyOf(row)} {...{ beside, below, row }} />
+              <Lines key={keyOf(row)} {...{ beside, below, row }} note={noteOf?.(row)} />
             ))}
           </Table.Tbody>
         </Table>
@@ -125,19 +128,22 @@ interface LinesProps<Row> {
   beside: readonly TableColumn<Row>[];
   below: readonly TableColumn<Row>[];
   row: Row;
+  note: ReactNode;
 }
 
-function Lines<Row>({ beside, below, row }: LinesProps<Row>) {
+function Lines<Row>({ beside, below, row, note }: LinesProps<Row>) {
+  const hasSecond = below.length > 0 || Boolean(note);
   return (
     <>
-      <Table.Tr style={below.length > 0 ? { borderBottom: 0 } : {}}>
+      <Table.Tr style={hasSecond ? { borderBottom: 0 } : {}}>
         {beside.map((column) => (
           <Cell key={column.title} {...{ column, row }} />
         ))}
       </Table.Tr>
-      {below.length > 0 && (
+      {hasSecond && (
         <Table.Tr>
           <Table.Td colSpan={beside.length} pt={0}>
+            {note}
             {below.map(({ title, cell }) => (
               <Group key={title} gap={6} mt={4} align="baseline" className="text">
                 {title !== '' && <Muted>{title}:</Muted>}

@@ -1,6 +1,7 @@
 /** The mirrors of this cluster, with their lag. */
 import { bytesText, durationText } from '@holdfast/protocol/texts';
 import { Group, Stack } from '@mantine/core';
+import { MirrorActions } from '../actions/mirror-actions.tsx';
 import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
 import { Panel } from './layout.tsx';
@@ -65,12 +66,22 @@ function MirrorRow({ mirror }: { mirror: Mirror }) {
           {ROLES[role]}. A round every {durationText(intervalMs)}
           {limit}.
         </Muted>
+        <Group gap={6} ml="auto">
+          <MirrorActions mirror={mirror} />
+        </Group>
       </Group>
       <Group gap="md">
         {volumes.map(({ volume }) => (
           <VolumeLink key={volume} name={volume} />
         ))}
       </Group>
+      {volumes.flatMap(({ volume, unmetOptions = [] }) =>
+        unmetOptions.map((unmet) => (
+          <Muted key={`${volume} ${unmet}`}>
+            <Sentence>{`after a promotion, ${volume} would lack ${unmet}`}</Sentence>
+          </Muted>
+        )),
+      )}
       {problem && (
         <span className="toned text" data-tone="warning">
           <Sentence>{problem}</Sentence>

@@ -12,13 +12,12 @@ const STORED = 'holdfast-other-hosts';
 
 type OtherHost = Pick<Shapes['NodeStatus'], 'name' | 'adminAddress'>;
 
-/** The other hosts that were up at the last status. The browser keeps them for a reload while this host's peer is dead. */
+/** The other hosts that answered at the last status. The browser keeps them for a reload while this host's peer is dead. */
 export function useOtherHosts(): readonly OtherHost[] {
   const status = useLive('/v1/status').data;
   const others = status?.nodes
-    .filter(
-      ({ number, state }) => number !== status.answeredBy && state !== 'down' && state !== 'out',
-    )
+    // The map marks a dead host only after a while, and never without a quorum. Only one that has answered has an epoch.
+    .filter(({ number, epoch }) => number !== status.answeredBy && epoch !== undefined)
     .map(({ name, adminAddress }) => ({ name, adminAddress }));
   const text = others && JSON.stringify(others);
   useEffect(() => {

@@ -1,5 +1,5 @@
 /** The removed volumes, with what brings them back or frees their space. */
-import { bytesText } from '@holdfast/protocol/texts';
+import { bytesText, isMatch } from '@holdfast/protocol/texts';
 import { SearchX } from 'lucide-react';
 import { TrashActions } from '../actions/volume-actions.tsx';
 import type { Shapes } from '../api/client.ts';
@@ -8,7 +8,7 @@ import { useTrash } from '../api/trash.ts';
 import { DataTable, type TableColumn } from './data-table.tsx';
 import { Empty, Loaded, Panel } from './layout.tsx';
 import { Ago, Muted } from './marks.tsx';
-import { isMatch, useSearch } from './search-box.tsx';
+import { useSearch } from './search-box.tsx';
 
 const TRASH: TableColumn<Shapes['TrashedVolume']>[] = [
   {

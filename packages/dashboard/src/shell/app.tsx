@@ -3,11 +3,13 @@ import { Center, Group, Stack, Text, Title } from '@mantine/core';
 import { Compass } from 'lucide-react';
 import { Component, type ReactNode, useEffect } from 'react';
 import { Route, Switch, useLocation } from 'wouter';
+import { Dialog } from '../actions/dialog.tsx';
 import { queries } from '../api/client.ts';
 import { followLive } from '../api/live.ts';
 import { session } from '../api/session.ts';
 import { useWatched } from '../api/watched.ts';
 import { FilesPage } from '../pages/files.tsx';
+import { GroupPage } from '../pages/group.tsx';
 import { VolumePage } from '../pages/volume.tsx';
 import { Empty, Page, Problem } from '../parts/layout.tsx';
 import { CommandLine } from '../parts/marks.tsx';
@@ -34,6 +36,9 @@ function Pages() {
             <Route key={path} path={path} component={page} />
           ))}
           <Route path="/volumes/:name">{({ name }) => <VolumePage name={name} />}</Route>
+          <Route path="/volumes/groups/:name">
+            {({ name }) => <GroupPage name={decodeURIComponent(name)} />}
+          </Route>
           <Route path="/volumes/:name/snapshots/:snapshot">
             {(place) => (
               <FilesPage name={place.name} snapshot={decodeURIComponent(place.snapshot)} />
@@ -46,6 +51,7 @@ function Pages() {
           </Route>
         </Switch>
       </Guard>
+      <Dialog />
     </Frame>
   );
 }

@@ -17,13 +17,13 @@ import { useMediaQuery } from '@mantine/hooks';
 import { LogOut, Moon, Sun } from 'lucide-react';
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { Link, useLocation } from 'wouter';
-import { notice } from '../actions/action.tsx';
 import { useIsStale, useLive, useThisHost } from '../api/live.ts';
+import { notice } from '../api/notice.ts';
 import { session } from '../api/session.ts';
 import { signOut } from '../api/sign-in.ts';
 import { useWatched } from '../api/watched.ts';
 import { useHealth } from '../parts/health.ts';
-import { Pill } from '../parts/marks.tsx';
+import { Pill, Sentence } from '../parts/marks.tsx';
 import { useOtherHosts } from '../parts/other-hosts.tsx';
 import logo from './logo.svg';
 import { SECTIONS } from './sections.ts';
@@ -162,7 +162,7 @@ function Notice() {
         closeButtonProps={{ 'aria-label': 'Dismiss' }}
       >
         <Text size="sm" c="var(--mantine-color-text)" className="text">
-          {shown.text}
+          {shown.isFailure ? <Sentence>{shown.text}</Sentence> : shown.text}
         </Text>
       </Notification>
     </Affix>
