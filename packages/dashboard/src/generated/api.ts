@@ -5167,6 +5167,8 @@ export interface paths {
                 content: {
                     "application/json": {
                         code: string;
+                        /** @description of the session that this browser has */
+                        key?: string;
                     };
                 };
             };
@@ -5432,12 +5434,15 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** A directory of a snapshot, at most 5,000 entries */
+        /** A directory of a snapshot, in parts of 5,000 entries */
         get: {
             parameters: {
                 query?: {
                     /** @description from the snapshot's root, as a listing gives it: one character for each byte */
                     path?: string;
+                    /** @description only names that have each of its words */
+                    search?: string;
+                    part?: number;
                 };
                 header?: never;
                 path: {
@@ -5456,6 +5461,7 @@ export interface paths {
                     content: {
                         "application/json": {
                             entries: components["schemas"]["FileEntry"][];
+                            /** @description no part follows */
                             isComplete: boolean;
                         };
                     };
