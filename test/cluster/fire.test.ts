@@ -160,10 +160,12 @@ test('one command brings the rest back, also when it is killed on the way', asyn
     /^apart +file +nightly .* restore it$/m,
     /^'apart' has a newer backup of .* passed over/m,
     /^manual .* restore it$/m,
+    /^the webhook at .* needs its URL/m,
     /^fast +block .* another volume/m,
   ])
     expect(plan).toMatch(row);
   expect([plan.includes('hidden'), await names()]).toEqual([false, before]);
+  await holdfast('webhook', 'set', `${WEBHOOK}/hidden`);
 
   const first = spawn(LAUNCHER, ['--data', peer.dataDirectory, ...restore, '--yes']);
   for await (const text of first.stderr) if (String(text).includes('restoring later')) break;
@@ -204,7 +206,6 @@ test('one command brings the rest back, also when it is killed on the way', asyn
   });
   expect(await holdfast('backup', 'schedule', 'show', 'cache')).toContain('opted out');
   expect(await holdfast('backup', 'repo', 'schedule', 'nightly')).toContain('0 0 1 1 *');
-  expect(await holdfast('webhook', 'show')).toContain(WEBHOOK);
   execFileSync('restic', [
     '--no-cache',
     '--repo',

@@ -108,6 +108,7 @@ function addPassword(repository: Command): void {
 interface AddOptions extends PlaceOptions {
   readonly credentialsFile?: string;
   readonly on?: string;
+  readonly allSecrets?: boolean;
   readonly init?: boolean;
   readonly replace?: boolean;
 }
@@ -124,6 +125,10 @@ function addAdd(repository: Command): void {
     .option(
       '--on <hosts>',
       "names of the peers that may run its schedules, or 'all'; the default is 'all', and for a directory this host",
+    )
+    .option(
+      '--all-secrets',
+      "also save the secrets of the other repositories, the bucket and the webhook there, so that 'cluster restore' needs only this one's password",
     )
     .option('--init', 'make the repository if there is none')
     .option('--replace', 'replace the repository that has this name')
@@ -144,6 +149,7 @@ function addAdd(repository: Command): void {
         id,
         hosts: await hostsOf(options, dataDirectory),
         password,
+        ...(options.allSecrets === true && { holdsAllSecrets: true }),
         replace: options.replace === true,
       }).catch(suggestIfTaken('--replace'));
       output.result(known, () => [`repository '${name}' is known: ${known.place}`]);
@@ -266,6 +272,7 @@ function describe(known: RepositoryRecord): string[] {
     `id:           ${known.id}`,
     `works on:     ${hostsText(known.hosts)}`,
     `credentials:  ${credentialNames.length === 0 ? 'those of each host' : credentialNames.join(', ')}`,
+    `secrets:      ${known.holdsAllSecrets ? 'it holds all of the cluster' : 'it holds only its own'}`,
     `bandwidth:    ${rate(sendBytesPerSecond)} up, ${rate(fetchBytesPerSecond)} down`,
     `known since:  ${known.createdAt}`,
     ...upkeepLines(known, Date.now()),

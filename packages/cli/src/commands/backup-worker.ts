@@ -25,11 +25,13 @@ export function addWorker(backup: Command): void {
       await requireMember(dataDirectory);
       const signal = stopReason((name) => `stopped by ${name}`);
       setPriority(NICE); // before it loads its modules: the peer starts at the same time
-      const [{ createLog }, { BackupWorker }, { keepMirrors }] = await Promise.all([
-        import('@holdfast/runtime/create-log'),
-        import('@holdfast/volume-jobs/worker/worker'),
-        import('@holdfast/volume-jobs/mirror/mirror-worker'),
-      ]);
+      const [{ createLog }, { BackupWorker }, { keepMirrors }, { keepSettings }] =
+        await Promise.all([
+          import('@holdfast/runtime/create-log'),
+          import('@holdfast/volume-jobs/worker/worker'),
+          import('@holdfast/volume-jobs/mirror/mirror-worker'),
+          import('@holdfast/volume-jobs/rebuild/settings-keeper'),
+        ]);
       await runsForLong();
       const log = createLog('info', 'backup-worker');
       const client = await ClusterClient.create({ dataDirectory, part: 'backup-worker' });
@@ -43,19 +45,21 @@ export function addWorker(backup: Command): void {
       const report = (event: string, fields: Readonly<Record<string, unknown>>): void =>
         log.info({ event, ...fields });
       const ended = new AbortController();
+      const untilEnded = AbortSignal.any([signal, ended.signal]);
+      const saving = keepSettings(client, log, untilEnded);
       const mirroring = keepMirrors({
         client,
         dataDirectory,
         log,
         report,
         membership: MEMBERSHIP,
-        signal: AbortSignal.any([signal, ended.signal]),
+        signal: untilEnded,
       });
       try {
         await new BackupWorker({ client, dataDirectory, jobsMax, report, signal }).run();
       } finally {
         ended.abort();
-        await mirroring;
+        await Promise.all([mirroring, saving]);
         await client.close();
       }
       endSoon();

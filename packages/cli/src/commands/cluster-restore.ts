@@ -77,7 +77,11 @@ export async function restoreCluster(
     const left = plan.volumes.filter(({ step }) =>
       ['taken', 'claimed', 'unreachable', 'elsewhere'].includes(step),
     );
-    const failures = [...left.map((one) => `volume '${one.name}': ${stepText(one)}`), ...failed];
+    const failures = [
+      ...plan.lacking,
+      ...left.map((one) => `volume '${one.name}': ${stepText(one)}`),
+      ...failed,
+    ];
     if (failures.length > 0)
       throw new HoldfastError(
         'CONFLICT',
@@ -108,7 +112,14 @@ function progressTo(output: CommandContext['output']): Parameters<typeof rebuild
 }
 
 /** Without secrets. */
-function shownPlan({ savedAt, settings, volumes, applications, unreachable }: RebuildPlan) {
+function shownPlan({
+  savedAt,
+  settings,
+  volumes,
+  applications,
+  unreachable,
+  lacking,
+}: RebuildPlan) {
   return {
     clusterId: settings.clusterId,
     savedAt,
@@ -117,6 +128,7 @@ function shownPlan({ savedAt, settings, volumes, applications, unreachable }: Re
       place,
       failure: unreachable.get(name),
     })),
+    lacking,
     defaultSchedules: settings.defaultSchedules,
     bucket: settings.bucket?.place,
     webhook: settings.webhook && URL.parse(settings.webhook)?.origin,
@@ -151,6 +163,7 @@ function planLines(plan: RebuildPlan): string[] {
     ...defaultSchedules.map(({ kind, pattern }) => `default ${kind} schedule of '${pattern}'`),
     ...(bucket === undefined ? [] : [`bucket at ${bucket}`]),
     ...(webhook === undefined ? [] : [`webhook at ${webhook}`]),
+    ...plan.lacking,
     '',
     ...table(['VOLUME', 'TYPE', 'BACKUP', 'MADE AT', 'PLAN'], rows),
     ...cautions(plan),

@@ -62,6 +62,8 @@ describe('a volume of the lost cluster', () => {
 
   it('is made empty if it has no backup, but not if its repository is out of reach', () => {
     expect(planOf({ ...DB, number: 9 })?.step).toBe('create');
+    const byHand = { ...DB, number: 9, policy: {}, lastRepository: 'away' };
+    expect(planOf(byHand)?.step).toBe('unreachable');
     const elsewhere = { ...DB, policy: { backupRepository: 'away' } };
     expect(planOf(elsewhere)).toEqual({
       name: 'db',

@@ -29,7 +29,7 @@ export interface FoundBackup {
 
 /**
  * `restore`: it is filled from `backup`, or that goes on. `create`: it has no backup, and is made empty and marked. `done`: an earlier run has
- * done either. `taken`: another volume has its name, and stays as it is. `unreachable`: the repository of its schedule cannot be opened.
+ * done either. `taken`: another volume has its name, and stays as it is. `unreachable`: the repository of its schedule, or of its only backups, cannot be opened.
  * `claimed`: its claim of Kubernetes came too early, and has another volume. `elsewhere`: its only backup is at `otherPlace`.
  */
 export type RebuildStep =
@@ -108,7 +108,9 @@ export function planVolumes(
     const { backupRepository } = volume.policy;
     if (backupRepository !== undefined && !backups.has(String(backupRepository)))
       return { name, policy, step: 'unreachable' };
-    const { otherPlace } = volume;
+    const { otherPlace, lastRepository } = volume;
+    if (found === undefined && lastRepository !== undefined && !backups.has(lastRepository))
+      return { name, policy, step: 'unreachable' };
     if (found === undefined && otherPlace !== undefined && !there)
       return { name, policy, otherPlace, step: 'elsewhere' };
     if (found === undefined) return { ...planned, step: there ? 'done' : 'create' };

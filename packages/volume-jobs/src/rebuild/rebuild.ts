@@ -107,7 +107,7 @@ async function addRepositories(
 }
 
 async function addDefaultSchedules(
-  { defaultSchedules }: SavedSettings,
+  { defaultSchedules, withheld }: SavedSettings,
   admin: Admin,
 ): Promise<void> {
   const { defaults } = await admin('GET /v1/default-schedules');
@@ -118,6 +118,8 @@ async function addDefaultSchedules(
       `${kind}Keep`,
       'backupRepository',
     ].map((field) => policy[field]?.toString());
+    // It comes back in the run after the operator has added that repository.
+    if (withheld?.repositories.some(({ name }) => name === repository)) continue;
     await admin('POST /v1/default-schedules', { kind, pattern, schedule, keep, repository });
   }
 }

@@ -58,6 +58,6 @@ it("reads each cluster's newest settings of version 1, beside damaged ones", asy
 });
 
 it('refuses the settings of a newer build, and does not take older ones for them', async () => {
-  const loading = loadSettings(await repositoryWith({ version: 2 }), () => {});
+  const loading = loadSettings(await repositoryWith({ version: 3 }), () => {});
   await expect(loading).rejects.toMatchObject({ code: 'NEWER_FORMAT' });
 });

@@ -1,5 +1,5 @@
 /**
- * A cluster's settings and secrets in a repository. They lie sealed under its key in the folder `holdfast`, which restic passes
+ * A cluster's settings in a repository, with the secrets that saved-secrets.ts allows there. They lie sealed under its key in the folder `holdfast`, which restic passes
  * over. So they need no lock and no rule of what to keep, and nobody gets them by restoring a volume.
  */
 import type { Repository } from '@holdfast/backup';
@@ -14,14 +14,13 @@ import {
 import { z } from 'zod';
 import { continuedBackup } from '../backup/lineage.ts';
 import { notedClaim } from './claims.ts';
+import { fitFor, holdsAll, SECRET_SETTINGS } from './saved-secrets.ts';
 
 const FOLDER = 'holdfast';
-const VERSION = 1;
+/** Version 1 has all secrets of its cluster. Version 2, since feature level 4, may withhold some. */
+const VERSION = 2;
 
 const text = z.string().exactOptional();
-const count = z.number().exactOptional();
-const STORE = { region: text, ca: text, pathStyle: z.boolean().exactOptional(), endpoint: text };
-const CREDENTIALS = z.record(z.string(), z.string());
 const POLICY = z.record(z.string(), z.union([z.string(), z.number()]));
 const ORIGIN = z.object({ pattern: text, isOptedOut: z.literal(true).exactOptional() });
 
@@ -39,29 +38,14 @@ const SETTINGS = z.object({
       claim: z.string().optional(),
       /** The place of its last backup, if that is no repository with a name. */
       otherPlace: z.string().optional(),
+      /** The name of the repository that has its last backup. */
+      lastRepository: z.string().optional(),
     }),
   ),
   defaultSchedules: z.array(
     z.object({ kind: z.enum(SCHEDULE_KINDS), pattern: z.string(), policy: POLICY }),
   ),
-  repositories: z.array(
-    z.object({
-      ...STORE,
-      name: z.string(),
-      place: z.string(),
-      id: z.string(),
-      hosts: z.array(z.string()),
-      sendBytesPerSecond: count,
-      fetchBytesPerSecond: count,
-      pruneSchedule: text,
-      verifySchedule: text,
-      verifyParts: z.number(),
-      password: z.string(),
-      credentials: CREDENTIALS,
-    }),
-  ),
-  bucket: z.object({ ...STORE, place: z.string(), credentials: CREDENTIALS }).optional(),
-  webhook: z.string().optional(),
+  ...SECRET_SETTINGS.shape,
 });
 const DOCUMENT = z.object({ savedAt: z.iso.datetime(), settings: SETTINGS });
 
@@ -70,31 +54,60 @@ export type SavedSettings = z.output<typeof SETTINGS>;
 /** With the time at which they were first saved like this, ISO 8601. */
 export type DatedSettings = z.output<typeof DOCUMENT>;
 
-/** Saves the cluster's present settings unless the repository has them, and removes its older ones. Throws outages, and the store's errors. */
+/**
+ * Saves the cluster's present settings unless the repository has them, and removes its older ones. From those of other clusters,
+ * such as the one that this was rebuilt from, it takes out this cluster's secrets. With `onlyIfThere` it begins no settings in a
+ * repository that has none of this cluster, unless that is to hold all secrets. Resolves to false if the store would not delete
+ * a file with secrets that do not belong there. Throws outages, and the store's errors.
+ */
 export async function saveSettings(
   client: ClusterClient,
   repository: Repository,
   signal: AbortSignal,
-): Promise<void> {
+  { onlyIfThere = false } = {},
+): Promise<boolean> {
   // In this order: of two workers, the one with the later time has the later settings, and neither deletes what it has not seen.
   const all = await loadAll(repository, signal);
   const nowMs = Date.now();
-  const settings = await presentSettings(client, signal);
-  const own = all.filter((one) => one.settings.clusterId === settings.clusterId);
-  const newest = own.at(-1);
-  if (JSON.stringify(newest?.settings) === JSON.stringify(settings)) return;
-  // A clock that lags must not make these seem older than those that they replace.
-  const savedAt = new Date(Math.max(nowMs, newest ? Date.parse(newest.savedAt) + 1 : 0));
-  await repository.save(FOLDER, { version: VERSION, savedAt, settings }, signal);
-  // A store may forbid deleting. Only the newest are ever read.
-  for (const { id } of own)
-    await repository.store.delete(`${FOLDER}/${id}`, signal).catch(() => {});
+  const present = await presentSettings(client, signal);
+  const { id } = repository.config;
+  const version = client.cluster.level >= 4 ? VERSION : 1;
+  const fit = (settings: SavedSettings): SavedSettings =>
+    version === 1 ? settings : SETTINGS.parse(fitFor(id, settings, present));
+  const byCluster = Map.groupBy(all, (one) => one.settings.clusterId);
+  if (!onlyIfThere || holdsAll(id, present)) byCluster.getOrInsert(present.clusterId, []);
+  let isClean = true;
+  for (const [clusterId, saved] of byCluster) {
+    const [isOwn, newest] = [clusterId === present.clusterId, saved.at(-1)];
+    const leaking = saved.filter((one) => !isSame(fit(one.settings), one.settings));
+    if (!isOwn && leaking.length === 0) continue;
+    const settings = fit(isOwn || newest === undefined ? present : newest.settings);
+    const isKept = isSame(newest?.settings, settings);
+    // A clock that lags must not make these seem older than those that they replace.
+    const savedAt = new Date(
+      Math.max(isOwn ? nowMs : 0, newest ? Date.parse(newest.savedAt) + 1 : 0),
+    );
+    if (!isKept) await repository.save(FOLDER, { version, savedAt, settings }, signal);
+    // A store may forbid deleting. Only the newest are ever read.
+    for (const one of isKept ? leaking : saved)
+      await repository.store.delete(`${FOLDER}/${one.id}`, signal).catch(() => {
+        isClean &&= !leaking.includes(one);
+      });
+  }
+  return isClean;
+}
+
+/** Both must have come through the schema, which orders their fields. */
+function isSame(one: SavedSettings | undefined, other: SavedSettings): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
 }
 
 async function presentSettings(client: ClusterClient, signal: AbortSignal): Promise<SavedSettings> {
   const { repositories, ...others } = await client.repositories.settings(signal);
   const volumes = await client.volumes.list(signal);
-  const places = new Set<string | undefined>(repositories.map((one) => one.repository.place));
+  const places = new Map<string | undefined, string>(
+    repositories.map(({ repository }) => [repository.place, repository.name]),
+  );
   // The schema drops all that changes with each run.
   return SETTINGS.parse({
     ...others,
@@ -105,6 +118,7 @@ async function presentSettings(client: ClusterClient, signal: AbortSignal): Prom
       continues: continuedBackup(one),
       claim: notedClaim(one),
       otherPlace: places.has(one.lastBackup?.repository) ? undefined : one.lastBackup?.repository,
+      lastRepository: places.get(one.lastBackup?.repository),
     })),
     repositories: repositories.map(savedRepository),
   });

@@ -1,4 +1,5 @@
 /** Finds out what a repository can bring back of a lost cluster. It changes nothing. */
+import { isDeepStrictEqual } from 'node:util';
 import {
   type BackupSnapshot,
   listSnapshots,
@@ -9,8 +10,10 @@ import type { ClusterClient } from '@holdfast/client';
 import { codeOf, describeFailure, HoldfastError } from '@holdfast/protocol';
 import { openAt, type RepositoryPlace } from '../backup/repository-place.ts';
 import { decodeRecord, RECORD_BYTES_MAX, RECORD_PATH } from '../volume-record.ts';
+import { askForSecrets } from './lacking-secrets.ts';
 import { backupsSince, type LaterBackup, lostVolumes } from './lost-volumes.ts';
 import { planVolumes, type VolumesPlan } from './plan.ts';
+import { withSecretsOf } from './saved-secrets.ts';
 import {
   type DatedSettings,
   loadSettings,
@@ -28,6 +31,8 @@ export interface GivenRepository {
 export interface RebuildPlan extends DatedSettings, VolumesPlan {
   /** Why, by the name of each repository that cannot be opened. */
   readonly unreachable: ReadonlyMap<string, string>;
+  /** The secrets that neither the repositories nor this cluster have, each with the command that gives it. */
+  readonly lacking: readonly string[];
 }
 
 /**
@@ -48,25 +53,76 @@ export async function surveyRebuild(
     ({ settings }) => settings.clusterId !== client.cluster.map.clusterId,
   );
   // Each repository has the settings as they were at its own last backup, and newer ones may name further repositories.
+  // Each also has secrets that may open further ones.
   for (let dated = chosen(others, cluster); ;) {
-    const { savedAt, settings: saved } = dated;
+    const { savedAt } = dated;
+    const saved = await withSecretsAtHand(client, dated.settings, given);
     const settings = { ...saved, repositories: await asReachedNow(client, saved, given) };
     const { backups, opened, unreachable, allSettings } = await readRepositories(
       settings,
       given,
       warn,
     );
-    const newer = allSettings.find(
-      (one) => one.settings.clusterId === saved.clusterId && one.savedAt > savedAt,
-    );
-    if (newer === undefined) {
+    const best = bestOf(dated, allSettings);
+    if (
+      best.savedAt === savedAt &&
+      isDeepStrictEqual(best.settings.repositories, dated.settings.repositories)
+    ) {
+      const { bucket, webhook, withheld } = await withSecretsAtHand(client, best.settings, given);
+      const named = [...settings.repositories, ...(withheld?.repositories ?? [])];
       const later = await readLater(opened, { ...settings, savedAt }, warn);
-      const lost = { ...settings, volumes: lostVolumes(settings, later) };
+      const lost = {
+        ...settings,
+        bucket,
+        webhook,
+        withheld,
+        volumes: lostVolumes({ ...settings, repositories: named }, later),
+      };
       const plan = planVolumes(lost, backups, await client.volumes.list(), { isNewest });
-      return { savedAt, settings: lost, ...plan, unreachable };
+      return {
+        savedAt,
+        settings: lost,
+        ...plan,
+        unreachable,
+        lacking: withheld ? askForSecrets(withheld) : [],
+      };
     }
-    dated = newer;
+    dated = best;
   }
+}
+
+/** The newest settings of the same cluster, with the secrets that the others have. */
+function bestOf(known: DatedSettings, found: readonly DatedSettings[]): DatedSettings {
+  const [newest = known, ...older] = [known, ...found]
+    .filter(({ settings }) => settings.clusterId === known.settings.clusterId)
+    .sort((one, other) => other.savedAt.localeCompare(one.savedAt));
+  const settings = older.reduce((all, one) => withSecretsOf(all, one.settings), newest.settings);
+  return { savedAt: newest.savedAt, settings };
+}
+
+/** Nothing counts as withheld that this cluster has by now, or that the operator has given. {@link asReachedNow} puts in those secrets. */
+async function withSecretsAtHand(
+  client: ClusterClient,
+  settings: SavedSettings,
+  given: GivenRepository,
+): Promise<SavedSettings> {
+  if (settings.withheld === undefined) return settings;
+  const present = await client.repositories.settings();
+  const { repositories, bucket, webhook } = settings.withheld;
+  const atHand = repositories.filter(
+    ({ id, name }) =>
+      id === given.repository.config.id ||
+      present.repositories.some(({ repository }) => repository.name === name),
+  );
+  const withheld = {
+    repositories,
+    bucket: present.bucket === undefined ? bucket : undefined,
+    webhook: present.webhook === undefined ? webhook : undefined,
+  };
+  return withSecretsOf(
+    { ...settings, withheld },
+    { repositories: atHand.map((one) => ({ ...one, password: '', credentials: {} })) },
+  );
 }
 
 async function readRepositories(
