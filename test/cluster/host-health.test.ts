@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -40,15 +40,15 @@ function untilPart(name: string, state: HostPart['state']): Promise<void> {
 }
 
 describe('a host that runs all its parts', () => {
-  it("is not ok while it lacks the program 'mount', says so in one format, and recovers", {
+  it('is not ok while the kernel refuses its mount, says so in one format, and recovers', {
     tags: 'long',
   }, async () => {
-    const [programs, log] = [join(cluster.root, 'bin'), join(cluster.root, 'run.log')];
-    mkdirSync(programs);
-    const provide = (name: string): void => symlinkSync(`/usr/bin/${name}`, join(programs, name));
-    for (const name of readdirSync('/usr/bin')) if (name !== 'mount') provide(name);
+    const log = join(cluster.root, 'run.log');
     const peer = cluster.peer(2);
-    const { run } = await spawnWholeHost(peer, { log, path: programs });
+    const { run } = await spawnWholeHost(peer, {
+      log,
+      prepare: 'mount --bind /dev/null /dev/fuse',
+    });
     const inHost = [`--mount=/proc/${run.pid}/ns/mnt`, 'env', `HOLDFAST_PORT=${peer.port}`];
     const askAsDocker = () => runProgram('nsenter', [...inHost, process.execPath, HEALTH_CHECK]);
 
@@ -57,15 +57,15 @@ describe('a host that runs all its parts', () => {
     const shown = await cluster.peer(0).holdfast('status');
     expect(shown).toMatch(/: error, /);
     expect(shown).toMatch(
-      /part\.down: the mount of host 'h3' is down: .*'mount' is missing: install/,
+      /part\.down: the mount of host 'h3' is down: .*cannot mount at .*invalid argument/,
     );
     expect(shown).toMatch(/MOUNT +VOLUME-DRIVER\n.* - +-\n.* - +-\n.* down +up\n/);
     expect(await askAsDocker()).toMatchObject({
       status: 1,
-      stderr: expect.stringContaining("'mount' is missing"),
+      stderr: expect.stringContaining('cannot mount at'),
     });
 
-    provide('mount');
+    await runProgram('nsenter', [...inHost, 'umount', '-l', '/dev/fuse']);
     await cluster.untilSettled();
     expect(await askAsDocker()).toMatchObject({ status: 0, stderr: '' });
     await until('all parts to tell their build', async () => {

@@ -17,10 +17,10 @@ export interface WholeHost {
   readonly mountPath: string;
 }
 
-/** Starts it in place of the peer, in a mount namespace of its own. `log` is the file for its standard error, and `path` its PATH. */
+/** Starts it in place of the peer, in a mount namespace of its own. `log` is the file for its standard error, and `prepare` a shell command to run there first. */
 export async function spawnHost(
   peer: LocalPeer,
-  { log, path = process.env['PATH'] }: { readonly log: string; readonly path?: string },
+  { log, prepare = ':' }: { readonly log: string; readonly prepare?: string },
   ...options: readonly string[]
 ): Promise<WholeHost> {
   await peer.stopNode();
@@ -30,7 +30,8 @@ export async function spawnHost(
     // This machine is not to remember the peer, nor to keep an immutable mountpoint.
     `for path in ${IN_MEMORY}; do mkdir -p "$path"; mount -t tmpfs -o mode=700 none "$path"; done`,
     'if [ -S /var/run/docker.sock ]; then mount --bind /dev/null /var/run/docker.sock; fi',
-    `exec env 'PATH=${path}' "$@" 2>'${log}'`,
+    prepare,
+    `exec "$@" 2>'${log}'`,
   ].join('; ');
   const host = ['-m', 'sh', '-ec', script, peer.mountPath, LAUNCHER, '--data', peer.dataDirectory];
   const mountPath = join(peer.mountPath, 'cluster');

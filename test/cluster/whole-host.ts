@@ -22,7 +22,7 @@ export async function startWholeHost(
 /** The same without waiting for the mount. `log` is the file for its standard error, and `path` its PATH. */
 export async function spawnWholeHost(
   peer: LocalPeer,
-  where: { readonly log: string; readonly path?: string },
+  where: { readonly log: string; readonly prepare?: string },
   ...options: readonly string[]
 ): Promise<WholeHost> {
   const { run, stopped, mountPath } = await spawnHost(peer, where, '--no-backups', ...options);

@@ -1,8 +1,8 @@
 /** Mounts and unmounts the FUSE device. */
 import { closeSync, openSync } from 'node:fs';
-import { MOUNT_FLAG, mount, UMOUNT_FLAG, umount } from '@holdfast/linux/mounts';
-import { FILE_SYSTEM_TYPE, HoldfastError } from '@holdfast/protocol';
-import { WRITE_BYTES_MAX } from '../kernel/abi.ts';
+import { UMOUNT_FLAG, umount } from '@holdfast/linux/mounts';
+import { HoldfastError } from '@holdfast/protocol';
+import { mountFuse } from './mount-fuse.ts';
 
 const EBUSY = 16;
 
@@ -12,9 +12,7 @@ const EBUSY = 16;
  */
 export function mountDevice(mountpoint: string): number {
   const descriptor = openDevice();
-  const data = `fd=${descriptor},rootmode=40000,user_id=0,group_id=0,default_permissions,allow_other,max_read=${WRITE_BYTES_MAX}`;
-  const flags = MOUNT_FLAG.nosuid | MOUNT_FLAG.nodev;
-  const result = mount('holdfast', mountpoint, { type: FILE_SYSTEM_TYPE, flags, data });
+  const result = mountFuse(descriptor, mountpoint);
   if (result === 0) return descriptor;
   closeSync(descriptor);
   const message = `cannot mount at ${mountpoint} (errno ${-result}); an empty directory and root are needed`;

@@ -6,7 +6,7 @@
  * VOLUMES and DAEMON_PID may be empty. Each step may be repeated. Status 78 says that this would not help.
  */
 import { KeeperError, say } from './kept-mount.ts';
-import { mountKeptDevice, prepareMount, refuseBesideDaemon } from './mounting.ts';
+import { prepareMount, refuseBesideDaemon } from './preparing.ts';
 import { unmountServed, unmountUnserved } from './unmounting.ts';
 
 const EX_CONFIG = 78;
@@ -21,7 +21,8 @@ for (const name of ['SIGINT', 'SIGHUP']) process.on(name, () => {});
 try {
   if (step === 'prepare') await prepareMount(mount);
   else if (step === 'prepare-adoption') refuseBesideDaemon(mount);
-  else if (step === 'mount') await mountKeptDevice(mount);
+  // Only this step loads native code.
+  else if (step === 'mount') await (await import('./mounting.ts')).mountKeptDevice(mount);
   else if (step === 'unmount-unserved') unmountUnserved(mount, daemon);
   else if (step === 'unmount' && daemon !== undefined) await unmountServed(mount, daemon, keeper);
   else
