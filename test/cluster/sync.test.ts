@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { keeperCommand } from '@holdfast/fuse-mount/keeper';
+import { parseMountinfo } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { spareIdentityPath } from '../../packages/client/src/cluster/spare-identity.ts';
 import { syncFileSystem } from '../../packages/file-tree/src/system-calls.ts';
@@ -26,7 +27,8 @@ class SyncedMount {
   readonly #keeper: ChildProcess;
   readonly #ended: Promise<unknown>;
 
-  constructor(cluster: LocalCluster, options: readonly string[] = []) {
+  /** `group` is the folder of the control group in which it is started. */
+  constructor(cluster: LocalCluster, options: readonly string[] = [], group?: string) {
     const place = fs.mkdtempSync(join(cluster.root, 'host-'));
     this.path = join(place, 'mnt');
     this.#state = join(place, 'state');
@@ -34,7 +36,9 @@ class SyncedMount {
     const { dataDirectory } = cluster.peer(0);
     const args = ['--mountpoint', this.path, '--state', this.#state, '--data', dataDirectory];
     const daemon = [process.execPath, DAEMON, ...args, ...options];
-    this.#keeper = spawn('sh', [...keeperCommand(this.path, this.#state), ...daemon], {
+    const enter =
+      group === undefined ? [] : ['-ec', 'echo $$ >"$0"/cgroup.procs; exec sh "$@"', group];
+    this.#keeper = spawn('sh', [...enter, ...keeperCommand(this.path, this.#state), ...daemon], {
       stdio: 'ignore',
       detached: true,
     });
@@ -251,6 +255,28 @@ describe('sync and syncfs', () => {
       const found = await fs.promises.readFile(inVolume(volume, 'file'));
       expect([volume, found.length, found.equals(bytes)]).toEqual([volume, bytes.length, true]);
     }
+  });
+
+  it('end while the login that has started the mount is frozen, as before a suspend', async (context) => {
+    context.skip(isTooOld, reason);
+    const mounts = parseMountinfo(fs.readFileSync('/proc/self/mountinfo', 'utf8'));
+    const groups = mounts.find(({ type }) => type === 'cgroup2')?.mountPoint;
+    context.skip(groups === undefined, 'only control groups version 2 are frozen so');
+    const login = join(groups!, 'user.slice', `holdfast-test-${process.pid}`);
+    const made = fs.mkdirSync(login, { recursive: true });
+    const has = (event: string) =>
+      fs.readFileSync(join(login, 'cgroup.events'), 'utf8').includes(event);
+    onTestFinished(async () => {
+      await until('the end of the login', () => has('populated 0'));
+      for (const folder of new Set([login, made!])) fs.rmdirSync(folder);
+    });
+    const mount = new SyncedMount(cluster, [], login);
+    const [file] = await mount.openWithWriteBack(['c']);
+    fs.writeFileSync(join(login, 'cgroup.freeze'), '1');
+    await until('the frozen login', () => has('frozen 1'));
+    await syncFileSystem(file!);
+    await mount.losePower();
+    expect(await fs.promises.readFile(inVolume('c', 'file'), 'utf8')).toBe('x');
   });
 
   it('end without a quorum, and syncfs with an error', { tags: 'long' }, async (context) => {

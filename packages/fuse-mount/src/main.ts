@@ -38,6 +38,7 @@ import { renewBy } from './daemon/renewal.ts';
 import { type MountReports, startReports } from './daemon/reports.ts';
 import { whileQuorum } from './daemon/while-quorum.ts';
 import { callerMayMount } from './device/caller.ts';
+import { leaveLogin } from './device/leave-login.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import { VolumeFences } from './fencing/fences.ts';
 import { noteStaleFiles, staleFilesText } from './fencing/stale-files.ts';
@@ -477,6 +478,7 @@ function isUseless(error: unknown): boolean {
 
 // A terminal's signals reach the keeper too, which says what to do: there may still be something to send.
 process.on('SIGINT', () => {}).on('SIGHUP', () => {});
+leaveLogin(log);
 
 try {
   // Lock waits of a daemon that hands over, or timers of a lost cluster, must not hold the process.
