@@ -1,9 +1,9 @@
 # One image for everything a host runs: peer, mount, volume driver, and the holdfast command.
 #   npm run setup && docker build -f docker/Dockerfile -t holdfast .
 # Any base with a shell, glibc and libstdc++ will do, also one made without a registry. A base that
-# has Node.js 26 or newer keeps its own; otherwise that of the workspace is copied. Without e2fsprogs,
-# block volumes use the host's.
-ARG BASE_IMAGE=debian:12-slim
+# has Node.js 26 or newer keeps its own; otherwise that of the workspace is copied. Without e2fsprogs
+# and apt, block volumes use the host's e2fsprogs.
+ARG BASE_IMAGE=debian:13-slim
 
 FROM ${BASE_IMAGE} AS workspace
 COPY . /workspace/
@@ -15,6 +15,9 @@ RUN if [ -n "$HOLDFAST_COMMIT" ]; then echo "$HOLDFAST_COMMIT" >COMMIT; fi
 RUN bin/holdfast-node docker/copy-product.ts /opt/holdfast
 
 FROM ${BASE_IMAGE}
+# From 13 on, Debian's images lack e2fsprogs, and some hosts of Kubernetes have none to lend.
+RUN if [ -x /usr/bin/apt-get ] && [ ! -x /sbin/mkfs.ext4 ]; then \
+  apt-get update && apt-get install -y --no-install-recommends e2fsprogs && rm -rf /var/lib/apt/lists/*; fi
 COPY --from=workspace /opt/holdfast /opt/holdfast
 # The version is asked for so that a base without the needed libraries fails here and not at night.
 RUN mkdir -p /usr/local/bin /mnt /var/lib /run && ln -s /opt/holdfast/bin/holdfast /usr/local/bin/holdfast && holdfast --version

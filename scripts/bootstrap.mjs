@@ -27,9 +27,9 @@ const TASKS = {
   setup: { needs: [], run: [] },
   demo: { needs: ['root', 'fuse', 'demo-packages'], run: ['test/demo/main.ts'] },
   test: { needs: ['root', 'fuse', 'test-packages'], run: ['scripts/test.ts'] },
-  'test:docker:current': {
+  'test:current': {
     needs: ['root', 'fuse', 'test-packages'],
-    run: ['scripts/current-engine.ts'],
+    run: ['scripts/current-programs.ts'],
   },
   static: { needs: [], run: ['scripts/test.ts', 'typecheck', 'format', 'lint', 'knip'] },
   unit: { needs: [], run: ['scripts/test.ts', 'unit'] },

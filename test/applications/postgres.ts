@@ -2,14 +2,21 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, chownSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { until } from '../demo/local-cluster.ts';
 import { command } from './processes.ts';
 
-/** The directory with the programs of the newest PostgreSQL of Debian's packages. */
+/** The directory with the programs of PostgreSQL: the one that TEST_POSTGRES names, or the newest of Debian's packages. */
 export function postgresBinaries(): string {
+  const { TEST_POSTGRES: named } = process.env;
+  if (named !== undefined) return named;
   const versions = readdirSync('/usr/lib/postgresql').sort((a, b) => Number(a) - Number(b));
   return join('/usr/lib/postgresql', versions.at(-1) ?? '', 'bin');
+}
+
+/** What a container needs of this machine to run these programs. */
+export function postgresPaths(): string[] {
+  return ['/usr', '/lib', '/etc/passwd', dirname(postgresBinaries())];
 }
 
 /** Milliseconds for crash recovery, which flushes every file and replays the log. */

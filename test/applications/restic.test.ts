@@ -25,6 +25,7 @@ import {
   type Store,
 } from '@holdfast/object-store';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { resticOf } from '../../scripts/later-debian.ts';
 import { startTestAzure } from '../azure/server.ts';
 import { startTunnel } from '../azure/tunnel.ts';
 import { holdfast } from '../cluster/command-line.ts';
@@ -35,20 +36,23 @@ import { startTestS3 } from '../s3/server.ts';
 const PASSWORD = 'pass word';
 const run = promisify(execFile);
 
-/** Runs Debian's restic, which must succeed; what it printed. */
+/** The other tests run the machine's restic, which is older. */
+const RESTIC = join(process.env['TEST_RESTIC'] ?? resticOf(13), 'restic');
+
+/** Runs Debian 13's restic, which must succeed; what it printed. */
 async function restic(
   repository: string,
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  const { stdout } = await run('restic', ['--no-cache', '--repo', repository, ...args], {
+  const { stdout } = await run(RESTIC, ['--no-cache', '--repo', repository, ...args], {
     env: { PATH: process.env['PATH'], RESTIC_PASSWORD: PASSWORD, ...env },
     maxBuffer: 64 * 1024 * 1024,
   });
   return stdout;
 }
 
-/** A tree with everything that restic 0.14 restores (it leaves sockets out). */
+/** A tree with everything that restic restores (it leaves sockets out). */
 async function makeTree(path: string): Promise<void> {
   await mkdir(path);
   const script = `

@@ -1,6 +1,6 @@
 /** Containers on several hosts that get the same new volume, with no option chosen. */
 import { expect } from 'vitest';
-import { postgresBinaries } from '../applications/postgres.ts';
+import { postgresBinaries, postgresPaths } from '../applications/postgres.ts';
 import type { Host } from '../lab/host.ts';
 import type { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
@@ -61,7 +61,7 @@ export async function expectPartialCopyRefused(lab: Lab, base: string): Promise<
 /** Runs the machine's PostgreSQL as its official image does: it makes a database in /data/18/docker unless there is one. */
 function runPostgres(host: Host, base: string): ReturnType<Host['docker']> {
   const script = `[ -s $PGDATA/PG_VERSION ] || initdb -A trust -N; exec postgres -h '' -k /tmp`;
-  const binds = ['/usr', '/lib', '/etc/passwd'].flatMap((path) => ['-v', `${path}:${path}:ro`]);
+  const binds = postgresPaths().flatMap((path) => ['-v', `${path}:${path}:ro`]);
   const env = ['-e', 'PGDATA=/data/18/docker', '-e', `PATH=${postgresBinaries()}:/bin`];
   const options = ['-d', '--name', 'pg', '-u', '65534', '-v', 'pg:/data', ...binds, ...env];
   return host.docker(['run', ...options, base, 'sh', '-c', script], { check: false });

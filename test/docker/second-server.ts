@@ -1,6 +1,6 @@
 /** Two containers of one host that both start PostgreSQL on one volume, with no option chosen. */
 import { expect } from 'vitest';
-import { postgresBinaries } from '../applications/postgres.ts';
+import { postgresBinaries, postgresPaths } from '../applications/postgres.ts';
 import type { Host } from '../lab/host.ts';
 import { waitFor } from '../lab/processes.ts';
 
@@ -23,7 +23,7 @@ class Database {
     const policy = [`type=${type}`, 'size=1G', 'mode=0777'].map((one) => `volume-opt=${one}`);
     const mounts = [
       `type=volume,volume-driver=holdfast,source=${volume},target=/data,${policy.join()}`,
-      ...['/usr', '/lib', '/etc/passwd'].map((path) => `type=bind,src=${path},dst=${path},ro`),
+      ...postgresPaths().map((path) => `type=bind,src=${path},dst=${path},ro`),
     ];
     const variables = ['-e', 'PGDATA=/data/18/docker', '-e', `PATH=${postgresBinaries()}:/bin`];
     const volumes = mounts.flatMap((mount) => ['--mount', mount]);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkDashboard } from '../dashboard/installed.ts';
+import { packDebian13 } from '../lab/debian-13.ts';
 import type { Host } from '../lab/host.ts';
 import { Lab } from '../lab/lab.ts';
 import { waitFor } from '../lab/processes.ts';
@@ -29,6 +30,8 @@ import { expectKilledUpgradeFinished, expectUpgradeInPlace } from './upgrade-in-
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
 const COMPOSE = ['docker-compose', '-p', 'holdfast', '-f', join(PROJECT, 'docker/compose.yaml')];
 const BASE = 'holdfast-base:1';
+/** The Dockerfile's own base. */
+const DEBIAN = 'debian:13-slim';
 const IMAGE = 'holdfast:test';
 /** The second host keeps its data there. */
 const ELSEWHERE = { HOLDFAST_DATA: '/mnt/disk/data' };
@@ -38,6 +41,7 @@ describe('Docker volumes on three hosts', () => {
   let join_: Record<string, string>;
   const host = (number: number): Host => lab.host(number);
   const tar = join(tmpdir(), `holdfast-docker-test-${process.pid}.tar`);
+  const debianTar = `${tar}.debian`;
 
   /** A command of the compose file that every host shares. */
   function compose(
@@ -85,22 +89,14 @@ describe('Docker volumes on three hosts', () => {
     target.docker(['run', '--rm', '-v', `${volume}:/data`, BASE, 'sh', '-c', command]);
 
   beforeAll(async () => {
+    await packDebian13(debianTar);
     [lab] = await Promise.all([
       Lab.up({ hosts: 3 }),
       packRootfs(tar, { node: 'program', programs: ['/usr/bin/id', '/usr/bin/flock'] }),
     ]);
     await lab.image(BASE, tar);
-    const build = [
-      'build',
-      '-q',
-      '-f',
-      join(PROJECT, 'docker/Dockerfile'),
-      '--build-arg',
-      `BASE_IMAGE=${BASE}`,
-      '-t',
-      IMAGE,
-      PROJECT,
-    ];
+    await host(1).docker(['import', debianTar, DEBIAN], { timeoutMs: 280_000 });
+    const build = ['build', '-q', '-f', join(PROJECT, 'docker/Dockerfile'), '-t', IMAGE, PROJECT];
     await host(1).docker(build, {
       timeoutMs: 280_000,
       env: { ...process.env, DOCKER_BUILDKIT: '0' },
@@ -117,7 +113,7 @@ describe('Docker volumes on three hosts', () => {
   }, 600_000);
 
   afterAll(async () => {
-    rmSync(tar, { force: true });
+    for (const path of [tar, debianTar]) rmSync(path, { force: true });
     await lab?.down();
   });
 

@@ -89,14 +89,14 @@ async function waitedFor(host: Host): Promise<number> {
 /** Milliseconds until the database commits again after it was killed, on a local disk. */
 async function onLocalDisk(host: Host): Promise<number> {
   const place = { host, container: 'local' };
-  const mount = ['-v', 'local:/var/lib/postgresql/data'];
+  const mount = ['-v', 'local:/var/lib/postgresql'];
   await host.docker([
     'run',
     '-d',
     '--name',
     'local',
     ...mount,
-    'postgres:15',
+    'postgres:18',
     'sh',
     '-ec',
     DATABASE,
@@ -131,9 +131,9 @@ try {
   const [first] = lab.hosts as [Host];
   await first.docker(['volume', 'create', '-d', 'holdfast', '-o', 'access=single', 'database']);
   const mount =
-    'type=volume,volume-driver=holdfast,source=database,target=/var/lib/postgresql/data,volume-opt=access=single';
+    'type=volume,volume-driver=holdfast,source=database,target=/var/lib/postgresql,volume-opt=access=single';
   const service = ['-d', '--no-resolve-image', '--endpoint-mode', 'dnsrr', '--name', 'database'];
-  const program = ['postgres:15', 'sh', '-ec', DATABASE];
+  const program = ['postgres:18', 'sh', '-ec', DATABASE];
   await first.docker(['service', 'create', ...service, '--mount', mount, ...program]);
   let place: Place = await serviceAfter(0);
   const localMs = await onLocalDisk(first);

@@ -99,7 +99,7 @@ async function setClock(lab: Lab, host: Host, aheadSeconds: number): Promise<voi
 function startDatabase(lab: Lab, host: Host, check = true): Promise<RunResult> {
   const volumes = ['-v', 'db:/var/lib/postgresql', '-v', `${join(lab.root, 'history')}:/history`];
   const options = ['-d', '--name', 'db', '-h', host.name, '--restart', 'always', ...volumes];
-  return host.docker(['run', ...options, 'postgres:15', 'sh', '-ec', WRITER], {
+  return host.docker(['run', ...options, 'postgres:18', 'sh', '-ec', WRITER], {
     check,
     timeoutMs: STEP_MS,
   });

@@ -2,6 +2,7 @@
 import { copyFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { postgresBinaries } from '../applications/postgres.ts';
 import type { Lab } from '../lab/lab.ts';
 import { run } from '../lab/processes.ts';
 import { packRootfs } from '../lab/rootfs.ts';
@@ -75,21 +76,22 @@ export async function nextRelease(lab: Lab, kind: 'archive' | 'image'): Promise<
 export const PREPARE_DATABASE =
   "mkdir -p $PGDATA; chown 999:999 $PGDATA; chmod 700 $PGDATA; as='/usr/bin/setpriv --reuid 999 --regid 999 --clear-groups'; [ -e $PGDATA/PG_VERSION ] || $as initdb -U postgres -A trust --locale C -E UTF8";
 
-/** What the official image of PostgreSQL does, as far as guides need it. */
+/** What the official image of PostgreSQL 18 does, as far as guides need it. */
 const DATABASE = `FROM holdfast-postgres:files
 RUN echo postgres:x:999:999::/:/bin/sh >>/etc/passwd && echo postgres:x:999: >>/etc/group && mkdir -p /var/run/postgresql && chown 999:999 /var/run/postgresql
-ENV PATH=/usr/lib/postgresql/15/bin:/bin:/usr/bin PGDATA=/var/lib/postgresql/data
+ENV PATH=${postgresBinaries()}:/bin:/usr/bin PGDATA=/var/lib/postgresql/18/docker
 CMD ["sh", "-ec", "${PREPARE_DATABASE}; exec $as postgres"]
 `;
 
-/** Makes the image `postgres:15` on all hosts, of the PostgreSQL that this machine has. */
+/** Makes a stand-in for the image `postgres:18` on all hosts, of the PostgreSQL of `postgresBinaries`, which may be older. */
 export async function databaseImage(lab: Lab): Promise<void> {
   const tar = join(tmpdir(), `holdfast-postgres-${process.pid}.tar`);
-  const folder = '/usr/lib/postgresql/15';
-  const names = ['postgres', 'initdb', 'psql', 'pg_isready'].map((name) => `${folder}/bin/${name}`);
+  const pathOf = (name: string): string => join(postgresBinaries(), name);
+  const names = ['postgres', 'initdb', 'psql', 'pg_isready'].map(pathOf);
   try {
     await packRootfs(tar, { programs: [...names, '/usr/bin/setpriv'] });
-    const more = [`${folder}/lib`, '/usr/share/postgresql/15', '/usr/share/zoneinfo/Etc'];
+    const { stdout: folders } = await run([pathOf('pg_config'), '--pkglibdir', '--sharedir']);
+    const more = [...folders.trim().split('\n'), '/usr/share/zoneinfo/Etc'];
     const append = [
       '--exclude=*.bc',
       '--exclude=llvmjit*',
@@ -100,11 +102,11 @@ export async function databaseImage(lab: Lab): Promise<void> {
     await run(['tar', '-C', '/', ...append]);
     const first = lab.host(1);
     await first.docker(['import', tar, 'holdfast-postgres:files'], { timeoutMs: 300_000 });
-    await first.docker(['build', '-t', 'postgres:15', '-'], {
+    await first.docker(['build', '-t', 'postgres:18', '-'], {
       input: DATABASE,
       timeoutMs: 100_000,
     });
-    await lab.share('postgres:15', first);
+    await lab.share('postgres:18', first);
   } finally {
     rmSync(tar, { force: true });
   }

@@ -12,8 +12,8 @@ done | ${PSQL.join(' ')}`;
 
 /** Resolves when the server answers. The host has the image of `databaseImage`. */
 async function startServer(host: Host): Promise<void> {
-  const volume = ['--volume-driver', 'holdfast', '-v', 'db:/var/lib/postgresql/data'];
-  await host.docker(['run', '-d', '--name', 'db', ...volume, 'postgres:15']);
+  const volume = ['--volume-driver', 'holdfast', '-v', 'db:/var/lib/postgresql'];
+  await host.docker(['run', '-d', '--name', 'db', ...volume, 'postgres:18']);
   const ask = ['exec', 'db', 'pg_isready', '-U', 'postgres', '-h', 'localhost'];
   const answers = async (): Promise<unknown> => (await host.docker(ask, { check: false })).status;
   await expect.poll(answers, { interval: 500 }).toBe(0);
@@ -31,7 +31,7 @@ export async function startDatabase(host: Host): Promise<void> {
     'create table numbers (n int primary key, t text)',
   ]);
   const beside = ['--name', 'db-client', '--network', 'container:db'];
-  await host.docker(['run', '-d', ...beside, 'postgres:15', 'sh', '-c', CLIENT]);
+  await host.docker(['run', '-d', ...beside, 'postgres:18', 'sh', '-c', CLIENT]);
 }
 
 /** Expects that neither has met an error, and that a server on another host has all that was committed. Resolves to that count. */
