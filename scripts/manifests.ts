@@ -23,13 +23,12 @@ export async function manifests(): Promise<Record<string, string>> {
   const chart = ['holdfast', join(KUBERNETES_FOLDER, 'chart'), '--namespace=holdfast'];
   const render = (...options: string[]): string =>
     execFileSync(helm, ['template', ...chart, ...options], { encoding: 'utf8' });
-  const snapshots = [
-    '--api-versions=snapshot.storage.k8s.io/v1',
-    '--show-only=templates/snapshots.yaml',
-  ];
+  const only = (file: string, group: string): string =>
+    render(`--api-versions=${group}.storage.k8s.io/v1`, `--show-only=templates/${file}`);
   return {
     'holdfast.yaml': `${HEAD}${NAMESPACE}${render()}`,
-    'snapshots.yaml': `${HEAD}${render(...snapshots)}`,
+    'snapshots.yaml': `${HEAD}${only('snapshots.yaml', 'snapshot')}`,
+    'group-snapshots.yaml': `${HEAD}${only('group-snapshots.yaml', 'groupsnapshot')}`,
   };
 }
 

@@ -14,7 +14,11 @@ import {
   type VolumeId,
 } from '../../packages/csi-driver/src/names.ts';
 import { callDriver } from '../../packages/csi-driver/src/protocol/call.ts';
-import type { CsiSnapshot, CsiVolume } from '../../packages/csi-driver/src/protocol/messages.ts';
+import type {
+  CsiGroupSnapshot,
+  CsiSnapshot,
+  CsiVolume,
+} from '../../packages/csi-driver/src/protocol/messages.ts';
 import { fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
 import { callAdmin } from '../demo/call-api.ts';
@@ -184,6 +188,10 @@ describe('a volume', () => {
     expect(await driver.call('ControllerGetVolume', second)).toMatchObject({
       status: { volumeCondition: { abnormal: false } },
     });
+    expect(await driver.call('ControllerGetVolumeHealth', second)).toEqual({
+      volumeHealth: { volumeId: second.volumeId, healthStatuses: [] },
+    });
+    expect(await driver.call('ControllerListVolumeHealth')).toEqual({ entries: [], nextToken: '' });
   });
 
   it('is deleted although a dead host has it, but not while a living one does', async () => {
@@ -343,6 +351,59 @@ describe('a snapshot', () => {
       expect(await readFile(fileIn(volume, `file-${depth}`), 'utf8')).toBe(String(depth));
     expect((await namesIn('volumes', 'deep')).sort()).toEqual(['deep-12', 'deep-9.copying']);
     expect(await readFile(fileIn(bystander), 'utf8')).toBe('mine');
+  });
+});
+
+describe('a group snapshot', () => {
+  async function groupCall(call: string, request: object): Promise<CsiGroupSnapshot> {
+    const name = `${call}VolumeGroupSnapshot`;
+    return (await driver.call<{ groupSnapshot: CsiGroupSnapshot }>(name, request)).groupSnapshot;
+  }
+  const take = (name: string, ...volumes: readonly CsiVolume[]): Promise<CsiGroupSnapshot> =>
+    groupCall('Create', { name, sourceVolumeIds: volumes.map(({ volumeId }) => volumeId) });
+  const meant = ({ groupSnapshotId, snapshots }: CsiGroupSnapshot) => ({
+    groupSnapshotId,
+    snapshotIds: snapshots.map(({ snapshotId }) => snapshotId),
+  });
+
+  it('is taken once and at one instant, and has its name in the whole cluster', async () => {
+    const [a, b, c] = [
+      await driver.create('ga'),
+      await driver.create('gb'),
+      await driver.create('gc'),
+    ];
+    const [group, again] = await Promise.all([take('g', a, b), take('g', a, b)]);
+    expect(again).toEqual(group);
+    const { groupSnapshotId, creationTime } = group;
+    expect(group.snapshots).toMatchObject(
+      [a, b].map(({ volumeId }) => ({ sourceVolumeId: volumeId, groupSnapshotId, creationTime })),
+    );
+    expect(await groupCall('Get', meant(group))).toEqual(group);
+    for (const others of [[a], [a, c], [a, b, c]])
+      await expect(take('g', ...others)).rejects.toMatchObject(REFUSED.alreadyExists);
+    await expect(take('twice', a, a)).rejects.toMatchObject(REFUSED.invalidArgument);
+    await expect(take('lacking', c, { ...a, volumeId: 'none' })).rejects.toMatchObject(
+      REFUSED.notFound,
+    );
+    expect(await snapshotIds({ sourceVolumeId: c.volumeId })).toEqual([]);
+  });
+
+  it('is restored after its volumes were deleted, which go to the trash with it', async () => {
+    const volumes = [await driver.create('app-rows'), await driver.create('app-files')];
+    for (const volume of volumes) await writeFile(fileIn(volume), volume.volumeId);
+    const group = await take('app', ...volumes);
+    for (const volume of volumes) await driver.call('DeleteVolume', volume);
+    for (const [at, snapshot] of group.snapshots.entries()) {
+      const restored = await driver.restore(`back-${at}`, snapshot);
+      expect(await readFile(fileIn(restored), 'utf8')).toBe(volumes[at]?.volumeId);
+    }
+    const mixedUp = { ...meant(group), groupSnapshotId: 'csi-other' };
+    await expect(groupCall('Delete', mixedUp)).rejects.toMatchObject(REFUSED.invalidArgument);
+    // The snapshotter has no ids of a group whose answer it never got.
+    await groupCall('Delete', { ...meant(group), snapshotIds: [] });
+    expect(await namesIn('trash', 'app-')).toHaveLength(2);
+    await groupCall('Delete', meant(group));
+    await expect(groupCall('Get', meant(group))).rejects.toMatchObject(REFUSED.notFound);
   });
 });
 

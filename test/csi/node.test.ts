@@ -164,6 +164,13 @@ it("tells how full a volume is, and the pods that use it are in the cluster's lo
   await expect(
     driver.call('NodeGetVolumeStats', { ...volume, volumePath: targetOf('none') }),
   ).rejects.toMatchObject(REFUSED.notFound);
+  for (const volumePublishPath of [volumePath, '', targetOf('none')])
+    expect(await driver.call('NodeGetVolumeHealth', { ...volume, volumePublishPath })).toEqual({
+      volumeHealth: { volumeId: volume.volumeId, healthStatuses: [] },
+    });
+  await expect(driver.call('NodeGetVolumeHealth', { volumeId: 'none' })).rejects.toMatchObject(
+    REFUSED.notFound,
+  );
   const load = async () => JSON.stringify(await callAdmin(cluster.peer(0), 'GET', '/v1/load'));
   await expect.poll(load).toContain('{"name":"shop/web-0","host":"h1"}');
 });
@@ -203,13 +210,17 @@ it('copies a block volume where clones end', async () => {
 it('ends the containers of a mount that has died, and binds their targets anew', {
   tags: 'long',
 }, async () => {
+  const volume = await driver.create('dead-file');
   const targets = [
-    await publish(await driver.create('dead-file'), 'dead-file'),
+    await publish(volume, 'dead-file'),
     await publish(await driver.create('dead-block', BLOCK), 'dead-block'),
   ];
   for (const target of targets) await writeFile(join(target, 'file'), 'saved', { flush: true });
   const containers = await Promise.all(targets.map(startContainer));
   await cluster.peer(0).loseMount();
+  await expect
+    .poll(() => driver.call('NodeGetVolumeHealth', volume))
+    .toMatchObject({ volumeHealth: { healthStatuses: [{ status: 'INACCESSIBLE' }] } });
   await startMount();
   for (const { ended } of containers) expect(await ended).toEqual([null, 'SIGKILL']);
   for (const target of targets)

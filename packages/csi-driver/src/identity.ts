@@ -10,6 +10,7 @@ export function identityAnswers(version: string): CallAnswers {
     GetPluginCapabilities: () => ({
       capabilities: [
         { service: { type: 'CONTROLLER_SERVICE' } },
+        { service: { type: 'GROUP_CONTROLLER_SERVICE' } },
         { volumeExpansion: { type: 'ONLINE' } },
       ],
     }),

@@ -41,7 +41,7 @@ export interface CsiDriverOptions {
 }
 
 /**
- * Serves Identity, Controller and Node on one socket, until the returned function is called. What is published stays so then.
+ * Serves Identity, Controller, GroupController and Node on one socket, until the returned function is called. What is published stays so then.
  * Throws PORT_IN_USE when another process serves a socket, and BAD_CONFIG when its path cannot be used.
  */
 export async function startCsiDriver(options: CsiDriverOptions): Promise<() => Promise<void>> {
@@ -53,9 +53,11 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
   const stop = new AbortController();
   const stopping = stop.signal;
   const cluster = new ClusterVolumes(client, options.admin);
+  const { controller, groups } = controllerAnswers({ cluster, connect, stopping, log });
   const services = [
     [SERVICES.identity, identityAnswers(options.version)],
-    [SERVICES.controller, controllerAnswers({ cluster, connect, stopping, log })],
+    [SERVICES.controller, controller],
+    [SERVICES.groups, groups],
     [SERVICES.node, nodeAnswers({ attachments, volumes: client.volumes, host, stopping })],
   ] as const;
   const closers = [await serve(socketPath, services, log)];

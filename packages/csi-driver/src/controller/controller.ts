@@ -1,7 +1,8 @@
-/** The Controller service. It keeps nothing: each call reads from the cluster how far an earlier one has come. */
+/** The services Controller and GroupController. They keep nothing: each call reads from the cluster how far an earlier one has come. */
 import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import type { CallAnswers } from '../protocol/serve.ts';
 import type { CopyingParts } from './copy-volume.ts';
+import { GroupCalls } from './group-calls.ts';
 import { SnapshotCalls } from './snapshot-calls.ts';
 import { VolumeCalls } from './volume-calls.ts';
 
@@ -11,6 +12,8 @@ const CAPABILITIES = [
   'LIST_VOLUMES',
   'GET_VOLUME',
   'VOLUME_CONDITION',
+  'GET_VOLUME_HEALTH',
+  'LIST_VOLUME_HEALTH',
   'CLONE_VOLUME',
   'EXPAND_VOLUME',
   'CREATE_DELETE_SNAPSHOT',
@@ -19,11 +22,14 @@ const CAPABILITIES = [
 ];
 
 /** Calls that change one volume run one after the other. */
-export function controllerAnswers(parts: CopyingParts): CallAnswers {
+export function controllerAnswers(
+  parts: CopyingParts,
+): Record<'controller' | 'groups', CallAnswers> {
   const queue = new KeyedQueue();
   const volumes = new VolumeCalls(parts, queue);
   const snapshots = new SnapshotCalls(parts.cluster, queue);
-  return {
+  const groupCalls = new GroupCalls(parts.cluster, snapshots, queue);
+  const controller: CallAnswers = {
     ControllerGetCapabilities: () => ({
       capabilities: CAPABILITIES.map((type) => ({ rpc: { type } })),
     }),
@@ -33,8 +39,19 @@ export function controllerAnswers(parts: CopyingParts): CallAnswers {
     ValidateVolumeCapabilities: (request) => volumes.validateVolumeCapabilities(request),
     ControllerGetVolume: (request) => volumes.getVolume(request),
     ListVolumes: (request) => volumes.listVolumes(request),
+    ControllerGetVolumeHealth: (request) => volumes.getVolumeHealth(request),
+    ControllerListVolumeHealth: (request) => volumes.listVolumeHealth(request),
     CreateSnapshot: (request) => snapshots.createSnapshot(request),
     DeleteSnapshot: (request) => snapshots.deleteSnapshot(request),
     ListSnapshots: (request) => snapshots.listSnapshots(request),
   };
+  const groups: CallAnswers = {
+    GroupControllerGetCapabilities: () => ({
+      capabilities: [{ rpc: { type: 'CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT' } }],
+    }),
+    CreateVolumeGroupSnapshot: (request) => groupCalls.createVolumeGroupSnapshot(request),
+    DeleteVolumeGroupSnapshot: (request) => groupCalls.deleteVolumeGroupSnapshot(request),
+    GetVolumeGroupSnapshot: (request) => groupCalls.getVolumeGroupSnapshot(request),
+  };
+  return { controller, groups };
 }

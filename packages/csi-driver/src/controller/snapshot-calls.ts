@@ -40,17 +40,14 @@ export class SnapshotCalls {
   }): Promise<{ snapshot: CsiSnapshot }> {
     const { sourceVolumeId } = request;
     requireFields({ name: request.name, source_volume_id: sourceVolumeId });
-    const [parameter] = ownParameters(request.parameters)[0] ?? [];
-    if (parameter !== undefined)
-      throw new CsiRefusal('INVALID_ARGUMENT', `snapshots have no parameter '${parameter}'`);
-    const name = snapshotNameFor(request.name);
+    const name = nameAskedFor(request);
     // The name is taken in the whole cluster, so calls with other volumes have to wait as well.
     const taken = await this.#queue.run(`@${name}`, () =>
       this.#queue.run(parseVolumeId(sourceVolumeId)?.name ?? '', () =>
         this.#take(sourceVolumeId, name),
       ),
     );
-    return { snapshot: { ...described(taken), sourceVolumeId } };
+    return { snapshot: { ...describeSnapshot(taken), sourceVolumeId } };
   }
 
   async #take(volumeId: string, name: string): Promise<OwnedSnapshot> {
@@ -58,20 +55,24 @@ export class SnapshotCalls {
     const owner = await this.#cluster.findOwner(parseVolumeId(volumeId));
     const known = owner && (await this.#cluster.snapshotOf(owner, name));
     if (known !== undefined) return known;
-    // A shard that does not answer must not stop the snapshots of the other shards.
-    const { shards } = await this.#cluster.status();
-    const led = new Set(shards.filter(({ leader }) => leader !== 0).map(({ shard }) => shard));
-    const all = await this.#snapshotsOf(
-      (await volumes.list()).filter(({ shard }) => led.has(shard)),
-    );
-    const other = all.find(({ snapshot }) => snapshot.name === name);
-    if (other !== undefined)
-      throw new CsiRefusal(
-        'ALREADY_EXISTS',
-        `volume '${other.volume.name}' has a snapshot of that name already`,
-      );
+    const [other] = await this.named(name);
+    if (other !== undefined) throw nameIsTaken(other);
     const volume = await requireVolume(volumes, volumeId);
     return { volume, snapshot: await snapshots.create(volume, name) };
+  }
+
+  /** The snapshots of a name, in the shards that have a leader: one that does not answer must not stop the snapshots of the others. */
+  async named(name: string): Promise<OwnedSnapshot[]> {
+    const { shards } = await this.#cluster.status();
+    const led = new Set(shards.filter(({ leader }) => leader !== 0).map(({ shard }) => shard));
+    const volumes = await this.#cluster.client.volumes.list();
+    const all = await this.#snapshotsOf(volumes.filter(({ shard }) => led.has(shard)));
+    return all.filter(({ snapshot }) => snapshot.name === name);
+  }
+
+  /** All that were made through CSI. */
+  all(): Promise<CsiSnapshot[]> {
+    return this.#listed('', '');
   }
 
   async deleteSnapshot({ snapshotId }: { readonly snapshotId: string }): Promise<object> {
@@ -103,11 +104,11 @@ export class SnapshotCalls {
     if (volumeId !== '' && owner === undefined) return [];
     if (snapshotId === '') {
       const volumes = owner === undefined ? await this.#cluster.client.volumes.list() : [owner];
-      return (await this.#snapshotsOf(volumes)).map(described);
+      return (await this.#snapshotsOf(volumes)).map(describeSnapshot);
     }
     const found = await this.#cluster.findSnapshot(snapshotId);
     if (found === undefined || (owner && owner.number !== found.volume.number)) return [];
-    return [{ ...described(found), snapshotId }];
+    return [{ ...describeSnapshot(found), snapshotId }];
   }
 
   async #snapshotsOf(volumes: readonly VolumeRecord[]): Promise<OwnedSnapshot[]> {
@@ -126,7 +127,22 @@ export class SnapshotCalls {
   }
 }
 
-function described({ volume, snapshot }: OwnedSnapshot): CsiSnapshot {
+/** The name of the snapshots for a request. INVALID_ARGUMENT for a parameter. */
+export function nameAskedFor(request: { name: string; parameters: CsiParameters }): string {
+  const [parameter] = ownParameters(request.parameters)[0] ?? [];
+  if (parameter !== undefined)
+    throw new CsiRefusal('INVALID_ARGUMENT', `snapshots have no parameter '${parameter}'`);
+  return snapshotNameFor(request.name);
+}
+
+/** The refusal of a request for the name that this snapshot has. */
+export function nameIsTaken({ volume }: OwnedSnapshot): CsiRefusal {
+  const message = `volume '${volume.name}' has a snapshot of that name already`;
+  return new CsiRefusal('ALREADY_EXISTS', message);
+}
+
+/** As an answer has it. */
+export function describeSnapshot({ volume, snapshot }: OwnedSnapshot): CsiSnapshot {
   const { name, timeNs, usedBytes } = snapshot;
   return {
     snapshotId: snapshotIdOf(volume, name),

@@ -7,6 +7,7 @@ import { isKept } from '@holdfast/volume-jobs/rebuild/claims';
 import { whyUnsupported } from '../capabilities.ts';
 import { requireVolume } from '../find-volume.ts';
 import { finishedNameOf, parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
+import { conditionOf, healthOf } from '../protocol/health.ts';
 import type {
   CapacityRange,
   CreateVolumeRequest,
@@ -19,7 +20,7 @@ import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
 import { claimVolume } from './claim-volume.ts';
 import type { CopyingParts } from './copy-volume.ts';
 import { deleteVolume } from './delete-volume.ts';
-import { conditionOf } from './health.ts';
+import { troubleOf } from './health.ts';
 import { pageOf } from './pages.ts';
 import {
   bytesIn,
@@ -101,13 +102,29 @@ export class VolumeCalls {
   }
 
   async listVolumes(request: ListRequest): Promise<object> {
-    const { cluster } = this.#parts;
-    const volumes = (await cluster.client.volumes.list()).filter(
-      (volume) => !isKept(volume) && finishedNameOf(volume.name) === undefined,
-    );
-    const { page, nextToken } = pageOf(volumes, volumeIdOf, request);
-    const status = await cluster.status();
+    const { page, nextToken } = pageOf(await this.#listed(), volumeIdOf, request);
+    const status = await this.#parts.cluster.status();
     return { entries: page.map((volume) => withStatus(volume, status)), nextToken };
+  }
+
+  async getVolumeHealth({ volumeId }: OfVolume): Promise<object> {
+    requireFields({ volume_id: volumeId });
+    const trouble = troubleOf(await this.#volume(volumeId), await this.#parts.cluster.status());
+    return { volumeHealth: healthOf(volumeId, trouble) };
+  }
+
+  /** Only of volumes with a trouble. */
+  async listVolumeHealth(request: ListRequest): Promise<object> {
+    const status = await this.#parts.cluster.status();
+    const troubled = (await this.#listed()).filter((volume) => troubleOf(volume, status));
+    const { page, nextToken } = pageOf(troubled, volumeIdOf, request);
+    const entries = page.map((volume) => healthOf(volumeIdOf(volume), troubleOf(volume, status)));
+    return { entries, nextToken };
+  }
+
+  async #listed(): Promise<VolumeRecord[]> {
+    const volumes = await this.#parts.cluster.client.volumes.list();
+    return volumes.filter((volume) => !isKept(volume) && finishedNameOf(volume.name) === undefined);
   }
 
   #volume(id: string): Promise<VolumeRecord> {
@@ -120,5 +137,6 @@ function described(volume: VolumeRecord): CsiVolume {
 }
 
 function withStatus(volume: VolumeRecord, status: ShownStatus): object {
-  return { volume: described(volume), status: { volumeCondition: conditionOf(volume, status) } };
+  const volumeCondition = conditionOf(troubleOf(volume, status));
+  return { volume: described(volume), status: { volumeCondition } };
 }

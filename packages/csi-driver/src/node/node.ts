@@ -10,7 +10,8 @@ import { pause, Semaphore } from '@holdfast/runtime';
 import { whyUnsupported } from '../capabilities.ts';
 import { requireVolume } from '../find-volume.ts';
 import { parseVolumeId } from '../names.ts';
-import type { PublishRequest, VolumeCapability } from '../protocol/messages.ts';
+import { conditionOf, healthOf } from '../protocol/health.ts';
+import type { PublishRequest, VolumeCapability, VolumeHealthEntry } from '../protocol/messages.ts';
 import type { CallAnswers } from '../protocol/serve.ts';
 import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
 import { isAlike, mountPointOf, targetOf, type WantedTarget, wantedUse } from './wanted-use.ts';
@@ -18,7 +19,12 @@ import { isAlike, mountPointOf, targetOf, type WantedTarget, wantedUse } from '.
 /** The name under which the host's attachments know this driver. */
 export const CSI_USER = 'csi';
 
-const CAPABILITIES = ['GET_VOLUME_STATS', 'VOLUME_CONDITION', 'SINGLE_NODE_MULTI_WRITER'];
+const CAPABILITIES = [
+  'GET_VOLUME_STATS',
+  'VOLUME_CONDITION',
+  'GET_VOLUME_HEALTH',
+  'SINGLE_NODE_MULTI_WRITER',
+];
 
 /**
  * Milliseconds that a publish waits for a mount that is starting, or for the lease of a silent host to end. A kubelet tries
@@ -50,8 +56,12 @@ export function nodeAnswers(parts: NodeServiceParts): CallAnswers {
     NodePublishVolume: (request) => targets.publish(request),
     NodeUnpublishVolume: (request) => targets.unpublish(request),
     NodeGetVolumeStats: (request) => targets.stats(request),
+    NodeGetVolumeHealth: (request) => targets.health(request),
   };
 }
+
+/** Its id is its target. */
+type TargetUse = LocalUse & { readonly volume: string };
 
 class Targets {
   readonly #parts: NodeServiceParts;
@@ -132,21 +142,45 @@ class Targets {
     const use = this.#useAt(target);
     if (use === undefined || use.volume !== parseVolumeId(volumeId)?.name)
       throw new CsiRefusal('NOT_FOUND', `volume '${volumeId}' is not published at ${volumePath}`);
+    const { usage = [], trouble } = await this.#look(use);
+    return { usage, volumeCondition: conditionOf(trouble) };
+  }
+
+  /** It may be asked for a volume that is not published, or not at that path. This node then knows of no trouble. */
+  async health({ volumeId, volumePublishPath }: { volumeId: string; volumePublishPath: string }) {
+    requireFields({ volume_id: volumeId });
+    const target = volumePublishPath && mountPointOf(volumePublishPath);
+    const use = this.#parts.attachments
+      .uses()
+      .filter(({ user, volume }) => user === CSI_USER && volume === parseVolumeId(volumeId)?.name)
+      .find(({ id }) => target === '' || id === target);
+    if (use === undefined) await requireVolume(this.#parts.volumes, volumeId);
+    return { volumeHealth: healthOf(volumeId, use && (await this.#look(use)).trouble) };
+  }
+
+  /** The figures of a target, or why it has none. */
+  async #look(use: TargetUse): Promise<{ usage?: object[]; trouble?: VolumeHealthEntry }> {
     if (use.isSuspended)
-      return abnormal('this node has lost the volume, and takes it again when it is free');
+      return inaccessible(
+        'Fenced',
+        'this node has lost the volume, and takes it again when it is free',
+      );
     let usage: object[] = [];
     try {
       await this.#asking.runWithin(`volume '${use.volume}'`, STATS_MS, async () => {
-        usage = await usageAt(target);
+        usage = await usageAt(use.id);
       });
     } catch (error) {
       const why = codeOf(error) ?? (error as NodeJS.ErrnoException).code;
-      return abnormal(`the volume does not answer (${why}); 'holdfast status' says more`);
+      return inaccessible(
+        'NoAnswer',
+        `the volume does not answer (${why}); 'holdfast status' says more`,
+      );
     }
-    return { usage, volumeCondition: { abnormal: false, message: 'the volume is mounted' } };
+    return { usage };
   }
 
-  #useAt(target: string): (LocalUse & { readonly volume: string }) | undefined {
+  #useAt(target: string): TargetUse | undefined {
     return this.#parts.attachments
       .uses()
       .find(({ user, id }) => user === CSI_USER && id === target);
@@ -169,8 +203,8 @@ function removeTarget(target: string): void {
   }
 }
 
-function abnormal(message: string): object {
-  return { volumeCondition: { abnormal: true, message } };
+function inaccessible(reason: string, message: string): { trouble: VolumeHealthEntry } {
+  return { trouble: { status: 'INACCESSIBLE', reason, message } };
 }
 
 async function usageAt(target: string): Promise<object[]> {

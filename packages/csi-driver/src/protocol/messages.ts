@@ -59,9 +59,18 @@ export interface CsiSnapshot {
   readonly readyToUse: boolean;
 }
 
-/** The health of a volume. */
-export interface VolumeCondition {
-  readonly abnormal: boolean;
+/** Snapshots of one instant, in an answer. */
+export interface CsiGroupSnapshot {
+  readonly groupSnapshotId: string;
+  readonly snapshots: readonly (CsiSnapshot & { readonly groupSnapshotId: string })[];
+  readonly creationTime: CsiSnapshot['creationTime'] | undefined;
+  readonly readyToUse: boolean;
+}
+
+/** What is wrong with a volume. `reason` is one word in CamelCase. */
+export interface VolumeHealthEntry {
+  readonly status: 'DEGRADED' | 'INACCESSIBLE' | 'DATA_LOSS';
+  readonly reason: string;
   readonly message: string;
 }
 

@@ -16,6 +16,7 @@ const DEFINITIONS = loadSync(['csi.proto', 'registration.proto'], {
 export const SERVICES = {
   identity: DEFINITIONS['csi.v1.Identity'] as ServiceDefinition,
   controller: DEFINITIONS['csi.v1.Controller'] as ServiceDefinition,
+  groups: DEFINITIONS['csi.v1.GroupController'] as ServiceDefinition,
   node: DEFINITIONS['csi.v1.Node'] as ServiceDefinition,
   registration: DEFINITIONS['pluginregistration.Registration'] as ServiceDefinition,
 };
