@@ -105,6 +105,8 @@ kind: ClusterRole
 metadata: { name: holdfast-join }
 rules:
   - { apiGroups: [""], resources: [nodes], verbs: [list] }
+  # Whether Karpenter lets a node expire.
+  - { apiGroups: [karpenter.sh], resources: [nodeclaims], verbs: [list] }
 ---
 # Source: holdfast/templates/sidecars.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -258,6 +260,7 @@ spec:
       labels:
         app.kubernetes.io/name: holdfast
         app.kubernetes.io/component: keeper
+      annotations: { cluster-autoscaler.kubernetes.io/enable-ds-eviction: "false" }
     spec:
       priorityClassName: system-node-critical
       # Peers reach each other by the nodes' addresses, also while the network of pods is down.
@@ -323,6 +326,7 @@ spec:
       labels:
         app.kubernetes.io/name: holdfast
         app.kubernetes.io/component: storage
+      annotations: { cluster-autoscaler.kubernetes.io/enable-ds-eviction: "false" }
     spec:
       priorityClassName: system-node-critical
       # Peers reach each other by the nodes' addresses, also while the network of pods is down.
@@ -438,6 +442,7 @@ spec:
       labels:
         app.kubernetes.io/name: holdfast
         app.kubernetes.io/component: client
+      annotations: { cluster-autoscaler.kubernetes.io/enable-ds-eviction: "false" }
     spec:
       priorityClassName: system-node-critical
       # Peers reach each other by the nodes' addresses, also while the network of pods is down.
@@ -529,7 +534,10 @@ spec:
       labels:
         app.kubernetes.io/name: holdfast
         app.kubernetes.io/component: guard
-      annotations: { cluster-autoscaler.kubernetes.io/safe-to-evict: "false" }
+      # An autoscaler would delete a storage node that has little else to do, and ask for no other.
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       schedulerName: holdfast
       priorityClassName: system-node-critical
@@ -595,8 +603,12 @@ spec:
       securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector: { holdfast/storage: "true" }
       tolerations:
-        # With NoExecute, they would stay on a dead node.
-        - { operator: Exists, effect: NoSchedule }
+        - key: CriticalAddonsOnly
+          operator: Exists
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
+        - key: holdfast/storage
+          operator: Exists
       imagePullSecrets:
         []
       topologySpreadConstraints:
@@ -609,7 +621,7 @@ spec:
               app.kubernetes.io/component: provisioner
       containers:
         - name: provisioner
-          image: "registry.k8s.io/sig-storage/csi-provisioner:v6.3.0"
+          image: "registry.k8s.io/sig-storage/csi-provisioner:v6.4.1"
           # Holdfast waits 30 s for a quorum, and then says which hosts are missing.
           args: ["--csi-address=/csi/csi.sock","--leader-election","--timeout=60s","--extra-create-metadata"]
           resources:
@@ -648,8 +660,12 @@ spec:
       securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector: { holdfast/storage: "true" }
       tolerations:
-        # With NoExecute, they would stay on a dead node.
-        - { operator: Exists, effect: NoSchedule }
+        - key: CriticalAddonsOnly
+          operator: Exists
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
+        - key: holdfast/storage
+          operator: Exists
       imagePullSecrets:
         []
       topologySpreadConstraints:
@@ -662,7 +678,7 @@ spec:
               app.kubernetes.io/component: resizer
       containers:
         - name: resizer
-          image: "registry.k8s.io/sig-storage/csi-resizer:v2.2.1"
+          image: "registry.k8s.io/sig-storage/csi-resizer:v2.3.1"
           # Holdfast waits 30 s for a quorum, and then says which hosts are missing.
           args: ["--csi-address=/csi/csi.sock","--leader-election","--timeout=60s","--handle-volume-inuse-error=false"]
           resources:

@@ -14,6 +14,9 @@ rules:
   - { apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotclasses], verbs: [get, list, watch] }
   - { apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents], verbs: [get, list, watch, update, patch] }
   - { apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents/status], verbs: [update, patch] }
+  - { apiGroups: [groupsnapshot.storage.k8s.io], resources: [volumegroupsnapshotclasses], verbs: [get, list, watch] }
+  - { apiGroups: [groupsnapshot.storage.k8s.io], resources: [volumegroupsnapshotcontents], verbs: [get, list, watch, update, patch] }
+  - { apiGroups: [groupsnapshot.storage.k8s.io], resources: [volumegroupsnapshotcontents/status], verbs: [update, patch] }
 ---
 # Source: holdfast/templates/snapshots.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -50,8 +53,12 @@ spec:
       securityContext: { seLinuxOptions: { type: spc_t } }
       nodeSelector: { holdfast/storage: "true" }
       tolerations:
-        # With NoExecute, they would stay on a dead node.
-        - { operator: Exists, effect: NoSchedule }
+        - key: CriticalAddonsOnly
+          operator: Exists
+        - key: node-role.kubernetes.io/control-plane
+          operator: Exists
+        - key: holdfast/storage
+          operator: Exists
       imagePullSecrets:
         []
       topologySpreadConstraints:
@@ -64,7 +71,7 @@ spec:
               app.kubernetes.io/component: snapshotter
       containers:
         - name: snapshotter
-          image: "registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0"
+          image: "registry.k8s.io/sig-storage/csi-snapshotter:v8.7.1"
           # Holdfast waits 30 s for a quorum, and then says which hosts are missing.
           args: ["--csi-address=/csi/csi.sock","--leader-election","--timeout=60s"]
           resources:

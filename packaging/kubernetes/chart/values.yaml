@@ -63,6 +63,12 @@ storageClasses:
 # The standard sidecars of Kubernetes. The snapshotter is installed only where the cluster knows VolumeSnapshots.
 sidecars:
   replicas: 2
-  provisioner: registry.k8s.io/sig-storage/csi-provisioner:v6.3.0
-  resizer: registry.k8s.io/sig-storage/csi-resizer:v2.2.1
-  snapshotter: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
+  # They run on storage nodes, so add the taints that you have given those. Name each: a pod that tolerates all comes back to a
+  # cordoned node, whose drain then fails.
+  tolerations:
+    - { key: CriticalAddonsOnly, operator: Exists }
+    - { key: node-role.kubernetes.io/control-plane, operator: Exists }
+    - { key: holdfast/storage, operator: Exists }
+  provisioner: registry.k8s.io/sig-storage/csi-provisioner:v6.4.1
+  resizer: registry.k8s.io/sig-storage/csi-resizer:v2.3.1
+  snapshotter: registry.k8s.io/sig-storage/csi-snapshotter:v8.7.1

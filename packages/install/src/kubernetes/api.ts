@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addAbortSignal } from 'node:stream';
-import { type ErrorCode, HoldfastError } from '@holdfast/protocol';
+import { codeOf, type ErrorCode, HoldfastError } from '@holdfast/protocol';
 import { type HttpCall, readHttp, sendHttp } from '@holdfast/runtime/http';
 import { z } from 'zod';
 import { type ExecExit, runExec, type StartExec } from './exec-stream.ts';
@@ -31,14 +31,22 @@ const NAMED = z.object({
   deletionTimestamp: z.string().optional(),
 });
 const NODE = z.object({
-  metadata: NAMED,
+  metadata: NAMED.extend({ annotations: TEXTS }),
   spec: z.object({
+    providerID: z.string().optional(),
     unschedulable: z.boolean().default(false),
     taints: z.array(z.object({ key: z.string() })).default([]),
   }),
   status: z.object({
     addresses: z.array(z.object({ type: z.string(), address: z.string() })).default([]),
   }),
+});
+const NODE_CLAIM = z.object({
+  spec: z.object({
+    expireAfter: z.string().default('Never'),
+    terminationGracePeriod: z.string().optional(),
+  }),
+  status: z.object({ providerID: z.string().optional() }).default({}),
 });
 const SECRET = z.object({ metadata: z.object({ resourceVersion: z.string() }), data: TEXTS });
 const POD = z.object({
@@ -64,10 +72,25 @@ const SCALE = z.object({ spec: z.object({ replicas: z.number().default(0) }) });
 export interface KubernetesNode {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+  /** The cloud's name for its machine. */
+  readonly providerId: string | undefined;
   /** Undefined until its kubelet has told it. */
   readonly address: string | undefined;
   /** It is cordoned or being deleted, as before a drain. Kubernetes does not tell whether one follows. */
   readonly isLeaving: boolean;
+  /** It was deleted, and stays only until its finalizers are done. */
+  readonly isBeingDeleted: boolean;
+}
+
+/** What Karpenter keeps of a node that it has made. Durations are as in '720h'. */
+export interface NodeClaim {
+  /** That of its node, once the machine is there. */
+  readonly providerId: string | undefined;
+  /** A duration, or 'Never'. */
+  readonly expireAfter: string;
+  /** So long after its deletion has begun, the node goes whatever its pods say. */
+  readonly terminationGracePeriod: string | undefined;
 }
 
 /** A pod that has not ended, and is not being deleted. */
@@ -131,6 +154,22 @@ export class KubernetesApi {
   /** Undefined when there is none. It needs only the right to list. */
   async node(name: string): Promise<KubernetesNode | undefined> {
     return (await nodesBy({ fieldSelector: `metadata.name=${name}` }))[0];
+  }
+
+  /** The NodeClaims that a selector matches. None where Karpenter 1 is not installed. */
+  async nodeClaims(selector: string): Promise<NodeClaim[]> {
+    const path = '/apis/karpenter.sh/v1/nodeclaims';
+    const all = await list(path, { labelSelector: selector }, NODE_CLAIM).catch(
+      (error: unknown) => {
+        if (codeOf(error) === 'NOT_FOUND') return [];
+        throw error;
+      },
+    );
+    return all.map(({ spec: { expireAfter, terminationGracePeriod }, status }) => ({
+      providerId: status.providerID,
+      expireAfter,
+      terminationGracePeriod,
+    }));
   }
 
   /** The pods that a selector matches. */
@@ -237,11 +276,14 @@ async function nodesBy(query: Record<string, string>): Promise<KubernetesNode[]>
   return (await list('/api/v1/nodes', query, NODE)).map(({ metadata, spec, status }) => ({
     name: metadata.name,
     labels: metadata.labels,
+    annotations: metadata.annotations,
+    providerId: spec.providerID,
     address: status.addresses.find(({ type }) => type === 'InternalIP')?.address,
     isLeaving:
       spec.unschedulable ||
       metadata.deletionTimestamp !== undefined ||
       spec.taints.some(({ key }) => LEAVING_TAINTS.includes(key)),
+    isBeingDeleted: metadata.deletionTimestamp !== undefined,
   }));
 }
 

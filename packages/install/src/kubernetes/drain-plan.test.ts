@@ -55,7 +55,10 @@ function planOf(setting: Setting = {}) {
     nodes: present.map((name) => ({
       name,
       labels: { 'holdfast/storage': 'true' },
+      annotations: {},
+      providerId: undefined,
       address: name,
+      isBeingDeleted: false,
       isLeaving: [...cordoned, ...drained].includes(name),
       ...setting.nodes?.[name],
     })),
@@ -169,6 +172,13 @@ describe('a peer', () => {
     expect(after(LINGERING_MS - 1).drain).toEqual([]);
     expect(after(LINGERING_MS, { h1: DOWN }).drain).toEqual([]);
     expect(names(after(LINGERING_MS).drain)).toEqual(['h1']);
+  });
+
+  it('is emptied when its node is being deleted, and keeps its guard until then', () => {
+    const deleting = { hosts: 4, cordoned: ['h1'], nodes: { h1: { isBeingDeleted: true } } };
+    expect(names(planOf(deleting).drain)).toEqual(['h1']);
+    expect(planOf({ ...deleting, peers: { h1: EMPTYING } })).toMatchObject(NOTHING);
+    expect(planOf({ ...deleting, peers: { h1: EMPTY } }).release).toEqual(['guard-h1']);
   });
 
   it('gets data again after an uncordon, unless an operator has drained it', () => {

@@ -162,6 +162,8 @@ function needsGuard(scene: DrainScene, places: readonly Place[], place: Place): 
 /** Mostly the others have all that a peer has, and a reboot should not move its data twice. */
 function isToBeEmptied(scene: DrainScene, peer: ShownPeer, { node }: Place): boolean {
   if (!node.isLeaving || !isRunning(peer) || peer.isDrained === true) return false;
+  // It will not reboot. And Karpenter evicts no guard: it waits until the emptied peer needs none.
+  if (node.isBeingDeleted) return true;
   const lingers = (scene.drainedMs.get(node.name) ?? 0) >= LINGERING_MS;
   return lingers || whyEmptiedFirst(scene) !== undefined;
 }

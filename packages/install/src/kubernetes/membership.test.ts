@@ -15,12 +15,20 @@ vi.mock('@holdfast/node', () => ({
 }));
 afterEach(() => void vi.clearAllMocks());
 
-/** Kubernetes with these storage nodes, and empty Secrets. */
-function kubernetesOf(names: readonly string[]): NodeMembership['api'] {
+/** Kubernetes with these storage nodes, which all have `labels`, and empty Secrets. */
+function kubernetesOf(names: readonly string[], labels = {}): NodeMembership['api'] {
   const secrets = new Map<string, { values: Record<string, string>; version: string }>();
   const secretOf = (name: string) => secrets.get(name) ?? { values: {}, version: '0' };
+  const alike = {
+    labels,
+    annotations: {},
+    providerId: undefined,
+    isLeaving: false,
+    isBeingDeleted: false,
+  };
   return {
-    nodes: async () => names.map((name) => ({ name, labels: {}, address: name, isLeaving: false })),
+    nodes: async () => names.map((name) => ({ name, address: name, ...alike })),
+    nodeClaims: async () => [],
     secret: async (name) => secretOf(name),
     async setInSecret(name, values, version) {
       const now = secretOf(name);
@@ -60,6 +68,17 @@ it('begins no second cluster beside members whose Secrets were made anew', async
   await started;
   expect(initCluster).not.toHaveBeenCalled();
   expect(joinCluster).toHaveBeenCalledOnce();
+});
+
+it('begins no cluster on a spot node until the operator allows it', async () => {
+  const labels: Record<string, string> = { 'cloud.google.com/gke-spot': 'true' };
+  const waiting = Promise.withResolvers<unknown>();
+  const started = startNew(kubernetesOf(['h1'], labels), 'h1', waiting.resolve);
+  expect(await Promise.race([started, waiting.promise])).toMatch(/h1 stores no data/);
+  expect(initCluster).not.toHaveBeenCalled();
+  labels['holdfast/allow-transient'] = 'true';
+  await started;
+  expect(initCluster).toHaveBeenCalledOnce();
 });
 
 /** Kubernetes with the Secret of a cluster that h0 has begun, and whose peers do not answer. */

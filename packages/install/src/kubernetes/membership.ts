@@ -15,6 +15,7 @@ import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { Log } from '@holdfast/runtime';
 import type { KubernetesApi, KubernetesNode } from './api.ts';
 import { STORAGE_NODES } from './storage-label.ts';
+import { whyTransient } from './transient-nodes.ts';
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 /** The chart makes them, empty. They are two because whoever has the token of a peer gets the cluster's key. */
@@ -28,7 +29,7 @@ const LOOK_MS = 2_000;
 
 /** What {@link becomeMember} works with. */
 export interface NodeMembership {
-  readonly api: Pick<KubernetesApi, 'nodes' | 'secret' | 'setInSecret'>;
+  readonly api: Pick<KubernetesApi, 'nodes' | 'nodeClaims' | 'secret' | 'setInSecret'>;
   /** Its name is the node's. All peers have the same port. */
   readonly host: PeerOptions & { readonly name: string };
   readonly role: keyof typeof SECRETS;
@@ -36,19 +37,23 @@ export interface NodeMembership {
 }
 
 /**
- * Resolves when the host is a member, however long it takes for a cluster to begin. A client that is to be a peer becomes
+ * Resolves when the host is a member, however long it takes for a cluster to begin, or for a transient node to be allowed. A client that is to be a peer becomes
  * one. A peer stays one. Throws CONFLICT for a peer that has lost its data, and the refusals of Kubernetes and of a join.
  */
 export async function becomeMember(membership: NodeMembership): Promise<void> {
   const { host, role, log } = membership;
-  if (isMember(host.dataDirectory)) {
-    // Kubernetes is not asked, so that storage starts while its control plane is down.
-    const present = await loadIdentity(host.dataDirectory);
-    if (present.role === 'node' || role === 'client') return;
-    await rm(join(host.dataDirectory, DATA_NAMES.identity), { recursive: true });
-  }
+  const present = isMember(host.dataDirectory) && (await loadIdentity(host.dataDirectory));
+  // Kubernetes is not asked, so that storage starts while its control plane is down.
+  if (present && (present.role === 'node' || role === 'client')) return;
+  if (role === 'node') await repeat(() => whyNoPeer(membership), log);
+  if (present) await rm(join(host.dataDirectory, DATA_NAMES.identity), { recursive: true });
   await refuseLostMember(host.dataDirectory);
   await repeat(() => tryOnce(membership), log);
+}
+
+async function whyNoPeer({ api, host }: NodeMembership): Promise<string | undefined> {
+  const node = (await api.nodes(STORAGE_NODES)).find(({ name }) => name === host.name);
+  return node && whyTransient(api, node);
 }
 
 /** Repeats a step through outages, and while it resolves to something that has to be waited for. */

@@ -9,6 +9,11 @@ app.kubernetes.io/component: {{ . }}
 securityContext: { seLinuxOptions: { type: spc_t } }
 {{- end }}
 
+{{/* Cluster Autoscaler would evict the pods of DaemonSets together with the pods that still write to their volumes. */}}
+{{- define "holdfast.nodePodAnnotations" -}}
+annotations: { cluster-autoscaler.kubernetes.io/enable-ds-eviction: "false" }
+{{- end }}
+
 {{/* What Holdfast's own pods share. */}}
 {{- define "holdfast.nodePod" -}}
 priorityClassName: system-node-critical
@@ -104,9 +109,7 @@ spec:
       priorityClassName: system-cluster-critical
       {{ include "holdfast.seLinux" . }}
       nodeSelector: { holdfast/storage: "true" }
-      tolerations:
-        # With NoExecute, they would stay on a dead node.
-        - { operator: Exists, effect: NoSchedule }
+      tolerations: {{- toYaml $values.sidecars.tolerations | nindent 8 }}
       imagePullSecrets: {{- toYaml $values.imagePullSecrets | nindent 8 }}
       topologySpreadConstraints:
         - maxSkew: 1

@@ -19,7 +19,10 @@ spec:
   template:
     metadata:
       labels: {{- include "holdfast.labels" "guard" | nindent 8 }}
-      annotations: { cluster-autoscaler.kubernetes.io/safe-to-evict: "false" }
+      # An autoscaler would delete a storage node that has little else to do, and ask for no other.
+      annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+        karpenter.sh/do-not-disrupt: "true"
     spec:
       schedulerName: holdfast
       priorityClassName: system-node-critical

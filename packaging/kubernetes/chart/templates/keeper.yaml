@@ -12,6 +12,7 @@ spec:
   template:
     metadata:
       labels: {{- include "holdfast.labels" "keeper" | nindent 8 }}
+      {{- include "holdfast.nodePodAnnotations" . | nindent 6 }}
     spec:
       {{- include "holdfast.nodePod" . | nindent 6 }}
       automountServiceAccountToken: false

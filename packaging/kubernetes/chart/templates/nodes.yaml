@@ -6,6 +6,8 @@ kind: ClusterRole
 metadata: { name: holdfast-join }
 rules:
   - { apiGroups: [""], resources: [nodes], verbs: [list] }
+  # Whether Karpenter lets a node expire.
+  - { apiGroups: [karpenter.sh], resources: [nodeclaims], verbs: [list] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -65,6 +67,7 @@ spec:
   template:
     metadata:
       labels: {{- include "holdfast.labels" $component | nindent 8 }}
+      {{- include "holdfast.nodePodAnnotations" $ | nindent 6 }}
     spec:
       {{- include "holdfast.nodePod" $ | nindent 6 }}
       serviceAccountName: {{ $name }}
