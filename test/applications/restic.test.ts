@@ -38,14 +38,17 @@ const run = promisify(execFile);
 
 /** The other tests run the machine's restic, which is older. */
 const RESTIC = join(process.env['TEST_RESTIC'] ?? resticOf(13), 'restic');
+/** From 13 on, Debian builds restic without Azure. */
+const RESTIC_FOR_AZURE = '/usr/bin/restic';
 
-/** Runs Debian 13's restic, which must succeed; what it printed. */
+/** Runs restic, which must succeed; what it printed. */
 async function restic(
   repository: string,
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<string> {
-  const { stdout } = await run(RESTIC, ['--no-cache', '--repo', repository, ...args], {
+  const program = repository.startsWith('azure:') ? RESTIC_FOR_AZURE : RESTIC;
+  const { stdout } = await run(program, ['--no-cache', '--repo', repository, ...args], {
     env: { PATH: process.env['PATH'], RESTIC_PASSWORD: PASSWORD, ...env },
     maxBuffer: 64 * 1024 * 1024,
   });
