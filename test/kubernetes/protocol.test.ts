@@ -59,7 +59,7 @@ it("has each call, field and value as the kubelet's own descriptor of CSI has it
   context.skip(reason !== undefined, reason);
   const kubelet = readFileSync(join(await condaPrograms(KUBELET), 'kubelet'));
   const theirs = new Set(linesOf(protocolIn(kubelet)));
-  const root = new protobuf.Root().loadSync(OURS, { keepCase: true });
+  const root = new protobuf.Root().loadSync(OURS);
   // The calls for a volume's health came with CSI 1.13, which this kubelet does not have yet.
   const ours = linesOf(root).filter((line) => line.startsWith('.csi.') && !/health/i.test(line));
   expect(ours.length).toBeGreaterThan(100);
