@@ -77,7 +77,7 @@ export const PREPARE_DATABASE =
   "mkdir -p $PGDATA; chown 999:999 $PGDATA; chmod 700 $PGDATA; as='/usr/bin/setpriv --reuid 999 --regid 999 --clear-groups'; [ -e $PGDATA/PG_VERSION ] || $as initdb -U postgres -A trust --locale C -E UTF8";
 
 /** What the official image of PostgreSQL 18 does, as far as guides need it. */
-const DATABASE = `FROM holdfast-postgres:files
+const databaseFile = (): string => `FROM holdfast-postgres:files
 RUN echo postgres:x:999:999::/:/bin/sh >>/etc/passwd && echo postgres:x:999: >>/etc/group && mkdir -p /var/run/postgresql && chown 999:999 /var/run/postgresql
 ENV PATH=${postgresBinaries()}:/bin:/usr/bin PGDATA=/var/lib/postgresql/18/docker
 CMD ["sh", "-ec", "${PREPARE_DATABASE}; exec $as postgres"]
@@ -103,7 +103,7 @@ export async function databaseImage(lab: Lab): Promise<void> {
     const first = lab.host(1);
     await first.docker(['import', tar, 'holdfast-postgres:files'], { timeoutMs: 300_000 });
     await first.docker(['build', '-t', 'postgres:18', '-'], {
-      input: DATABASE,
+      input: databaseFile(),
       timeoutMs: 100_000,
     });
     await lab.share('postgres:18', first);
