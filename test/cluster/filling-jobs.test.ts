@@ -291,6 +291,7 @@ it.each(['file', 'block'] as const)(
     await restoreIntoVolume(client, repository, { ...request, names: ['aside'] }, report);
     expect(await markOf()).toMatchObject({ kept });
     await cluster.peer(0).holdfast('snapshot', 'rollback', `${volume}@${kept}`);
+    await reconnect();
     expect(await markOf()).toBeUndefined();
 
     expect(await interrupt()).toMatch(/^before-restore-/);
