@@ -1,6 +1,7 @@
 /** Chooses backups so that the volumes of one application come from one instant. No I/O. */
 import type { BackupSnapshot } from '@holdfast/backup';
 import { groupTagOf } from '../backup/group-backups.ts';
+import { SCHEDULE_TAG } from '../backup/keep-rules.ts';
 
 type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs'>;
 
@@ -36,7 +37,9 @@ export function chooseBackups<T extends Backup>(
   const chosen = new Map(volumes.map((one) => [one.name, one.begun ?? one.backups.at(-1)]));
   const applications = applicationsOf(volumes).map(({ members, ...named }) => {
     const scheduled = members.filter((one) => one.isScheduled);
-    const instant = isNewest ? undefined : bestInstant(scheduled.length > 0 ? scheduled : members);
+    const instant = isNewest
+      ? undefined
+      : (bestInstant(scheduled) ?? bestInstant(members, lastRunOf(scheduled)));
     for (const { name, backups, begun } of members) {
       const backup = backups.findLast((one) => instantOf(one) === instant);
       if (backup !== undefined && begun === undefined) chosen.set(name, backup);
@@ -56,12 +59,21 @@ function instantOf(backup: Backup): string {
   return `${backup.hostname} ${groupTagOf(backup) ?? backup.id}`;
 }
 
-/** Undefined if no two of them have one in common. */
-function bestInstant(members: readonly BackedUpVolume<Backup>[]): string | undefined {
+/** The time of their newest scheduled backup in nanoseconds; 0 if they have none. */
+function lastRunOf(members: readonly BackedUpVolume<Backup>[]): bigint {
+  return members
+    .flatMap(({ backups }) => backups.filter(({ tags }) => tags.includes(SCHEDULE_TAG)))
+    .reduce((last, { timeNs }) => (timeNs > last ? timeNs : last), 0n);
+}
+
+/** Undefined if no two of them have one in common from `sinceNs` on. */
+function bestInstant(members: readonly BackedUpVolume<Backup>[], sinceNs = 0n): string | undefined {
   const offers = members.flatMap(({ name, backups, begun }) =>
     (begun === undefined ? backups : [begun]).map((backup) => ({ name, backup })),
   );
-  const oldestFirst = offers.sort((one, other) => Number(one.backup.timeNs - other.backup.timeNs));
+  const oldestFirst = offers
+    .filter(({ backup }) => backup.timeNs >= sinceNs)
+    .sort((one, other) => Number(one.backup.timeNs - other.backup.timeNs));
   let best: { instant?: string; count: number } = { count: 2 };
   for (const [instant, some] of Map.groupBy(oldestFirst, ({ backup }) => instantOf(backup))) {
     const count = new Set(some.map(({ name }) => name)).size;

@@ -2,6 +2,7 @@ import type { BackupSnapshot } from '@holdfast/backup';
 import type { VolumeNumber, VolumeRestore } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { groupTags } from '../backup/group-backups.ts';
+import { SCHEDULE_TAG } from '../backup/keep-rules.ts';
 import { backupHost } from '../backup/lineage.ts';
 import { planVolumes } from './plan.ts';
 import type { SavedSettings } from './saved-settings.ts';
@@ -174,6 +175,14 @@ describe('the volumes of an application', () => {
     const backups = [...PAIR, member(1, 3), member(2, 1), member(2, 2)];
     const { days, applications } = plan([daily, daily, 'shop'], backups);
     expect([days, applications[0]?.isOfOneInstant]).toEqual([[2, 2, 1], false]);
+  });
+
+  it('take a group by hand with an unscheduled one, unless the schedule has run since', () => {
+    const options = [{ backupSchedule: '0 0 * * *', backupRepository: 'r' }, {}];
+    expect(plan(options, [...PAIR, ...SINGLES]).days).toEqual([1, 1]);
+    const run = backup('run', 5, 'old', 1);
+    const later = plan(options, [...PAIR, { ...run, tags: [...run.tags, SCHEDULE_TAG] }]);
+    expect([later.days, later.applications[0]?.isOfOneInstant]).toEqual([[5, 1], false]);
   });
 
   it('go on with the instant that an earlier run has begun with', () => {
