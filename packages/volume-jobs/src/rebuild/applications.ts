@@ -61,9 +61,10 @@ function instantOf(backup: Backup): string {
 
 /** The time of their newest scheduled backup in nanoseconds; 0 if they have none. */
 function lastRunOf(members: readonly BackedUpVolume<Backup>[]): bigint {
-  return members
-    .flatMap(({ backups }) => backups.filter(({ tags }) => tags.includes(SCHEDULE_TAG)))
-    .reduce((last, { timeNs }) => (timeNs > last ? timeNs : last), 0n);
+  const runs = members.flatMap(({ backups }) =>
+    backups.filter(({ tags }) => tags.includes(SCHEDULE_TAG)),
+  );
+  return runs.sort((one, other) => Number(other.timeNs - one.timeNs))[0]?.timeNs ?? 0n;
 }
 
 /** Undefined if no two of them have one in common from `sinceNs` on. */
