@@ -216,11 +216,14 @@ describe('Docker volumes on three hosts', () => {
         { env: { ...process.env, HOLDFAST_IMAGE: IMAGE } },
       );
     };
-    // A directory that every host has: a volume of its own.
-    await host(1).docker(['volume', 'create', '-d', 'holdfast', 'vault']);
-    const place = ['--repo', '/mnt/cluster/vault/r', '--init', '--on', 'all'];
-    await holdfast('backup', 'repo', 'add', 'vault', ...place);
+    const add = (place: string) =>
+      holdfast('backup', 'repo', 'add', 'vault', '--repo', place, '--init', '--on', 'all');
+    await expect(add('/mnt/cluster/data/r')).rejects.toThrow('is in a volume of Holdfast');
+    await add('/mnt/vault');
     await holdfast('backup', 'create', 'data', '--repo', 'vault');
+    // The host that restores gets a copy, as if both had mounted the directory.
+    const packed = await host(1).exec(['sh', '-c', 'tar -C /mnt -c vault | base64']);
+    await host(2).exec(['sh', '-c', 'base64 -d | tar -C /mnt -x'], { input: packed.stdout });
     const from = ['-o', 'from-backup=vault:data'];
     await host(2).docker(['volume', 'create', '-d', 'holdfast', ...from, 'again']);
     expect((await inContainer(host(2), 'cat /data/greeting', 'again')).stdout).toBe('later\n');

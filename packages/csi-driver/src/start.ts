@@ -8,6 +8,7 @@ import { EventOutbox } from '@holdfast/history/events/outbox';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
+import { levelOf } from '@holdfast/protocol';
 import { type Log, Workers } from '@holdfast/runtime';
 import { watchCopies } from './controller/abandoned-copies.ts';
 import { ClusterVolumes } from './controller/cluster-volumes.ts';
@@ -62,9 +63,12 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
   ] as const;
   const closers = [await serve(socketPath, services, log)];
   const watch = attachments.watch();
-  const measure = async () => ({ containers: podsOf(attachments) });
   const workers = new Workers(log);
   const route = routeOfClient(client.cluster);
+  const measure = async () => ({
+    containers: podsOf(attachments),
+    ...(levelOf(route.map()) >= 4 && { refused: attachments.refusedServers() }),
+  });
   const reporter = new Reporter({ ...route, source: 'csi-driver', outbox, measure, workers });
   reporter.start();
   closers.push(

@@ -26,6 +26,7 @@ import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/runtime'
 import pino from 'pino';
 import { withBlockVolumes } from './block-volumes/block-volumes.ts';
 import { answeringImageCommands } from './block-volumes/image-commands.ts';
+import { startFlushing } from './block-volumes/image-flusher.ts';
 import { ImageReserve } from './block-volumes/image-reserve.ts';
 import { ImageWatch } from './block-volumes/image-watch.ts';
 import { KnownImages } from './block-volumes/known-images.ts';
@@ -212,6 +213,7 @@ function blockVolumesOf(
   server: () => MountServer,
 ) {
   const images = new KnownImages(join(stateDirectory, STATE_FILE.images));
+  startFlushing({ mountpoint, images, client });
   const watch = new ImageWatch({ mountpoint, images, server, client });
   return { images, watch, reserve: new ImageReserve() };
 }

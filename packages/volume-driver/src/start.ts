@@ -255,6 +255,7 @@ function reporterOf(
   const measure = async () => ({
     ...(uses && { containers: await uses.list() }),
     ...(names && levelOf(route.map()) >= 3 && { hidden: names.hidden }),
+    ...(levelOf(route.map()) >= 4 && { refused: attachments.refusedServers() }),
   });
   return new Reporter({ ...route, source: 'volume-driver', outbox, measure, workers });
 }

@@ -30,10 +30,14 @@ export function TakeSnapshot({ volume }: { volume: Shapes['Volume'] }) {
 function TakeForm({ volume }: { volume: Shapes['Volume'] }) {
   const { name } = volume;
   const [called, setCalled] = useState('');
+  const unsynced =
+    volume.policy.type === 'block' && volume.attachedTo.length > 0
+      ? `If ${volume.attachedTo.join(', ')} does not answer, it has only what programs have synced. `
+      : '';
   return (
     <ActionForm
       verb="Take snapshot"
-      effect="The volume is kept as it is at this moment, and containers keep running. The snapshot takes space only as the volume changes."
+      effect={`The volume is kept as it is at this moment, and containers keep running. ${unsynced}The snapshot takes space only as the volume changes.`}
       command={holdfast('snapshot', 'create', called === '' ? name : `${name}@${called}`)}
       run={async ({ ifUnanswered }) => {
         const params = { path: { volume: name }, query: await sinceGeneration(volume) };

@@ -3,6 +3,7 @@ import { describeFailure, fromWireError, isRefusal } from '@holdfast/protocol/er
 import { QueryClient } from '@tanstack/react-query';
 import createClient from 'openapi-fetch';
 import type { components, paths } from '../generated/api.ts';
+import { setClockBy } from './clock.ts';
 import { dropKey, session } from './session.ts';
 
 /** The named shapes of the API. */
@@ -63,6 +64,7 @@ api.use({
     if (key !== undefined && !isSignIn) request.headers.set('authorization', `Bearer ${key}`);
   },
   async onResponse({ request, response }) {
+    setClockBy(response);
     const isCurrent =
       request.headers.get('authorization') === `Bearer ${session.value.signedIn?.key}`;
     if (response.status !== 401 || !isCurrent) return;

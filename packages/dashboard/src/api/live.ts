@@ -1,5 +1,6 @@
 /** Follows the server's stream of events, and knows how old its state is. */
 import { type AnswerOf, api, ask } from './client.ts';
+import { clusterNow } from './clock.ts';
 import { documentOf, type StreamRows, withChanges } from './rows.ts';
 import { useWatched, Watched } from './watched.ts';
 
@@ -24,7 +25,7 @@ export interface LiveAnswer<T> {
 const NOTHING_YET = {};
 const answers = new Watched<Partial<Record<LivePath, LiveAnswer<object>>>>({});
 
-/** When the status last came, by this browser's clock, and why it does not come any more. */
+/** When the status last came, by the cluster's clock, and why it does not come any more. */
 export const contact = new Watched<{ readonly atMs?: number; readonly trouble?: string }>({});
 
 /** The answer of a path, as it changes. */
@@ -131,11 +132,13 @@ function take(message: Message, rows: Map<LivePath, StreamRows>): void {
   const before = answers.value[path];
   const isStatus = path === '/v1/status';
   if ('error' in message) {
-    answers.set({ ...answers.value, [path]: { ...before, error: new Error(message.error) } });
+    // A load is of its moment, and an old one would pass for the present.
+    const kept = path === '/v1/load' ? {} : before;
+    answers.set({ ...answers.value, [path]: { ...kept, error: new Error(message.error) } });
     if (isStatus) lose(message.error);
     return;
   }
-  if (isStatus) contact.set({ atMs: Date.now() });
+  if (isStatus) contact.set({ atMs: clusterNow() });
   const isSame = Object.keys(message.set).length + message.removed.length === 0;
   if (isSame && before?.error === undefined) return;
   const next = withChanges(rows.get(path) ?? new Map(), message);

@@ -22,6 +22,7 @@ import { Mirrors } from '../parts/mirrors.tsx';
 import { Restores } from '../parts/restores.tsx';
 import { numberText, rateText } from '../parts/texts.ts';
 import {
+  spaceOf,
   trafficOf,
   useActivities,
   type VolumeActivity,
@@ -136,7 +137,8 @@ function KnownVolume({ volume }: { volume: Volume }) {
 }
 
 function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivity | undefined }) {
-  const { usedBytes, usedInodes = 0, policy, lastBackup } = volume;
+  const { usedInodes = 0, policy, lastBackup } = volume;
+  const { usedBytes, limitBytes } = spaceOf(volume);
   const hosts = useDataHosts() || policy.replicas;
   const limit = policy.quotaBytes === 0 ? 'no size limit' : `limit ${bytesText(policy.quotaBytes)}`;
   return (
@@ -146,7 +148,7 @@ function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivit
         value={usedBytes === undefined ? <Muted>Unknown</Muted> : bytesText(usedBytes)}
       >
         {policy.type === 'block'
-          ? `of a file system of ${bytesText(policy.quotaBytes)}`
+          ? `of ${bytesText(limitBytes)} that a file system of ${bytesText(policy.quotaBytes)} holds`
           : `${countText(usedInodes, 'file or directory', 'files and directories')}, ${limit}`}
       </Figure>
       <Figure label="Throughput" value={rateText(trafficOf(activity))}>
@@ -158,7 +160,7 @@ function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivit
       </Figure>
       <Figure label="Last backup" value={<LastBackup volume={volume} />}>
         {lastBackup
-          ? `${countText(lastBackup.files, 'file')} with ${bytesText(lastBackup.bytes)}`
+          ? `${countText(lastBackup.files, 'file or directory', 'files and directories')} with ${bytesText(lastBackup.bytes)}`
           : policy.backupSchedule
             ? 'the first one is still to come'
             : 'it has no schedule'}

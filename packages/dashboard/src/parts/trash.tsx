@@ -7,7 +7,7 @@ import { useLive } from '../api/live.ts';
 import { useTrash } from '../api/trash.ts';
 import { DataTable, type TableColumn } from './data-table.tsx';
 import { Empty, Loaded, Panel } from './layout.tsx';
-import { Ago, Muted } from './marks.tsx';
+import { Ago, Muted, useNow } from './marks.tsx';
 import { useSearch } from './search-box.tsx';
 
 const TRASH: TableColumn<Shapes['TrashedVolume']>[] = [
@@ -28,9 +28,15 @@ const TRASH: TableColumn<Shapes['TrashedVolume']>[] = [
     sortBy: ({ removedAt }) => Date.parse(removedAt),
     cell: ({ removedAt }) => <Ago at={removedAt} />,
   },
-  { title: 'Deleted for good', from: 'sm', cell: ({ until }) => <Ago at={until} /> },
+  { title: 'Deleted for good', from: 'sm', cell: (removed) => <End removed={removed} /> },
   { title: '', isWide: true, cell: (removed) => <TrashActions removed={removed} /> },
 ];
+
+function End({ removed: { until, clones } }: { removed: Shapes['TrashedVolume'] }) {
+  const nowMs = useNow(10_000);
+  if (clones !== undefined) return `not before its ${clones === 1 ? 'clone' : `${clones} clones`}`;
+  return Date.parse(until) > nowMs ? <Ago at={until} /> : 'any moment';
+}
 
 /** Nothing while the trash is empty. */
 export function Trash() {
