@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statfsSync } from 'node:fs';
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -239,4 +239,40 @@ describe('when the host that wrote alone loses its disk', () => {
     }
     await cluster.untilSettled();
   });
+});
+
+it('goes on with pages in chunks when the witness is short of space', { tags: 'long' }, async ({
+  onTestFinished,
+}) => {
+  const cluster = await startLocalCluster({ peers: 0, witness: 'h3', mounts: false });
+  const disk = join(cluster.root, 'h3', 'data');
+  mkdirSync(disk, { recursive: true });
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1300m', 'tmpfs', disk]);
+  onTestFinished(async () => {
+    await cluster.stop();
+    execFileSync('umount', ['--lazy', disk]);
+    await cluster.close();
+  });
+  await cluster.grow(3);
+  await cluster.untilSettled();
+  const [first, second] = [cluster.peer(0), cluster.peer(1)];
+  const path = join(await cluster.volume('v'), 'pages');
+  await second.killNode();
+  await until('h2 is down', async () => (await first.status()).nodes[1]?.state === 'down');
+  await first.startMount();
+  const chunkBytes = async () => (await first.status()).nodes[0]?.space?.usedBytes ?? 0;
+  const page = randomBytes(8_192);
+  let count = 0;
+  const append = async (): Promise<void> => {
+    await writeFile(path, page, { flag: 'a', flush: true });
+    count++;
+  };
+  while (count < 100) await append();
+  expect(await chunkBytes()).toBe(0);
+  const { bavail, bsize } = statfsSync(disk);
+  execFileSync('fallocate', ['-l', String(bavail * bsize - 900 * 2 ** 20), join(disk, 'ballast')]);
+  await until('a page goes into a chunk', () =>
+    append().then(async () => (await chunkBytes()) > 0),
+  );
+  expect((await readFile(path)).equals(Buffer.alloc(count * page.length, page))).toBe(true);
 });
