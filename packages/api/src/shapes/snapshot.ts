@@ -2,6 +2,7 @@
 import {
   BACKUP_SNAPSHOTS,
   MIRROR_SNAPSHOTS,
+  OUTAGE_SNAPSHOTS,
   RECEIVE_SNAPSHOTS,
   type Snapshot,
 } from '@holdfast/protocol';
@@ -14,9 +15,9 @@ const FIELDS = {
   generation: z.int().describe('its number in the volume, growing, never used again'),
   createdAt: z.string().describe('ISO 8601'),
   madeBy: z
-    .enum(['user', 'schedule', 'backup', 'receive', 'mirror'])
+    .enum(['user', 'schedule', 'backup', 'receive', 'mirror', 'outage'])
     .describe(
-      "a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round",
+      "a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round, an outage's when all data has two copies again",
     ),
   clones: COUNT.describe('volumes that were cloned from it and exist'),
   usedBytes: COUNT.describe('what the volume used then'),
@@ -47,6 +48,7 @@ export function makerOf(name: string): z.infer<typeof SNAPSHOT>['madeBy'] {
   if (name.startsWith(BACKUP_SNAPSHOTS)) return 'backup';
   if (name.startsWith(RECEIVE_SNAPSHOTS)) return 'receive';
   if (name.startsWith(MIRROR_SNAPSHOTS)) return 'mirror';
+  if (name.startsWith(OUTAGE_SNAPSHOTS)) return 'outage';
   return scheduledTime(name) === undefined ? 'user' : 'schedule';
 }
 

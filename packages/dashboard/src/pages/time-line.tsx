@@ -29,6 +29,7 @@ const MAKERS = {
   backup: 'Snapshot for a backup',
   receive: 'Snapshot of a receive',
   mirror: 'Snapshot for a mirror',
+  outage: 'Snapshot before an outage',
 };
 
 /** Why Holdfast has taken a snapshot for itself, and when that goes. */
