@@ -7240,10 +7240,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round, an outage's when all data has two copies again
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -7259,10 +7259,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round, an outage's when all data has two copies again
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -8494,10 +8494,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round, an outage's when all data has two copies again
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -8513,10 +8513,10 @@ export interface components {
             /** @description ISO 8601 */
             createdAt: string;
             /**
-             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round
+             * @description a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round, an outage's when all data has two copies again
              * @enum {string}
              */
-            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror";
+            madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
