@@ -231,7 +231,18 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** Folders of a package, lowest first: each imports only those before it. The files beside them put it together. */
 const ROOMS = {
   node: ['membership', 'leaders', 'recovery', 'doors', 'offline'],
-  control: ['access', 'volumes', 'jobs', 'space', 'mirrors', 'health', 'peers', 'history', 'calls'],
+  control: [
+    'access',
+    'volumes',
+    'jobs',
+    'space',
+    'mirrors',
+    'health',
+    'fire',
+    'peers',
+    'history',
+    'calls',
+  ],
 };
 
 const sources = filesBelow(['packages'], ['.ts', '.tsx']);

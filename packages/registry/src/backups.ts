@@ -50,7 +50,7 @@ function lastByPlace(
 ): LastBackup[] {
   return [lastBackup ?? [], otherBackups, added]
     .flat()
-    .sort((one, other) => Date.parse(other.at) - Date.parse(one.at))
+    .sort((one, other) => Number(other.at > one.at) - Number(other.at < one.at))
     .filter((one, index, all) => index === all.findIndex((it) => it.repository === one.repository))
     .slice(0, 1 + OTHERS_MAX);
 }

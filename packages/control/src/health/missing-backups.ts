@@ -2,8 +2,8 @@
 import { type StatusReason, volumesText } from '@holdfast/api/status/reason';
 import { repositoryNamed } from '@holdfast/api/status/subject';
 import { backupCover } from '@holdfast/schedule';
+import type { RepositoryStatus } from '../jobs/job-status.ts';
 import { concerning, type KnownVolume } from './concerned-volumes.ts';
-import type { StatusInput } from './status.ts';
 
 /** The last backup of a volume, which a look into its repository has not found. */
 export interface GoneBackup {
@@ -17,7 +17,11 @@ export interface BackupLook {
   readonly gone: readonly GoneBackup[];
 }
 
-type BackupFacts = Pick<StatusInput, 'knownVolumes' | 'repositories' | 'goneBackups'>;
+interface BackupFacts {
+  readonly knownVolumes?: readonly KnownVolume[];
+  readonly repositories: readonly RepositoryStatus[];
+  readonly goneBackups?: readonly GoneBackup[];
+}
 
 /** One reason for each named repository that lacks last backups. A place without a name may be a disk that was taken away on purpose. */
 export function goneBackups(facts: BackupFacts): StatusReason[] {

@@ -32,8 +32,8 @@ import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { SystemShard } from '@holdfast/shard/system/system-shard';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
-import { isUnchangedSince } from '../fire/unchanged.ts';
 import { CostlyResult } from './costly-result.ts';
+import { isUnchangedSince } from './unchanged.ts';
 
 const QUESTION = z.strictObject({
   about: z.enum(['records', 'repositories', 'usage', 'chunks', 'unchanged']),

@@ -18,10 +18,10 @@ import { RPC, type RpcServer } from '@holdfast/rpc';
 import { Semaphore, sharingRuns, withDeadline } from '@holdfast/runtime';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { nothing } from '@holdfast/wire/shape';
-import { type AskVolume, isUnchangedSince } from '../fire/unchanged.ts';
 import { breakDown, type SpaceBreakdown } from './breakdown.ts';
 import { type HostDisk, hostDisk } from './host-disk.ts';
 import { ReplicaFigures, type ReplicaFiguresParts } from './replica-figures.ts';
+import { type AskVolume, isUnchangedSince } from './unchanged.ts';
 import { VolumeTiers, type VolumeTiersParts } from './volume-tiers.ts';
 
 /** A volume with its usage as of the last write-back. That is absent if no replica of its shard answers. */

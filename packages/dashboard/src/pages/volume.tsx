@@ -148,7 +148,7 @@ function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivit
         value={usedBytes === undefined ? <Muted>Unknown</Muted> : bytesText(usedBytes)}
       >
         {policy.type === 'block'
-          ? `of ${bytesText(limitBytes)} that a file system of ${bytesText(policy.quotaBytes)} holds`
+          ? `of a file system of ${bytesText(policy.quotaBytes)}, which holds ${bytesText(limitBytes)}`
           : `${countText(usedInodes, 'file or directory', 'files and directories')}, ${limit}`}
       </Figure>
       <Figure label="Throughput" value={rateText(trafficOf(activity))}>
