@@ -1,6 +1,8 @@
 /** Answers the calls about the repositories of backups that the cluster knows by name. */
 
-import { insideClusterText, isInsideCluster } from '@holdfast/durable/inside-cluster';
+import { access } from 'node:fs/promises';
+import { join } from 'node:path';
+import { directoryOf, insideClusterText, isInsideCluster } from '@holdfast/durable/inside-cluster';
 import { HoldfastError, type RepositoryRecord } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
 import { mapInParallel, withDeadline } from '@holdfast/runtime';
@@ -47,10 +49,7 @@ export function repositoryHandlers(
       return { repositories, defaultSchedules, bucket, webhook };
     },
     add: async ({ password, credentials, replace, ...repository }) => {
-      // A dead network mount must not keep its repository from being named.
-      const look = () => isInsideCluster(repository.place);
-      if (await withDeadline('the directory', LOOK_MS, look).catch(() => false))
-        throw new HoldfastError('BAD_REQUEST', insideClusterText(repository.place));
+      await refuseInsideCluster(repository.place);
       return changed({
         op: 'put-repository',
         repository,
@@ -97,6 +96,18 @@ async function removeKeptSnapshots(
       snapshots.removeKeptFor(volume, repositoryId).catch(() => {}),
     );
   }).catch(() => {});
+}
+
+/**
+ * Throws BAD_REQUEST for a repository that the cluster stores itself. One that is not there passes, because a rebuild names all
+ * that the lost cluster had before any volume is back. So does one on a dead network mount. No backup is made into either.
+ */
+async function refuseInsideCluster(place: string): Promise<void> {
+  const directory = directoryOf(place);
+  if (directory === undefined) return;
+  const look = () => access(join(directory, 'config')).then(() => isInsideCluster(place));
+  if (await withDeadline('the directory', LOOK_MS, look).catch(() => false))
+    throw new HoldfastError('BAD_REQUEST', insideClusterText(place));
 }
 
 function parsed(text: string): string {
