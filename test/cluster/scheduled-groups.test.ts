@@ -159,7 +159,7 @@ it('backs a volume up by itself when the instant cannot be held, and says so', L
   expect(await apartReasons()).toEqual([
     expect.stringMatching(/backups of group 'shop' do not show one instant: gone has not frozen/),
   ]);
-  await holdfast('volume', 'release', 'shop_db', '--from', 'gone');
+  await holdfast('volume', 'release', 'shop_db', '--from', 'gone', '--force');
   await runSchedule('shop_uploads');
   expect(await apartReasons()).toEqual([]);
 });
