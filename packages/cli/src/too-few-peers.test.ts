@@ -17,6 +17,7 @@ describe('a volume with more copies than there are peers', () => {
     expect(await told(3, async () => STATUS)).toEqual([]);
     expect(await told(4, async () => STATUS)).toEqual([
       'each copy needs a peer of its own: it has 3 until more peers join',
+      expect.stringContaining('large writes fail while any one peer is down'),
     ]);
   });
 
