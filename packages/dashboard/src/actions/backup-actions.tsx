@@ -1,7 +1,7 @@
 /** Backing a volume up, at once or by schedule. */
 import { useDefaultSchedules, useRepositories } from '../api/backups.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
-import { groupWith } from '../api/groups.ts';
+import { groupWith, useGroupWith } from '../api/groups.ts';
 import { Problem } from '../parts/layout.tsx';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm } from './action.tsx';
@@ -93,12 +93,16 @@ function ResetForm({ volume: { name } }: OfVolume) {
 
 /** `holdfast backup schedule run` */
 function RunScheduleForm({ volume: { name, policy } }: OfVolume) {
+  const group = useGroupWith(name);
+  const others = group
+    ? ` The volumes of group ${group.name} with a schedule for that repository are taken at the same instant.`
+    : '';
   const { hosts = [] } =
     useRepositories().data?.repositories.find((one) => one.name === policy.backupRepository) ?? {};
   return (
     <ActionForm
       verb="Back up"
-      effect={`The next host that is free takes a snapshot of ${name}, and sends what has changed to the repository ${policy.backupRepository}. Containers keep running.`}
+      effect={`The next host that is free takes a snapshot of ${name}, and sends what has changed to the repository ${policy.backupRepository}.${others} Containers keep running.`}
       command={holdfast('backup', 'schedule', 'run', name)}
       run={async () => {
         await ask(api.POST('/v1/volumes/{name}/backup', { params: { path: { name } } }));
@@ -138,6 +142,8 @@ async function untilTaken(name: string): Promise<string | undefined> {
 /** `holdfast backup create` */
 function BackUpForm({ volume }: OfVolume) {
   const { name } = volume;
+  const group = useGroupWith(name);
+  const alone = group ? ` The other volumes of group ${group.name} are not backed up with it.` : '';
   const { repository, missing, obstacle, field } = useRepositoryChoice(
     volume.policy.backupRepository,
   );
@@ -147,7 +153,7 @@ function BackUpForm({ volume }: OfVolume) {
       canStop
       missing={missing}
       obstacle={obstacle}
-      effect={`This host takes a snapshot of ${name}, and sends what has changed. Containers keep running. Keep this page open until it is done.`}
+      effect={`This host takes a snapshot of ${name}, and sends what has changed.${alone} Containers keep running. Keep this page open until it is done.`}
       command={holdfast('backup', 'create', name, `--repo=${repository}`)}
       run={async ({ signal }) => {
         const request = { params: { path: { name: repository } }, body: { volume: name }, signal };
