@@ -120,6 +120,18 @@ describe('a snapshot of a block volume', () => {
     expect((await copiedOut('limited@whole/file')) === text).toBe(true);
   });
 
+  it('is not copied back when that does not fit, and the error names the volume', async () => {
+    await create('small', { size: '32M' });
+    {
+      await using volume = await mounted('small');
+      await fs.writeFile(join(volume.folder, 'file'), randomBytes(16 * MIB));
+    }
+    await holdfast('snapshot', 'create', 'small@half');
+    await expect(holdfast('snapshot', 'cp', 'small@half/file', 'small:/again')).rejects.toThrow(
+      "volume 'small' is full; remove files from it, or enlarge it",
+    );
+  });
+
   it('is frozen by a schedule too', LONG, async () => {
     await create('scheduled', { 'snapshot-schedule': '* * * * *' });
     await using volume = await mounted('scheduled');

@@ -317,7 +317,8 @@ describe('the dashboard', () => {
 
   it('leads to another host, which tells what happened', async () => {
     const stale = page;
-    await visit(page, '/volumes?search=notes');
+    await page.getByRole('link', { name: 'Volumes' }).click();
+    await page.getByRole('searchbox').fill('notes');
     page = watched(await openOn('h1'));
     await page.getByRole('button', { name: 'Sign out' }).waitFor();
     // Closing it would close its browser, and the new tab too.
@@ -335,10 +336,7 @@ describe('the dashboard', () => {
     await page.getByRole('link', { name: 'Show h3' }).first().click();
     await page.getByRole('heading', { name: 'History of h3' }).waitFor();
     await visit(page, '/events?search=h3+down');
-    await page
-      .getByText(/'h3'.* down/)
-      .first()
-      .waitFor();
+    await page.getByText('Host h3 is down').first().waitFor();
     await visit(page, '/access');
     await page.getByRole('link', { name: 'Open on h2' }).waitFor();
     expect(await page.getByRole('link', { name: 'Open on h3' }).count()).toBe(0);
