@@ -114,3 +114,14 @@ test('the end of a mirror leaves writable volumes, and cuts the other side off',
   );
   expect(await west.snapshots('db')).toContainEqual(expect.stringMatching(/^split-brain-/));
 });
+
+test('a worker that cannot ask for its mirrors says so, and says when it can again', {
+  tags: 'long',
+}, async () => {
+  const logs = (event: string) =>
+    until(event, async () => west.peer.log('backup-worker').includes(event));
+  await west.peer.killNode();
+  await logs('mirrors.failing');
+  west.peer.startNode();
+  await logs('mirrors.recovered');
+});

@@ -252,7 +252,7 @@ export class LocalPeer {
   }
 
   /** The last lines of a part's log. */
-  log(part: 'node' | 'mount'): string {
+  log(part: 'node' | 'mount' | 'backup-worker'): string {
     const path = join(this.#logPath, `${part}.log`);
     return existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(-30).join('\n') : '';
   }
