@@ -17,5 +17,9 @@ export function LastBackup({
   const last = lastBackup === undefined ? 'never' : <Ago at={lastBackup.at} />;
   if (isOverdue) return <Pill tone="warning">overdue, last success {last}</Pill>;
   if (backupRuns?.failures) return <Pill tone="warning">failing, last success {last}</Pill>;
-  return lastBackup === undefined ? <Muted>{last}</Muted> : last;
+  if (lastBackup === undefined) return <Muted>{last}</Muted>;
+  const isMissing = status?.reminders.some(
+    (one) => one.code === 'backup.missing' && one.volumes?.includes(name),
+  );
+  return isMissing ? <Pill tone="warning">old or gone, last success {last}</Pill> : last;
 }
