@@ -22,7 +22,9 @@ export function unreadableData(
   );
   if (away.length > 0) {
     const message = `no running peer has ${absentText(data)}: reads of that fail`;
-    const fix = [bringBack(away), ...goBack(data).map((way) => `if that is lost for good, ${way}`)];
+    // After a fork nothing is lost yet, and going back would give up this side's writes too.
+    const ways = away.some(({ isForked }) => isForked) ? [] : goBack(data);
+    const fix = [bringBack(away), ...ways.map((way) => `if that is lost for good, ${way}`)];
     return [{ code: 'data.absent', message, fix: fix.join('; '), volumes }];
   }
   const out = peers.flatMap(({ name, disks = [] }) =>

@@ -63,7 +63,7 @@ function lookAt({
   ...more
 }: Pick<
   Parameters<typeof describeCluster>[0],
-  'knownVolumes' | 'hiddenVolumes' | 'isDataUnchecked' | 'reportedWorkers'
+  'knownVolumes' | 'hiddenVolumes' | 'isDataUnchecked' | 'reportedWorkers' | 'conflicts'
 > & {
   readonly shards?: ClusterStatus['shards'];
   readonly absentData?: readonly AbsentData[];
@@ -123,6 +123,25 @@ describe('the health of a cluster', () => {
     expect(health).toBe('error');
     expect(reasons[0]?.message).toContain("1 GiB of volume 'v'");
     for (const { fix } of reasons) expect(fix).toMatch(/^start n3(?!.*node replace)/);
+  });
+
+  it('advises to start neither a peer that a fork has left behind nor one that is slow', () => {
+    const absentData = [{ name: 'v', state: 'ready', bytes: GIB, outageSnapshot: 's' }] as const;
+    const subject = { kind: 'host', name: 'n3' } as const;
+    const fork = {
+      code: 'history.forked',
+      severity: 'error',
+      subject,
+      message: '',
+      fix: '',
+    } as const;
+    const fixWith = (third: Partial<PeerStatus>, conflicts: (typeof fork)[] = []) => {
+      const peers = [peer(1), peer(2), peer(3, { state: 'down', ...third })];
+      const { reasons } = lookAt({ peers, absentData, conflicts });
+      return reasons.find(({ code }) => code === 'data.absent')?.fix;
+    };
+    expect(fixWith({}, [fork])).toMatch(/^as for history.forked, export the files on n3(?!.*lost)/);
+    expect(fixWith({ isSlow: true })).toMatch(/^wait for or relieve n3/);
   });
 
   it('is a warning when only a volume in the trash is damaged, and advises to delete that', () => {
