@@ -37,6 +37,7 @@ const PURPOSES: Partial<Record<keyof typeof MAKERS, string>> = {
   backup: 'It lets the next backup read only what has changed, and that backup replaces it.',
   receive: 'It undoes the receive if that is interrupted, and goes when that is complete.',
   mirror: 'The mirror sends what has changed since, and removes it after a later round.',
+  outage: 'It keeps the last state with two copies, and goes when all data has two again.',
 };
 
 function useBackupRows({ name, policy, lastBackup }: Volume) {
@@ -174,7 +175,7 @@ function SnapshotRow({ volume, snapshot }: { volume: Volume; snapshot: Shapes['S
           Browse
         </Button>
       )}
-      {purpose === undefined ? (
+      {purpose === undefined || madeBy === 'outage' ? (
         <SnapshotActions volume={volume} snapshot={snapshot} />
       ) : (
         madeBy !== 'mirror' && <RemoveSnapshot volume={volume} snapshot={snapshot} />
