@@ -50,6 +50,14 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     await writer.atLeast(writer.acknowledged.length + 30);
   }
 
+  /** Kills the second host, and writes on. The first writes may fit into intent logs, and end before it counts as down. */
+  async function writesAlone(): Promise<void> {
+    await second.killNode();
+    await writesOn();
+    await until('h2 is down', async () => (await witness.status()).nodes[1]?.state === 'down');
+    await writesOn();
+  }
+
   /** All that was acknowledged reads right through a new mount. */
   async function expectComplete(peer: LocalPeer): Promise<void> {
     await peer.startMount();
@@ -78,8 +86,7 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     await expect(witness.holdfast('disk', 'add', cluster.root, '--class', 'ssd')).rejects.toThrow(
       /h3 is a witness/,
     );
-    await second.killNode();
-    await writesOn();
+    await writesAlone();
     expect(await reasons()).toContain('copies.single');
     expect(await outageSnapshots(first, 'v')).toHaveLength(1);
     await bringBack(second);
@@ -121,9 +128,7 @@ describe('two hosts and a witness, under a writer that notes what was acknowledg
     tags: 'long',
   }, async () => {
     await writesOn();
-    await second.killNode();
-    await writesOn();
-    await writesOn();
+    await writesAlone();
     await bringBack(second, { HOLDFAST_REPAIR_RATE: '1K' });
     await until('h2 is up', async () => (await first.status()).nodes[1]?.state === 'up');
     expect(await reasons()).toContain('copies.single');
