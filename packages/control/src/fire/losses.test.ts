@@ -90,6 +90,7 @@ it.each<[string, Partial<ExposedVolume>, Parameters<typeof fire>[1]]>([
   ['a directory', { lastBackup: backup(1, NEAR) }, {}],
   ['2 problems', { lastVerification: verified }, {}],
   ['backups into it fail', { policy: DAILY, backupRuns: FAILING }, {}],
+  ['its group', { policy: DAILY, groupFailures: { backup: { failure: '', failedAt: NOW } } }, {}],
   ['verification of the repository fails', {}, { repositories: failingVerification }],
   ['overdue', { policy: DAILY, lastBackup: backup(39 * DAY) }, {}],
   ['does not answer', {}, { lacking: { [BUCKET]: 'unchecked' } }],

@@ -22,6 +22,7 @@ export type ExposedVolume = Pick<
   | 'scheduleOrigins'
   | 'restore'
   | 'restoredBackup'
+  | 'groupFailures'
 > & { readonly usedBytes?: number };
 
 /** What a look at the place of a repository has shown. */
@@ -127,9 +128,9 @@ function sourcesOf(volume: ExposedVolume, { looks, repositories }: Outside): Pla
 
 /** The texts do not say why a job fails, because viewers read them and that can name a file. */
 function doubtsOf(
-  { id, repository: place }: PlacedBackup,
+  { id, at, repository: place }: PlacedBackup,
   known: KnownPlace | undefined,
-  { policy, backupRuns, lastBackup, lastVerification }: ExposedVolume,
+  { policy, backupRuns, lastBackup, lastVerification, groupFailures }: ExposedVolume,
   { looks }: Outside,
 ): Pick<Copy, 'flaws' | 'cautions'> {
   const own = lastBackup?.repository === place ? lastVerification : undefined;
@@ -148,10 +149,15 @@ function doubtsOf(
     directoryOf(place) !== undefined &&
       'the repository is a directory, which survives only if it is mounted from another site',
   ];
-  const isFailing = isScheduled && Boolean(backupRuns?.failures);
+  const cautions = [
+    Boolean(backupRuns?.failures) &&
+      "backups into it fail; 'holdfast backup schedule show' says why",
+    at <= (groupFailures?.backup?.failedAt ?? '') &&
+      "it was not made at one instant with its group, so a rebuild may take an older one; 'holdfast status' says why",
+  ];
   return {
     flaws: flaws.filter((text) => text !== false),
-    cautions: isFailing ? ["backups into it fail; 'holdfast backup schedule show' says why"] : [],
+    cautions: isScheduled ? cautions.filter((text) => text !== false) : [],
   };
 }
 
