@@ -4,7 +4,6 @@ import type { RegistryState } from '@holdfast/registry';
 import type { Rounds, Workers } from '@holdfast/runtime';
 import { dueJob, jobProgress, Schedule } from '@holdfast/schedule';
 import type { Registry } from '@holdfast/shard/system/registry';
-import type { SpaceSurvey } from '../space/space-survey.ts';
 
 /** Milliseconds between two looks. */
 const LOOK_MS = 10_000;
@@ -14,7 +13,12 @@ const SETTLE_MS = { min: 20_000, max: 3_600_000 } as const;
 /** What {@link FirstBackups} works with. */
 export interface FirstBackupsOptions {
   readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'executeAsLeader'>;
-  readonly space: Pick<SpaceSurvey, 'withUsage'>;
+  /** Adds the bytes of their files, where a replica of their shard answers. */
+  readonly space: {
+    withUsage(
+      volumes: readonly VolumeRecord[],
+    ): Promise<(VolumeRecord & { readonly usedBytes?: number })[]>;
+  };
   readonly workers: Workers;
   /** Milliseconds since the epoch: what schedules are read with. */
   readonly now: () => number;
