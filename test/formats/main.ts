@@ -87,7 +87,11 @@ async function useCluster(root: string): Promise<void> {
   await command(root, 'snapshot', 'create', 'files@first');
   await fileSystem.unlink(top, 'link', CALLER);
   await makeFile(fileSystem, top, 'later', 'after the snapshot');
-  await client.volumes.clone('clone', 'files@first', { consistency: 'close-to-open' });
+  await client.volumes.clone('clone', 'files@first', {
+    consistency: 'close-to-open',
+    group: 'shop',
+  });
+  await client.volumes.noteProjects('files', ['shop']);
   await client.volumes.create('block', { type: 'block', quotaBytes: 2 ** 24 });
   await client.volumes.create('removed', { class: 'hdd' });
   await client.volumes.remove('removed', { force: true });
@@ -166,6 +170,29 @@ async function replaceAuthority({ core: { registry, identity, self, map } }: Run
   await eventually('the authority is replaced', () => map.current?.authority?.step === 'done');
 }
 
+/** Leaves what failures do: an outage's snapshot, a group that was taken apart, and a half-restored volume. */
+async function noteFailures({
+  core: { registry, runInShard, volumes },
+}: RunningPeer): Promise<void> {
+  const { volume } = await registry.view({ view: 'volume', name: 'files' });
+  ok(volume !== undefined);
+  const { shard, number } = volume;
+  await runInShard(shard, number, { op: 'snapshot-before-outage', outage: 1_000 });
+  await registry.execute({
+    op: 'note-group-run',
+    kind: 'backup',
+    volumes: [number],
+    failure: 'why',
+  });
+  const half = await volumes.create('half', {});
+  await registry.execute({
+    op: 'mark-incomplete',
+    volume: half.number,
+    restore: 'a restore',
+    kept: 'before',
+  });
+}
+
 /** Adds a volume shard, and a witness that never starts. */
 async function grow({ core: { registry, self, map } }: RunningPeer): Promise<void> {
   await registry.execute({ op: 'add-shard', shard: 3 as ShardId, members: [self] });
@@ -194,6 +221,7 @@ async function writeArchive(scratch: string): Promise<string> {
   try {
     await replaceAuthority(peer);
     await useCluster(root);
+    await noteFailures(peer);
     await admitClients(root, port);
     await leaveUnsent(root);
     await grow(peer);
