@@ -86,13 +86,14 @@ function run(volume: string, script: string): string[] {
 it('rebuilds from S3 with bucket and webhook, and an early container waits for its data', async () => {
   const { lab, backups, cold, heard, repository, guide, bucket, webhook } = await surroundings();
   const old = await OneHost.on(lab, 1);
-  await old.holdfast('backup', 'repo', 'add', 'nightly', ...repository, '--init');
+  await old.holdfast('backup', 'repo', 'add', 'nightly', ...repository, '--init', '--all-secrets');
   await old.holdfast('bucket', 'set', ...bucket);
   await old.holdfast('webhook', 'set', webhook);
   const createDb = ['volume', 'create', '-d', 'holdfast', '-o', 'size=1G', 'db'];
   await old.docker(...createDb);
   for (const name of ['films', 'photos'])
     await old.docker('volume', 'create', '-d', 'holdfast', '-o', 'archive-after=30d', name);
+  await old.docker('volume', 'create', '-d', 'holdfast', '-o', 'backup-schedule=none', 'cache');
   const sum = await old.docker(...run('db', 'seq 500000 >/data/rows; md5sum /data/rows'));
   await old.docker(...run('photos', 'echo cat >/data/one'));
   await old.holdfast('backup', 'schedule', 'set', '*', '@yearly');
@@ -124,6 +125,9 @@ it('rebuilds from S3 with bucket and webhook, and an early container waits for i
 
   expect(await first).toMatch(/the bucket: .*'holdfast volume set photos archive-after=30d'/s);
   expect(await fresh.docker(...run('photos', 'cat /data/one'))).toBe('cat\n');
+  await expect(fresh.docker(...run('cache', 'true'))).rejects.toThrow(/'cache' had no backup/);
+  await fresh.holdfast('volume', 'accept', 'cache');
+  await fresh.docker(...run('cache', 'true'));
   cold.behaviour.fault = () => undefined;
   await fresh.holdfast('volume', 'rm', '--force', 'films');
   expect(await restore()).toContain('with 3 volumes restored');
