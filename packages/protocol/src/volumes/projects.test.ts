@@ -46,7 +46,10 @@ it('makes one group of projects that share a volume', () => {
 });
 
 it('puts all volumes of a project into one group, in whichever order they come', async () => {
-  const projects = fc.uniqueArray(fc.constantFrom(...'abcdefg'), { minLength: 1, maxLength: 2 });
+  const projects = fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f'), {
+    minLength: 1,
+    maxLength: 2,
+  });
   const property = fc.property(fc.array(projects), (lists) => {
     const volumes = lists.map((list, index) => volume(`v${index}`, list));
     const groups = groupsAmong(volumes);
