@@ -33,6 +33,7 @@ const BASE = 'holdfast-base:1';
 /** The Dockerfile's own base. */
 const DEBIAN = 'debian:13-slim';
 const IMAGE = 'holdfast:test';
+const PATIENT = { timeoutMs: 280_000 };
 /** The second host keeps its data there. */
 const ELSEWHERE = { HOLDFAST_DATA: '/mnt/disk/data' };
 
@@ -102,6 +103,8 @@ describe('Docker volumes on three hosts', () => {
       env: { ...process.env, DOCKER_BUILDKIT: '0' },
     });
     await lab.share(IMAGE, host(1));
+    // Or the peers' first syncs would wait for the image's files.
+    await Promise.all(lab.hosts.map((one) => one.exec(['sync', '-f', '/var/lib/docker'], PATIENT)));
     await composeUp(host(1), {});
     const made = await compose(host(1), ['exec', '-T', 'holdfast', 'holdfast', 'token', 'create']);
     join_ = {
@@ -110,6 +113,7 @@ describe('Docker volumes on three hosts', () => {
     };
     await composeUp(host(2), join_);
     await composeUp(host(3), join_);
+    await host(1).exec(['holdfast', 'status', '--wait'], PATIENT);
   }, 600_000);
 
   afterAll(async () => {
