@@ -132,6 +132,26 @@ describe('a snapshot of a block volume', () => {
     );
   });
 
+  it('can be rolled back after a command that wrote into the volume was killed', async () => {
+    await createWith('killed', 'old');
+    await holdfast('snapshot', 'create', 'killed@before');
+    const source = (path: string): string =>
+      JSON.stringify(import.meta.resolve(`../../packages/${path}`));
+    const program = `
+      import { hostMounts } from ${source('host/src/mounts/host-mounts.ts')};
+      import { connectToCluster } from ${source('volume-jobs/src/this-host.ts')};
+      const [client, mounts] = [await connectToCluster(process.argv[1]), hostMounts(process.argv[1])];
+      const volume = { client, mountPath: mounts.mountPath(), name: 'killed' };
+      await mounts.whileAttached(volume, () => process.kill(process.pid, 'SIGKILL'));`;
+    const args = ['--input-type=module', '--eval', program, host.peer.dataDirectory];
+    await expect(run(process.execPath, args)).rejects.toMatchObject({ signal: 'SIGKILL' });
+    await expect
+      .poll(() => holdfast('volume', 'inspect', 'killed'))
+      .toMatch(/^used on: +no host$/m);
+    await holdfast('snapshot', 'rollback', 'killed@before');
+    expect(await textIn('killed', 'file')).toBe('old');
+  });
+
   it('is frozen by a schedule too', LONG, async () => {
     await create('scheduled', { 'snapshot-schedule': '* * * * *' });
     await using volume = await mounted('scheduled');

@@ -1,4 +1,5 @@
 /** The volumes that a host has attached, for all who use them there. */
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { VolumeFences } from '@holdfast/fuse-mount/fences';
 import type { Log } from '@holdfast/runtime';
@@ -114,6 +115,19 @@ export class Attachments {
    */
   detach(name: string, id: string, signal?: AbortSignal): Promise<void> {
     return this.locked(name, () => this.#volume(name).detach(id, signal), signal);
+  }
+
+  /** Runs work with the folder of a volume. If this process dies meanwhile, a driver's watch ends the use. Throws as {@link attach}. */
+  async whileAttached<T>(name: string, work: (folder: string) => Promise<T>): Promise<T> {
+    const id = randomUUID();
+    using _hold = this.#host.records.hold(id);
+    const folder = await this.attach(name, { id, isHeld: true });
+    const result = await work(folder).catch(async (error: unknown) => {
+      await this.detach(name, id).catch(() => {});
+      throw error;
+    });
+    await this.detach(name, id);
+    return result;
   }
 
   /**

@@ -10,7 +10,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { tryExclusiveLock } from '@holdfast/linux/locks';
 import { checkVolumeName, HoldfastError, newerFormat, type VolumeNumber } from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/runtime';
@@ -29,10 +29,12 @@ const useSchema = z.object({
   isReadOnly: z.boolean().optional(),
   /** Further flags of that mount. */
   flags: z.array(z.enum(['noexec', 'nosuid', 'nodev'])).optional(),
-  /** A directory below which the orchestrator mounts parts of the target, and does so anew for each start of a container. */
+  /** A directory below which the orchestrator mounts parts of the target, and does so again for each start of a container. */
   subPaths: z.string().optional(),
   /** No other use is admitted beside it. */
   isExclusive: z.boolean().optional(),
+  /** It ends with the process that has made it: see `UseRecords.hold`. */
+  isHeld: z.boolean().optional(),
   /** For people, such as the name of a pod. */
   label: z.string().optional(),
   /** What is mounted at the target, by which its containers are found. */
@@ -118,20 +120,25 @@ export class UseRecords {
     let lock = this.#tryLock(path);
     for (; lock === undefined; lock = this.#tryLock(path))
       await wait.pause(new HoldfastError('EBUSY', `another call is at work on volume '${name}'`));
-    try {
-      return await work();
-    } finally {
-      rmSync(path, { force: true });
-      closeSync(lock);
-    }
+    using _lock = lock;
+    return await work();
   }
 
-  #tryLock(path: string): number | undefined {
+  /** Holds a use by its id, a UUID, until the result is disposed of or this process dies. Undefined while another process holds it. */
+  hold(id: string): Disposable | undefined {
+    return this.#tryLock(this.#path('holds', id));
+  }
+
+  #tryLock(path: string): Disposable | undefined {
     try {
-      this.#make('locks');
+      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
       const lock = openSync(path, 'w', 0o600);
+      const release = (): void => {
+        rmSync(path, { force: true });
+        closeSync(lock);
+      };
       // Its last holder may have removed it since.
-      if (tryExclusiveLock(lock) && fstatSync(lock).nlink > 0) return lock;
+      if (tryExclusiveLock(lock) && fstatSync(lock).nlink > 0) return { [Symbol.dispose]: release };
       closeSync(lock);
       return undefined;
     } catch (cause) {

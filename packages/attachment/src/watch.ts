@@ -133,6 +133,7 @@ export class AttachmentWatch {
       this.#containers?.cleared([name]);
       if (!isClear) return;
     }
+    await this.#endAbandoned(volume);
     await this.#renewTargets(volume, table);
     const { device } = mountAt(volume.imageDirectory, table) ?? {};
     // The kernel unmounts the files from the host's mount when a lookup of their name fails.
@@ -140,6 +141,19 @@ export class AttachmentWatch {
       await this.#locked(volume, async () => {
         if (volume.record?.imageOn !== undefined && !volume.isLost()) await volume.showImage();
       });
+  }
+
+  /** Ends the uses of commands that were killed, such as a restore into a block volume. */
+  async #endAbandoned({ name, record }: HostVolume): Promise<void> {
+    for (const { id, user } of record?.uses.filter((use) => use.isHeld) ?? []) {
+      using hold = this.#host.records.hold(id);
+      if (hold === undefined) continue;
+      const volume = new HostVolume({ ...this.#host, user }, name);
+      await this.#locked(volume, async () => {
+        if (volume.record?.uses.some((use) => use.id === id))
+          await volume.detach(id, this.#limit());
+      });
+    }
   }
 
   /** An orchestrator does not ask again for a container that it starts again. */

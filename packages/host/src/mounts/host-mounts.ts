@@ -1,5 +1,4 @@
 /** This host's mount and attachments, for work that writes files into a block volume. */
-import { randomUUID } from 'node:crypto';
 import type { HostMounts } from '@holdfast/volume-jobs/block/image-files';
 import { mainMountOf } from './mount-point.ts';
 
@@ -14,16 +13,7 @@ export function hostMounts(dataDirectory: string): HostMounts {
         import('@holdfast/attachment'),
         import('./attachments.ts'),
       ]);
-      const attachments = hostAttachments({ client, mountPath, user, log: QUIET });
-      // If this process is killed, 'holdfast volume detach' ends the use.
-      const id = randomUUID();
-      const folder = await attachments.attach(name, { id });
-      const result = await work(folder).catch(async (error: unknown) => {
-        await attachments.detach(name, id).catch(() => {});
-        throw error;
-      });
-      await attachments.detach(name, id);
-      return result;
+      return hostAttachments({ client, mountPath, user, log: QUIET }).whileAttached(name, work);
     },
   };
 }
