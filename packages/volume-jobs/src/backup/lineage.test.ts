@@ -31,8 +31,13 @@ describe('the newest backup of a name', () => {
     expect(newestOf(all, 'b')?.id).toBe('b2');
   });
 
+  it('is that of a rebuilt cluster that has passed over the last backup of the lost one', () => {
+    expect(newestOf([...BURNT, backup('b1', 'b', 1, 'a1')], 'b')?.id).toBe('b1');
+  });
+
   it('is its own for a cluster that has gone on after a drill, and is refused to the drill', () => {
-    const all = [...BURNT, backup('a3', 'a', 1), backup('b1', 'b', 1, 'a2')];
+    const later = { ...backup('a3', 'a', 1), timeNs: 1_000_000_000n };
+    const all = [...BURNT, later, backup('b1', 'b', 1, 'a2')];
     expect(newestOf(withoutDrills(all, 'a'), 'a')?.id).toBe('a3');
     expect(() => newestOf(withoutDrills(all, 'b'), 'b')).toThrow(/a3 .* b1/);
   });

@@ -76,7 +76,7 @@ function tagValue(backup: Backup, prefix: string): string | undefined {
 /**
  * The newest of the backups of one name, which are given oldest first. Another volume of that name may be the successor of the
  * one that is meant, or an empty one that a stack has made by mistake. So this throws BAD_REQUEST with the choices, unless each
- * other volume's last backup was restored into a later one. Of several clusters, the newest backup must be the asking one's.
+ * other volume was restored into a later one, and has not been backed up since. Of several clusters, the newest backup must be the asking one's.
  */
 export function newestOf<T extends Backup>(
   backups: readonly T[],
@@ -86,8 +86,15 @@ export function newestOf<T extends Backup>(
   const own = clusterId === undefined ? undefined : backupHost(clusterId);
   const ofClusters = backups.filter(({ hostname }) => hostname.startsWith(backupHost('')));
   const lastOfEach = [...new Map(ofClusters.map((one) => [sourceOf(one), one])).values()];
+  const byId = new Map<string | undefined, T>(ofClusters.map((one) => [one.id, one]));
   const isContinued = (last: T): boolean =>
-    ofClusters.some(({ tags }) => tags.includes(`${CONTINUES_TAG}${last.id}`));
+    ofClusters.some((one) => {
+      const origin = byId.get(tagValue(one, CONTINUES_TAG));
+      if (origin === undefined || sourceOf(origin) !== sourceOf(last)) return false;
+      // A rebuild passes over newer backups for a group's instant. Unlike after a drill, the old cluster has made none since.
+      const isLost = Number(last.timeNs / 1_000_000n) < Number(tagValue(one, CREATED_TAG));
+      return origin === last || (isLost && one.hostname !== last.hostname);
+    });
   const open = lastOfEach.filter((last) => !isContinued(last));
   const isOneCluster = lastOfEach.every(({ hostname }) => hostname === lastOfEach[0]?.hostname);
   if (open.length < 2 && (isOneCluster || newest?.hostname === own)) return newest;

@@ -170,6 +170,22 @@ describe('the volumes of an application', () => {
     ]);
   });
 
+  it('are not held back by copies that were restored beside them', () => {
+    const backups = [...PAIR, member(2, 1), member(2, 2)].map((one) => ({
+      ...one,
+      tags: [...one.tags, 'holdfast-project=shop'],
+    }));
+    const volumes = [1, 2, 3, 4].map((number) => ({
+      ...DB,
+      name: `v${number}`,
+      number,
+      ...(number > 2 && { continues: `group-1-${number - 2}` }),
+    }));
+    const made = planVolumes({ clusterId: 'old', volumes }, new Map([['r', backups]]), []);
+    expect(made.volumes.map((one) => one.backup?.timeNs)).toEqual([2n, 2n, 1n, 1n]);
+    expect(made.applications).toMatchObject([{ volumes: ['v1', 'v2'], isOfOneInstant: true }]);
+  });
+
   it('are not held back by one that is no longer backed up', () => {
     const daily = { group: 'shop', backupSchedule: '0 0 * * *', backupRepository: 'r' };
     const backups = [...PAIR, member(1, 3), member(2, 1), member(2, 2)];

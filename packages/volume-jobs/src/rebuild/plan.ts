@@ -90,13 +90,15 @@ export function planVolumes(
     // What an earlier run has begun with goes on, even if the old cluster still makes backups.
     const last = byId.get(there?.restoredBackup ?? there?.restore?.source.backup);
     const begun = last === origin || own.some(({ id }) => id === last?.id) ? last : undefined;
-    return { volume, there, name, backups: own, begun };
+    // Restored beside its original, whose backup it is. It must not take the original's application back to that day.
+    const isCopy = !byNumber.has(number) && origin?.volume !== name;
+    return { volume, there, name, backups: own, begun, isCopy };
   });
-  const backedUp = candidates.filter((one) => one.backups.length > 0);
-  const { chosen, applications } = chooseBackups(withGroups(backedUp), choice);
+  const members = candidates.filter((one) => one.backups.length > 0 && !one.isCopy);
+  const { chosen, applications } = chooseBackups(withGroups(members), choice);
   const claims = claimsOf(volumes);
   const plans = candidates.map(({ volume, there, name, backups: own, begun }): PlannedVolume => {
-    const found = chosen.get(name);
+    const found = chosen.get(name) ?? own.at(-1);
     const policy = policyOf(volume, found !== undefined);
     const newer = own.slice(-1).find(({ timeNs }) => timeNs > (found?.timeNs ?? 0n));
     const planned = { name, policy, ...(found && { backup: found }), ...(newer && { newer }) };
