@@ -363,6 +363,28 @@ describe('the backups of a group', () => {
     expect(await bench.lead().take('w2', 'h2', [])).toBeUndefined();
   });
 
+  it.each([
+    { op: 'note-projects', name: 'cache', projects: ['shop'] },
+    { op: 'set-policy', name: 'cache', policy: { group: 'shop' } },
+  ] as const)(
+    'are made at once when a volume joins by $op after its first backup',
+    async (join) => {
+      bench = new Bench('db', 'cache');
+      bench.do({ op: 'note-projects', name: 'db', projects: ['shop'] });
+      const counts = { files: 2, bytes: 1, bytesRead: 0, bytesSent: 0, tookMs: 0 };
+      const backup = { id: 'ab'.repeat(32), at: hour, repository: '/r', ...counts };
+      bench.do({ op: 'note-backup', volume: 2 as VolumeNumber, backup });
+      const jobs = bench.lead();
+      expect(await jobs.take('w1', 'h1', [])).toBeUndefined();
+      bench.do(join);
+      const order = await jobs.take('w1', 'h1', []);
+      expect(order?.group?.members.map(({ volume }) => volume.name).sort()).toEqual([
+        'cache',
+        'db',
+      ]);
+    },
+  );
+
   it('succeed or fail each by itself, and one that is tried again takes the others along', async () => {
     const jobs = shop();
     const order = (await jobs.take('w1', 'h1', [])) as JobOrder;

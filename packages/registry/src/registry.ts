@@ -471,7 +471,7 @@ function changeBackups(
     case 'note-kubernetes-claim':
       return noteKubernetesClaim(records, change);
     case 'note-projects':
-      return noteProjects(records, change);
+      return noteProjects(records, change, time);
     case 'note-group-run':
       return noteGroupRun(records, change, time);
     case 'set-webhook':

@@ -33,6 +33,7 @@ import {
 import { refuseNeededCopy } from './mirrors.ts';
 import { checkHostName } from './names.ts';
 import { basisOfComparison, completePolicy, inheritedPolicy, whyTypeRefuses } from './policy.ts';
+import { withGroupBackup } from './projects.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { unknownRepository } from './repositories.ts';
 import { beginRestore, refuseSource, restoreAgain, sameSource, whyIncomplete } from './restores.ts';
@@ -446,7 +447,9 @@ export function setPolicy(
     lacksBucket(records, policy) ??
     usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
-  const record = withChoices(records, withPolicy(present, policy, time), change.policy);
+  const chosen = withChoices(records, withPolicy(present, policy, time), change.policy);
+  const isRegrouped = differing.includes('group') && policy.group !== '';
+  const record = isRegrouped ? withGroupBackup(chosen, time) : chosen;
   records.putVolume({ ...noted, record, doubtRevision: revision });
   noteCopies(records, record, volume.record.policy.replicas);
   return done({ volume: record, revision });

@@ -4,9 +4,11 @@ import { expect, it, onTestFinished } from 'vitest';
 import { ProjectNotes } from './project-notes.ts';
 import { MemoryBackend } from './testing/memory-backend.ts';
 
-it("notes the projects of the driver's volumes, also when the engine does not answer at first", async () => {
+it("notes the projects of the driver's volumes, also when the cluster and the engine do not answer at first", async () => {
   const backend = new MemoryBackend();
   for (const name of ['shop_db', 'cache']) await backend.create(name, {});
+  let asks = 0;
+  backend.notesProjects = () => asks++ > 0;
   const Mounts = [
     { Name: 'shop_db', Driver: 'holdfast:latest' },
     { Name: 'cache', Driver: 'local' },

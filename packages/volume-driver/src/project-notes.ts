@@ -8,7 +8,7 @@ import { projectsByVolume, usesOnHost } from './project-volumes.ts';
 
 /** Milliseconds between two looks while containers start, and after a failure. */
 const LOOK_MS = 2_000;
-/** Milliseconds between two looks otherwise, for what no call of the engine tells of: the end of an upgrade. */
+/** Milliseconds between two rounds that have nothing to do. */
 const IDLE_MS = 60_000;
 
 /** What {@link ProjectNotes} works with. */
@@ -49,7 +49,9 @@ export class ProjectNotes {
   }
 
   async #round(signal: AbortSignal): Promise<number> {
-    if (this.#looksOwed === 0 || !this.#parts.backend.notesProjects()) return IDLE_MS;
+    if (this.#looksOwed === 0) return IDLE_MS;
+    // The cluster's level is not known yet, or its upgrade is not finished.
+    if (!this.#parts.backend.notesProjects()) return LOOK_MS;
     this.#looksOwed -= 1;
     await this.#look(signal).catch((error: unknown) => {
       this.#looksOwed ||= 1;

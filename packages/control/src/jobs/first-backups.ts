@@ -1,5 +1,5 @@
 /** Asks for a volume's first scheduled backup soon after it has data, on the leader of the system shard. */
-import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+import { groupsAmong, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
 import type { RegistryState } from '@holdfast/registry';
 import type { Rounds, Workers } from '@holdfast/runtime';
 import { dueJob, jobProgress, Schedule } from '@holdfast/schedule';
@@ -80,9 +80,14 @@ export class FirstBackups {
 /** The volumes with a schedule that has not run yet, or only while they were empty. */
 function withoutBackup(state: RegistryState): VolumeRecord[] {
   const places = new Map(state.repositories.map(({ name, place }) => [name, place]));
-  return [...state.volumes].flatMap(({ record, removal }) => {
+  const records = [...state.volumes].flatMap(({ record, removal }) => (removal ? [] : record));
+  // A backup of only some volumes of a group would be passed over by every restore.
+  const unready = new Set(
+    groupsAmong(records).flatMap(({ volumes }) => (volumes.some(isBeingRestored) ? volumes : [])),
+  );
+  return records.flatMap((record) => {
     const { backupRuns, lastBackup, otherBackups = [], policy } = record;
-    if (backupRuns === undefined || record.state !== 'ready' || removal !== undefined) return [];
+    if (backupRuns === undefined || record.state !== 'ready' || unready.has(record)) return [];
     const place = places.get(policy.backupRepository ?? '');
     const last = [lastBackup, ...otherBackups].find((one) => one && one.repository === place);
     // The root counts as a file, and the bytes of a block volume are those of its image.
@@ -90,6 +95,10 @@ function withoutBackup(state: RegistryState): VolumeRecord[] {
       last === undefined ? backupRuns.done === 0 : last.files <= 1 || last.bytes === 0;
     return isLacking ? [record] : [];
   });
+}
+
+function isBeingRestored({ restore }: VolumeRecord): boolean {
+  return restore?.state === 'restoring' && restore.trouble === undefined;
 }
 
 /** Whether a worker has a run of the volume, or will get one without being asked. */
