@@ -3,6 +3,7 @@ import type { Admin, AdminAnswer, AdminRequest } from '@holdfast/api/client';
 import {
   askAnew,
   countText,
+  groupsAmong,
   SCHEDULE_FIELDS,
   type ScheduleKind,
   type VolumePolicy,
@@ -97,6 +98,7 @@ export function addScheduleCommands(schedule: Command, commands: ScheduleCommand
       const { volume } = await admin('GET /v1/volumes/{name}', { name });
       output.result(shown(commands, volume), () => [
         ...commands.linesOf(volume, Date.now()),
+        ...groupsAmong([volume]).map((group) => `group:       ${group.name}`),
         ...originLines(kind, volume),
       ]);
     });

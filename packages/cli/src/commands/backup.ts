@@ -14,11 +14,14 @@ import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
 import { backedUpVolume } from '@holdfast/volume-jobs/backup/group-backups';
 import { restOfGroups, sparedForGroups } from '@holdfast/volume-jobs/backup/keep-rules';
 import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
+import { volumeInTags } from '@holdfast/volume-jobs/backup/project-tags';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
+import { isSelected } from '@holdfast/volume-jobs/group-selection';
 import { ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { type ProjectOptions, withProject } from '../group-options.ts';
 import { type Output, table } from '../output.ts';
 import { withPlace } from '../place-options.ts';
 import { Warnings, warningTo } from '../warnings.ts';
@@ -77,20 +80,27 @@ function snapshotRow(snapshot: BackupSnapshot): string[] {
 
 const COLUMNS = ['ID', 'TIME', 'PATH', 'HOST', 'TAGS'] as const;
 
+interface ListOptions extends PlaceOptions, ProjectOptions {
+  readonly volume?: string;
+}
+
 function addList(backup: Command): void {
-  withPlace(backup.command('ls'))
+  withProject(withPlace(backup.command('ls')))
     .description('list the backups of a repository, oldest first')
     .option('--volume <name>', 'only those of this volume')
-    .action(async (options: PlaceOptions & { readonly volume?: string }, command: Command) => {
+    .action(async (options: ListOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
-      const { volume } = options;
+      const { volume, group, stack, project = stack } = options;
       const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const warnings = new Warnings(output);
       const all = await listSnapshots(repository, undefined, damaged(warnings));
       warnings.end();
-      const found = all.filter(
-        ({ paths }) => volume === undefined || paths.includes(volumePath(volume)),
-      );
+      const isOfGroup = (one: BackupSnapshot): boolean =>
+        (project ?? group) === undefined ||
+        isSelected({ volumes: [], project, group }, volumeInTags(one));
+      const found = all
+        .filter(({ paths }) => volume === undefined || paths.includes(volumePath(volume)))
+        .filter(isOfGroup);
       output.result(found.map(snapshotValue), () => table(COLUMNS, found.map(snapshotRow)));
     });
 }

@@ -11,10 +11,12 @@ import {
   countText,
   databaseAdvice,
   durationText,
+  groupsAmong,
   HoldfastError,
   POLICY_KEYS,
   parseBackupSource,
   policyField,
+  projectsOf,
   type RemovedVolume,
   restoreText,
   sharedMemoryText,
@@ -311,8 +313,15 @@ function describe(
     ...Object.fromEntries(
       POLICY_KEYS.map((key) => [policyField(key).option, valueText(key, policy[key])]),
     ),
+    ...groupFacts(volume),
   };
   return Object.entries(facts).map(([fact, value]) => `${`${fact}:`.padEnd(FACT_COLUMNS)}${value}`);
+}
+
+function groupFacts(volume: VolumeRecord): { group: string; projects?: string } {
+  const projects = projectsOf(volume);
+  const group = groupsAmong([volume])[0]?.name ?? 'none';
+  return { group, ...(projects.length > 0 && { projects: projects.join(', ') }) };
 }
 
 function usageText({ usedBytes, usedInodes }: ShownVolume): string {

@@ -49,7 +49,7 @@ function Verdict({ fire, isOld }: { fire: Shapes['Fire']; isOld: boolean }) {
           <Text size="sm" c="dimmed" className="text">
             {level === 'error' ? (
               <Link className="link" href="/backups">
-                Schedule backups for all volumes
+                See which volumes lack a backup, and schedule them
               </Link>
             ) : (
               "To get a backup back you need its repository's address, credentials and password. Keep these outside the cluster."
