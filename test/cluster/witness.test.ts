@@ -191,6 +191,8 @@ describe('when the host that wrote alone loses its disk', () => {
     const roots = [image, await cluster.volume('files')];
     const database = join(await cluster.volume('small'), 'pages');
     for (const root of roots) await writeFile(join(root, 'old'), old, { flush: true });
+    for (const volume of ['files', 'small'])
+      await first.peer.holdfast('volume', 'set', volume, 'group=shop');
     await syncPages(database, 0, 100);
     // These are still in intent logs when the host dies.
     await Promise.all(roots.map((root) => syncPages(join(root, 'pages'), 0, 100)));
@@ -203,6 +205,8 @@ describe('when the host that wrote alone loses its disk', () => {
     await until('h2 is down', async () => (await first.peer.status()).nodes[1]?.state === 'down');
     await Promise.all(roots.map(overwrite));
     await syncPages(database, 100, 200);
+    await first.peer.holdfast('snapshot', 'create', 'files@during');
+    await first.peer.holdfast('volume', 'create', 'copy', '--from', 'files@during');
     const { volumes } = await forecast(first.peer, '--without', 'h1');
     expect(volumes[0]?.why).toContain('single copy on h1');
     await first.docker('Unmount', { Name: 'block', ID: 'c' });
@@ -220,7 +224,9 @@ describe('when the host that wrote alone loses its disk', () => {
       const { reasons } = await second.peer.status();
       return reasons.every(({ code }) => code === 'data.lost');
     });
-    expect(await fixOf('data.lost')).toContain(`files@${name}`);
+    // 'small' has lost nothing, but belongs with 'files'.
+    for (const volume of ['files', 'small'])
+      expect(await fixOf('data.lost')).toContain(`${volume}@${name}`);
 
     await second.start();
     expect((await readFile(second.path('small', 'pages'))).equals(pages)).toBe(true);
@@ -242,6 +248,21 @@ describe('when the host that wrote alone loses its disk', () => {
       await second.docker('Unmount', { Name: volume, ID: 'c' });
       await holdfast('snapshot', 'rm', `${volume}@${kept}`);
     }
+    const lost = async () =>
+      (await second.peer.status()).reasons.find(({ code }) => code === 'data.lost');
+    await expect.poll(lost).toMatchObject({
+      message: expect.stringMatching(
+        /^[^,]* of snapshots of volume 'files' and of its clone 'copy':/,
+      ),
+      fix: expect.not.stringContaining('rollback'),
+    });
+    expect(await outageSnapshots(second.peer, 'small')).toEqual([name]);
+    await holdfast('volume', 'rm', 'copy', '--force');
+    await holdfast('trash', 'empty', 'copy');
+    await expect
+      .poll(() => holdfast('--json', 'snapshot', 'ls', 'files'))
+      .not.toMatch(/"clones": ?1/);
+    await holdfast('snapshot', 'rm', 'files@during');
     await cluster.untilSettled();
   });
 });

@@ -16,7 +16,9 @@ export function unreadableData(
   peers: readonly Peer[],
 ): StatusReason[] {
   if (data.length === 0) return [];
-  const volumes = data.flatMap(({ name, state }) => (state === 'trashed' ? [] : name));
+  const volumes = data.flatMap(({ name, state, clones = [] }) =>
+    state === 'trashed' ? clones : [name, ...clones],
+  );
   const away = peers.filter(
     ({ state, isWitness }) => (state === 'down' || state === 'out') && isWitness !== true,
   );
@@ -42,9 +44,11 @@ export function unreadableData(
   const trashed = data.find(({ state }) => state === 'trashed')?.name;
   const check = "'holdfast fsck' names the files, and the snapshots and backups that have them";
   const empty = `if you no longer need '${trashed}', delete it for good with 'holdfast trash empty ${trashed}'`;
+  const remove = "remove damaged snapshots with 'holdfast snapshot rm'";
   const fixes = [
     ...goBack(data),
     ...(volumes.length > 0 ? [check] : []),
+    ...(data.some((one) => one.isOnlyInSnapshots) ? [remove] : []),
     ...(trashed ? [empty] : []),
   ];
   return [{ code: 'data.lost', message, fix: fixes.join('; '), volumes }];
@@ -52,11 +56,9 @@ export function unreadableData(
 
 /** The way to the last state that had two copies, if a host has written alone. */
 function goBack(data: readonly AbsentData[]): string[] {
-  const [first, ...others] = data.flatMap(({ name, outageSnapshot }) =>
-    outageSnapshot === undefined ? [] : `${name}@${outageSnapshot}`,
-  );
+  const [first, ...others] = new Set(data.flatMap(({ wayBack = [] }) => wayBack));
   if (first === undefined) return [];
-  const likewise = others.length === 0 ? '' : ` (likewise ${others.join(', ')})`;
+  const likewise = others.length === 0 ? '' : `, and likewise to ${others.join(', ')}`;
   return [
     `go back to the last state that had two copies with 'holdfast snapshot rollback ${first}'${likewise}, or take files from it with 'holdfast snapshot cp'`,
   ];

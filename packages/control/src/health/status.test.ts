@@ -126,7 +126,7 @@ describe('the health of a cluster', () => {
   });
 
   it('advises to start neither a peer that a fork has left behind nor one that is slow', () => {
-    const absentData = [{ name: 'v', state: 'ready', bytes: GIB, outageSnapshot: 's' }] as const;
+    const absentData = [{ name: 'v', state: 'ready', bytes: GIB, wayBack: ['v@s'] }] as const;
     const subject = { kind: 'host', name: 'n3' } as const;
     const fork = {
       code: 'history.forked',

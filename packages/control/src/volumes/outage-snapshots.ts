@@ -2,6 +2,7 @@
 import {
   type ClusterMap,
   codeOf,
+  groupsAmong,
   hasWitness,
   OUTAGE_SNAPSHOTS,
   type Snapshot,
@@ -63,18 +64,18 @@ export class OutageSnapshots {
     if (map === undefined || !registry.isLeader || !this.#isDue(map)) return;
     const found = await this.#find(map, signal);
     if (found.length === 0) this.#clean = { epoch: map.epoch, atMs: performance.now() };
-    const isAmong = (absent: readonly AbsentData[], { name }: VolumeRecord): boolean =>
-      absent.some((one) => one.name === name && one.state !== 'trashed');
-    if (found.every(({ volume }) => isAmong(knownAbsent(), volume))) return;
+    const before = neededIn((await registry.view({ view: 'volumes' })).volumes, knownAbsent());
+    if (found.every(({ volume }) => before.has(volume.name))) return;
     // An outage also ends when the host with the single copies is given up. The snapshot is then all that is whole.
     const absent = await findAbsent(signal);
     const { volumes } = await registry.view({ view: 'volumes' });
+    const needed = neededIn(volumes, absent);
     for (const { volume, snapshot } of found) {
       // The search tells of volumes by name.
       const hasItsName = volumes.some(
         ({ number, name }) => number === volume.number && name === volume.name,
       );
-      if (!hasItsName || isAmong(absent, volume) || signal.aborted) continue;
+      if (!hasItsName || needed.has(volume.name) || signal.aborted) continue;
       if (!(await snapshots.isHeld(volume, snapshot)))
         await snapshots.removeListed(volume, snapshot).catch(failed);
     }
@@ -113,4 +114,13 @@ export class OutageSnapshots {
     }
     return found;
   }
+}
+
+/** The names of the volumes that may have to go back: those with absent data, and the rest of their groups. */
+function neededIn(volumes: readonly VolumeRecord[], absent: readonly AbsentData[]): Set<string> {
+  const damaged = new Set(absent.flatMap(({ name, state }) => (state === 'trashed' ? [] : name)));
+  const groups = groupsAmong(volumes).map((group) => group.volumes.map(({ name }) => name));
+  return damaged.union(
+    new Set(groups.filter((names) => names.some((one) => damaged.has(one))).flat()),
+  );
 }

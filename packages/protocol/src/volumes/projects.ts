@@ -55,6 +55,12 @@ export function groupsAmong<T extends GroupVolume>(volumes: readonly T[]): Volum
   );
 }
 
+/** The other volumes of the group of `volume`, which is one of `volumes`. */
+export function groupMatesOf<T extends GroupVolume>(volume: T, volumes: readonly T[]): T[] {
+  const group = groupsAmong(volumes).find((one) => one.volumes.includes(volume));
+  return group?.volumes.filter((one) => one !== volume) ?? [];
+}
+
 function groupNamesOf(volume: GroupVolume): readonly string[] {
   const { group } = volume.policy;
   if (group === undefined) return projectsOf(volume);

@@ -2,6 +2,7 @@
 import {
   type Attributes,
   type CheckedVolume,
+  type ChunkId,
   type DamagedFile,
   type Extent,
   type FileVersion,
@@ -79,9 +80,28 @@ export async function damagedFiles(
   return { damagedFiles: sorted.map((file) => ({ ...file, isImage: true })), lostInImage };
 }
 
+/** Whether a file of a volume, as it is now, has bytes of these chunks. They are those of `owner`: the volume itself, or its origin. */
+export async function showsAny(
+  volume: QueryVersion,
+  owner: QueryVersion,
+  chunks: ReadonlySet<ChunkId>,
+): Promise<boolean> {
+  const candidates: Candidates = new Map();
+  await addCandidates(owner, chunks, candidates);
+  const isAmong = ({ source }: Extent): boolean =>
+    source.kind === 'chunk' && chunks.has(source.chunk);
+  for (const [ino, ranges] of candidates)
+    for (const [offset, length] of ranges) {
+      const found = await unlessGone(volume({ view: 'extents', ino, offset, length }));
+      if (found === undefined || found.attributes.nlink === 0) break;
+      if (found.extents.some(isAmong)) return true;
+    }
+  return false;
+}
+
 async function addCandidates(
   query: QueryVersion,
-  lost: LostBlocks,
+  lost: Pick<LostBlocks, 'has'>,
   candidates: Candidates,
 ): Promise<void> {
   for (let after: string | undefined = ''; after !== undefined;) {

@@ -10,7 +10,6 @@ import {
   countText,
   HoldfastError,
   LIMITS,
-  OUTAGE_SNAPSHOTS,
   type PeerNumber,
   type PeerRecord,
   partitionOf,
@@ -22,15 +21,15 @@ import {
   type VolumeRecord,
   volumesWithTrash,
 } from '@holdfast/protocol';
+import type { QueryVersion } from '../fsck/paths.ts';
 import { isNamed } from '../holdings.ts';
 import { REPAIR_LIMITS } from '../limits.ts';
 import type { PeerCall } from '../peers.ts';
+import { type AbsentReach, reachOf } from './absent-reach.ts';
 
 /** How much of a volume and its snapshots is absent. Chunks count whole. */
-export interface AbsentData extends Pick<VolumeRecord, 'name' | 'state'> {
+export interface AbsentData extends Pick<VolumeRecord, 'name' | 'state'>, AbsentReach {
   readonly bytes: number;
-  /** The snapshot with its last state that had two copies, if one host has written alone. */
-  readonly outageSnapshot?: string;
 }
 
 /** What {@link absentDataFinder} works with. */
@@ -78,12 +77,11 @@ const VOLUMES_SHOWN = 8;
 
 /** For people: "3 MiB of volume 'a', 1 MiB of volume 'b' in the trash". */
 export function absentText(absent: readonly AbsentData[]): string {
-  const shown = absent
-    .slice(0, VOLUMES_SHOWN)
-    .map(
-      ({ name, state, bytes }) =>
-        `${bytesText(bytes)} of volume '${name}'${state === 'trashed' ? ' in the trash' : ''}`,
-    );
+  const shown = absent.slice(0, VOLUMES_SHOWN).map((one) => {
+    const volume = `${one.isOnlyInSnapshots ? 'snapshots of ' : ''}volume '${one.name}'`;
+    const clones = (one.clones ?? []).map((name) => ` and of its clone '${name}'`).join('');
+    return `${bytesText(one.bytes)} of ${volume}${one.state === 'trashed' ? ' in the trash' : ''}${clones}`;
+  });
   const more = absent.length - shown.length;
   return shown.join(', ') + (more > 0 ? `, and parts of ${countText(more, 'more volume')}` : '');
 }
@@ -94,40 +92,30 @@ export function absentDataFinder(parts: AbsentDataParts): FindAbsentData {
     const search: Search = { ...parts, signal, leaving, silent: new Set() };
     const volumes = await volumesWithTrash((view) => parts.registry.view({ view }));
     const absent: AbsentData[] = [];
+    const queryOf =
+      ({ shard, number }: VolumeRecord): QueryVersion =>
+      (view) => {
+        signal.throwIfAborted();
+        return parts.queryShard(shard, number, view);
+      };
     for (const volume of volumes) {
-      const bytes = await absentBytes(search, volume);
+      const { bytes, chunks } = await absentIn(search, volume);
       if (bytes === 0) continue;
-      const { name, state } = volume;
-      const outageSnapshot = await outageSnapshotOf(search, volume);
-      absent.push({ name, state, bytes, ...(outageSnapshot !== undefined && { outageSnapshot }) });
+      const reach =
+        leaving === undefined && (await reachOf(volume, chunks, { all: volumes, queryOf }));
+      absent.push({ name: volume.name, state: volume.state, bytes, ...reach });
     }
     signal.throwIfAborted();
     return absent.sort((a, b) => b.bytes - a.bytes);
   };
 }
 
-/** The oldest: it is still there because data has been absent since its outage, which later ones lack too. */
-async function outageSnapshotOf(
-  { queryShard }: Search,
-  { shard, number, state }: VolumeRecord,
-): Promise<string | undefined> {
-  if (state !== 'ready') return undefined;
-  for (let after = 0; ;) {
-    const view = { view: 'snapshots', after, count: LIMITS.snapshotsMax } as const;
-    const page = await queryShard(shard, number, view).catch((error: unknown) => {
-      // Removed meanwhile.
-      if (codeOf(error) !== 'ENOENT') throw error;
-    });
-    const found = page?.snapshots.find(({ name }) => name.startsWith(OUTAGE_SNAPSHOTS));
-    const last = page?.snapshots.at(-1);
-    if (found !== undefined || last === undefined || page?.end === true) return found?.name;
-    after = last.generation;
-  }
-}
-
-async function absentBytes(search: Search, volume: VolumeRecord): Promise<number> {
+async function absentIn(
+  search: Search,
+  volume: VolumeRecord,
+): Promise<{ bytes: number; chunks: ReadonlySet<ChunkId> }> {
   const count = LIMITS.knownChunksMax;
-  let bytes = 0;
+  const found = { bytes: 0, chunks: new Set<ChunkId>() };
   for (let after: ChunkId | '' | undefined = ''; after !== undefined;) {
     search.signal.throwIfAborted();
     let page: ViewAnswers['chunks'];
@@ -139,7 +127,7 @@ async function absentBytes(search: Search, volume: VolumeRecord): Promise<number
       });
     } catch (error) {
       // Deleted meanwhile, or not made yet.
-      if (codeOf(error) === 'ENOENT') return 0;
+      if (codeOf(error) === 'ENOENT') return { bytes: 0, chunks: new Set() };
       throw error;
     }
     // A volume that was rolled back has longer pages.
@@ -150,11 +138,14 @@ async function absentBytes(search: Search, volume: VolumeRecord): Promise<number
         volume,
         some.map(({ chunk }) => chunk),
       );
-      for (const { chunk, length } of some) if (absent.has(chunk)) bytes += length;
+      for (const { chunk, length } of some.filter((one) => absent.has(one.chunk))) {
+        found.bytes += length;
+        found.chunks.add(chunk);
+      }
     }
     after = page.next;
   }
-  return bytes;
+  return found;
 }
 
 async function absentAmong(
