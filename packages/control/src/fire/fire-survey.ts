@@ -6,7 +6,14 @@ import { type Rounds, sharingRuns, type Workers } from '@holdfast/runtime';
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { BackupLook, GoneBackup } from '../health/missing-backups.ts';
 import type { SpaceSurvey } from '../space/space-survey.ts';
-import { fireLosses, type Outside, restoredIds, wayBack, whyMissing } from './losses.ts';
+import {
+  fireLosses,
+  groupInstants,
+  type Outside,
+  restoredIds,
+  wayBack,
+  whyMissing,
+} from './losses.ts';
 import { RepositoryLooks, type RepositoryLooksParts } from './repository-looks.ts';
 
 /** Milliseconds between two looks of the leader. A peer that finds backups missing looks again sooner, and ever less often. */
@@ -70,9 +77,10 @@ export class FireSurvey {
     const { space, status } = this.#parts;
     const [found, { mirrors = [] }] = await Promise.all([this.#look(), status()]);
     const now = new Date().toISOString();
+    const outside = { ...found, mirrors, instants: groupInstants(found.volumes) };
     const ways = (await space.withUsage(found.volumes)).map((volume) => ({
       volume,
-      ...wayBack(volume, { ...found, mirrors }, now),
+      ...wayBack(volume, outside, now),
     }));
     const unchanged = await space.unchanged(
       ways.flatMap(({ volume, copy }) => {

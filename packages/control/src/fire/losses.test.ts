@@ -1,6 +1,13 @@
 import { DEFAULT_POLICY, type LastBackup } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
-import { type ExposedVolume, fireLosses, type Outside, type PlaceLook, wayBack } from './losses.ts';
+import {
+  type ExposedVolume,
+  fireLosses,
+  groupInstants,
+  type Outside,
+  type PlaceLook,
+  wayBack,
+} from './losses.ts';
 
 const BUCKET = 's3:https://s3.example.com/backups';
 const NEAR = '/srv/backups';
@@ -39,6 +46,7 @@ function fire(
     repositories: [{ name: 'offsite', place: BUCKET }],
     mirrors: [],
     looks,
+    instants: groupInstants(volumes),
     ...more,
   };
   return fireLosses(
@@ -152,4 +160,21 @@ it('counts a mirror where it has more than a backup that can be trusted', () => 
     ['newer', 'ok', 'backup'],
     ['theirs', 'ok', 'primary'],
   ]);
+});
+
+it("counts from a group's last common backup, which a rebuild takes before newer ones of single volumes", () => {
+  const backupRuns = { since: ago(DAY), due: ago(30 * MINUTE), done: 1, failures: 0 };
+  const losses = (...agesMs: number[]) =>
+    fire(
+      agesMs.map((ageMs, index) =>
+        volume(`v${index}`, {
+          policy: { ...DAILY, group: 'shop' },
+          backupRuns,
+          lastBackup: backup(ageMs),
+        }),
+      ),
+    ).volumes.map(({ loses }) => loses);
+  expect(losses(MINUTE, MINUTE)).toEqual(['the last 1 min', 'the last 1 min']);
+  expect(losses(MINUTE, 2 * MINUTE)).toEqual(['the last 30 min', 'the last 30 min']);
+  expect(losses(29 * MINUTE, 50 * MINUTE)).toEqual(['the last 50 min', 'the last 50 min']);
 });

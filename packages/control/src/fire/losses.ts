@@ -3,7 +3,13 @@
 import type { ShownFire } from '@holdfast/api/shapes/forecast';
 import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import { directoryOf } from '@holdfast/durable/inside-cluster';
-import { countText, type RepositoryRecord, type VolumeRecord } from '@holdfast/protocol';
+import {
+  countText,
+  type GroupVolume,
+  groupsAmong,
+  type RepositoryRecord,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import { backupPeriodOf } from '@holdfast/schedule';
 
 type FireLoss = ShownFire['volumes'][number];
@@ -42,6 +48,8 @@ export interface Outside {
     MirrorStatus,
     'name' | 'role' | 'volumes' | 'problem' | 'isBehind'
   >[];
+  /** See {@link groupInstants}. */
+  readonly instants?: ReadonlyMap<string, string>;
   /** By place. */
   readonly looks: ReadonlyMap<string, { state: PlaceLook['state']; found: ReadonlySet<string> }>;
 }
@@ -74,7 +82,8 @@ export function wayBack(volume: ExposedVolume, outside: Outside, now: string): W
     .filter(({ why }) => why === undefined)
     .map(({ backup, known, where }): Copy => {
       const doubts = doubtsOf(backup, known, volume, outside);
-      return { at: backup.at, kind: 'backup', where, ...doubts };
+      const [at = backup.at] = [backup.at, outside.instants?.get(volume.name)].sort();
+      return { at, kind: 'backup', where, ...doubts };
     });
   const [copy] = [...copies, ...mirrorCopies(volume, outside, now)].sort(
     (one, other) =>
@@ -86,6 +95,28 @@ export function wayBack(volume: ExposedVolume, outside: Outside, now: string): W
   );
   const isSourceUnknown = copy === undefined && all.length === 0 && restoredIds(volume).length > 0;
   return { copy, missing: isSourceUnknown ? [UNKNOWN_SOURCE] : [...new Set(missing)] };
+}
+
+/**
+ * A rebuild passes over backups of a part of a group. For the volumes of the scheduled groups that have such, by name: the time to
+ * which they would go back at most, ISO 8601. That is the last run of their schedules, which took them all, or an earlier one.
+ */
+export function groupInstants(
+  volumes: readonly (ExposedVolume & GroupVolume)[],
+): Map<string, string> {
+  const scheduled = volumes.filter(({ backupRuns, lastBackup }) => backupRuns && lastBackup);
+  return new Map(
+    groupsAmong(scheduled).flatMap(({ volumes: members }) => {
+      const times = members.flatMap(({ lastBackup }) => lastBackup?.at ?? []);
+      if (new Set(times).size < 2) return [];
+      const lastRun = members
+        .flatMap(({ backupRuns }) => backupRuns?.due ?? [])
+        .sort()
+        .slice(-1);
+      const [at = ''] = [...times, ...lastRun].sort();
+      return members.map(({ name }) => [name, at] as const);
+    }),
+  );
 }
 
 const UNKNOWN_SOURCE =
