@@ -1,4 +1,4 @@
-/** Tells how each volume of a lost cluster was in the end. Only scheduled backups save the settings, so backups may know better. No I/O. */
+/** Tells how each volume of a lost cluster was in the end. Backups that are later than the saved settings know better. No I/O. */
 import { basename } from 'node:path';
 import type { BackupSnapshot } from '@holdfast/backup';
 import { SCHEDULE_FIELDS, SCHEDULE_KINDS, type VolumePolicy } from '@holdfast/protocol';

@@ -1,4 +1,4 @@
-/** Keeps the secrets in each repository to those that belong there, also where no backup is made any more. */
+/** Keeps the saved settings true between backups, and where none is made any more: which volumes there are, and only the secrets that belong there. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import type { ClusterClient } from '@holdfast/client';
@@ -8,28 +8,35 @@ import { type Log, Workers } from '@holdfast/runtime';
 /** Milliseconds between two looks at the cluster's secrets, and until a repository that has failed is tried again. */
 const LOOK_MS = 10_000;
 const RETRY_MS = 600_000;
+/** Milliseconds between two looks at the volumes, which may come and go all the time. */
+const VOLUMES_MS = 60_000;
 /** Milliseconds for one repository, so that one which is away does not hold up the others. */
 const SAVE_MS = 120_000;
 
-/** Saves the settings once at the start, and whenever a secret has changed. Resolves when it was told to stop. */
+/** Saves the settings once at the start, and whenever a secret or the list of volumes has changed. Resolves when it was told to stop. */
 export async function keepSettings(
   client: ClusterClient,
   log: Log,
   stopping: AbortSignal,
 ): Promise<void> {
-  /** By the repository's name: for which secrets it was saved, and when it is due all the same. */
+  /** By the repository's name: for which secrets and volumes it was saved, and when it is due all the same. */
   const done = new Map<string, { readonly digest: string; readonly dueMs: number }>();
+  let volumes = { numbers: [] as number[], dueMs: 0 };
   const rounds = new Workers(log).add('settings', LOOK_MS, async (signal) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 4) return LOOK_MS;
     const { repositories, bucket, webhook } = await client.repositories.settings(signal);
+    if (repositories.length > 0 && performance.now() >= volumes.dueMs) {
+      const numbers = (await client.volumes.list(signal)).map(({ number }) => number);
+      volumes = { numbers, dueMs: performance.now() + VOLUMES_MS };
+    }
     const secrets = repositories.map(({ repository: { id, holdsAllSecrets }, secrets: own }) => [
       id,
       holdsAllSecrets,
       own,
     ]);
     const digest = createHash('sha256')
-      .update(JSON.stringify([secrets, bucket, webhook]))
+      .update(JSON.stringify([secrets, bucket, webhook, volumes.numbers]))
       .digest('hex');
     for (const access of repositories) {
       const { name, hosts } = access.repository;
