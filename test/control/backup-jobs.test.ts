@@ -430,9 +430,9 @@ it('asks for a first backup soon after a volume has data, until a backup has som
     now: () => bench.nowMs,
     clock: () => bench.nowMs,
   });
-  /** Lets two minutes pass. If a backup is asked for, it is made with so many files, of which one is the root. */
+  /** Lets 40 seconds pass. If a backup is asked for, it is made with so many files, of which one is the root. */
   const isAsked = async (files: number): Promise<boolean> => {
-    for (let look = 0; look < 12; look++, bench.nowMs += 10_000) await first.look();
+    for (let look = 0; look < 4; look++, bench.nowMs += 10_000) await first.look();
     const { askedAt: due = '', due: done = '' } = bench.runs('v') ?? {};
     if (due <= done) return false;
     const run = { job: { kind: 'backup', volume: 1 as VolumeNumber }, due, worker: 'w' } as const;
@@ -447,6 +447,8 @@ it('asks for a first backup soon after a volume has data, until a backup has som
   // The file system of a block volume takes space before it has a file.
   usedBytes = 1_000;
   expect([await isAsked(1), await isAsked(1)]).toEqual([true, false]);
+  usedBytes = 1_500;
+  expect(await isAsked(1)).toBe(true);
   usedBytes = 2_000;
   expect(await isAsked(2)).toBe(true);
   usedBytes = 3_000;

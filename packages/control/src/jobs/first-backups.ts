@@ -10,6 +10,9 @@ const LOOK_MS = 10_000;
 /** Milliseconds from the first sight of data to the backup, in which a program can finish setting itself up; and at most. */
 const SETTLE_MS = { min: 20_000, max: 3_600_000 } as const;
 
+/** After so many empty backups the wait doubles each time. An empty file system changes the image of a block volume a few times. */
+const PROMPT_ASKS = 5;
+
 /** What {@link FirstBackups} works with. */
 export interface FirstBackupsOptions {
   readonly registry: Pick<Registry, 'isLeader' | 'applied' | 'executeAsLeader'>;
@@ -30,8 +33,8 @@ export interface FirstBackupsOptions {
 interface Watched {
   /** What it held when a backup was last asked for. */
   readonly askedBytes: number;
-  /** It doubles each time: an empty file system changes the image of a block volume, and gives an empty backup. */
-  readonly settleMs: number;
+  /** How often that was. */
+  readonly asks: number;
   /** Since when it holds something else. */
   seenMs?: number;
 }
@@ -66,13 +69,13 @@ export class FirstBackups {
       if (!numbers.has(number)) this.#watched.delete(number);
     const idle = lacking.filter((volume) => !isUnderWay(volume, now()));
     for (const { number: volume, usedBytes = 0 } of await space.withUsage(idle)) {
-      const watched = this.#watched.getOrInsert(volume, { askedBytes: 0, settleMs: SETTLE_MS.min });
+      const watched = this.#watched.getOrInsert(volume, { askedBytes: 0, asks: 0 });
       if (usedBytes === 0 || usedBytes === watched.askedBytes) continue;
       watched.seenMs ??= clock();
-      if (clock() - watched.seenMs < watched.settleMs) continue;
+      const settleMs = SETTLE_MS.min * 2 ** Math.max(0, watched.asks - PROMPT_ASKS);
+      if (clock() - watched.seenMs < Math.min(SETTLE_MS.max, settleMs)) continue;
       await registry.executeAsLeader({ op: 'ask-job', job: { kind: 'backup', volume } });
-      const settleMs = Math.min(SETTLE_MS.max, 2 * watched.settleMs);
-      this.#watched.set(volume, { askedBytes: usedBytes, settleMs });
+      this.#watched.set(volume, { askedBytes: usedBytes, asks: watched.asks + 1 });
     }
   }
 }
