@@ -145,9 +145,13 @@ it('keeps and drops the backups of a group as one', async () => {
   for (const volume of SHOP) expect(await timesOf(volume)).toEqual(uploads.slice(-1));
 });
 
-it('gives a restored volume its project again', async () => {
+it("gives a restored volume its project again, but overwrites no other group's volume of its name", async () => {
+  const restore = ['backup', 'restore', 'latest', '--group', 'shop', '--overwrite', '--delete'];
   await client.volumes.remove('shop_uploads', { force: true });
-  await holdfast('backup', 'restore', 'latest', '--group', 'shop', '--overwrite', '--delete');
+  await holdfast('volume', 'create', 'shop_uploads', '--group', 'blog');
+  await expect(holdfast(...restore)).rejects.toThrow(/shop_uploads, but the group no longer/);
+  await client.volumes.remove('shop_uploads', { force: true });
+  await holdfast(...restore);
   expect((await client.volumes.get('shop_uploads'))?.projects).toEqual(['shop']);
 });
 

@@ -33,6 +33,12 @@ export function isSelected(
   );
 }
 
+/** Whether a volume is known to be outside of a selection. A new one of which nothing is known yet is not. */
+export function isElsewhere(selection: GroupSelection, volume: GroupVolume): boolean {
+  const isPlaced = volume.policy.group !== undefined || projectsOf(volume).length > 0;
+  return isPlaced && !isSelected(selection, volume);
+}
+
 /** What a selection means. */
 export interface SelectedVolumes {
   /** In alphabetical order. */

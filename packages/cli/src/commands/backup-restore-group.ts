@@ -19,6 +19,7 @@ import {
 import {
   type GroupSelection,
   guessRefused,
+  isElsewhere,
   isSelected,
 } from '@holdfast/volume-jobs/group-selection';
 import { type MemberRestore, planGroupRestore } from '@holdfast/volume-jobs/restore/group-plan';
@@ -125,7 +126,7 @@ function checkOptions(options: GroupRestoreOptions, command: Command): void {
 
 /**
  * The backups by their volumes' names. CONFLICT if a selected volume would stay as it is beside those that go back,
- * and if one would be overwritten that may be another project's.
+ * and if one would be overwritten that may be another project's or has left the group.
  */
 async function chooseMembers(
   client: ClusterClient,
@@ -167,6 +168,14 @@ async function chooseMembers(
     throw new HoldfastError(
       'CONFLICT',
       `the group has no backup of ${staying}; to restore the others all the same, name them: --volume ${[...members.keys()].join(',')}`,
+    );
+  const strangers = (isInPlace ? present : [])
+    .filter((volume) => members.has(volume.name) && isElsewhere(group, volume))
+    .map(({ name }) => name);
+  if (strangers.length > 0)
+    throw new HoldfastError(
+      'CONFLICT',
+      `the backup has ${strangers.join(', ')}, but the group no longer does, so nothing is changed; name the volumes to restore, of these: --volume ${[...members.keys()].join(',')}`,
     );
   if (absent.length > 0)
     warn(`${absent.join(', ')}: backed up, but not in this group, and not restored`);

@@ -46,7 +46,7 @@ export interface ChosenGroup<T extends Backup> {
   readonly guessed: readonly string[];
   /** Selected volumes that have other backups, but none in this group. */
   readonly absent: readonly string[];
-  /** For people: why newer groups were passed over. */
+  /** For people: the newer groups, and newer backups of single members, that were passed over. */
   readonly passedOver: readonly string[];
 }
 
@@ -92,11 +92,12 @@ export function chooseGroup<T extends Backup>(
     const members = new Map(
       named.toSorted(([one], [other]) => (one < other ? -1 : Number(one > other))),
     );
-    for (const name of of === undefined ? members.keys() : [])
-      newestOf(
-        all.filter((backup) => backedUpVolume(backup) === name),
-        clusterId,
-      );
+    for (const name of of === undefined ? members.keys() : []) {
+      const ofName = all.filter((backup) => backedUpVolume(backup) === name);
+      const newest = newestOf(ofName, clusterId) ?? first;
+      if (newest.timeNs > first.timeNs && groupTagOf(newest) === undefined)
+        passedOver.push(`the backup of ${timeText(newest.timeNs)} has only '${name}'`);
+    }
     const guessed = own.filter((backup) => called.has(backup)).map(backedUpVolume);
     return { members, guessed, absent: [...names.difference(members)], passedOver };
   }
