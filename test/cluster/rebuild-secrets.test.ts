@@ -116,3 +116,10 @@ test('the repository that may hold all is enough for a rebuild, until that is ta
   peer.startBackupWorker();
   await untilHolds('far', ['far-hidden']);
 });
+
+test('a volume without a backup is in the settings before the next backup', {
+  tags: 'long',
+}, async () => {
+  await (cluster as LocalCluster).peer(0).holdfast('volume', 'create', 'unscheduled');
+  await expect.poll(async () => JSON.stringify(await documentsIn('far'))).toContain('unscheduled');
+});

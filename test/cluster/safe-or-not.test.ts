@@ -42,7 +42,7 @@ const backUp = (volume: string, repository = 'cloud') =>
 const fire = () => json<ShownFire>('what-if', '--fire');
 const lossOf = async (volume: string) => (await fire()).volumes.find(({ name }) => name === volume);
 
-/** Loads the page anew, so that it shows no earlier answer. */
+/** Reloads the page, so that it shows no earlier answer. */
 async function open(path: string): Promise<void> {
   await visit(page, path);
   await page.reload();

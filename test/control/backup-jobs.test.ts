@@ -416,20 +416,40 @@ describe('the backups of a group', () => {
   });
 });
 
-it('asks for a first backup soon after a volume has data, until a backup has some', async () => {
-  const bench = new Bench('v');
-  let usedBytes = 0;
-  const first = new FirstBackups({
+function firstBackups(bench: Bench, usedBytes: () => number): FirstBackups {
+  return new FirstBackups({
     registry: {
       isLeader: true,
       applied: () => bench.state,
       executeAsLeader: async (change) => bench.do(change) as never,
     },
-    space: { withUsage: async (volumes) => volumes.map((volume) => ({ ...volume, usedBytes })) },
+    space: {
+      withUsage: async (volumes) => volumes.map((one) => ({ ...one, usedBytes: usedBytes() })),
+    },
     workers: new Workers(),
     now: () => bench.nowMs,
     clock: () => bench.nowMs,
   });
+}
+
+it('asks for no first backup while another volume of the group is being restored', async () => {
+  const bench = new Bench('db', 'other');
+  const restore = {
+    source: { repository: 'r', volume: 'uploads', backup: 'latest' },
+    withPolicy: false,
+  };
+  bench.do({ op: 'create-volume', name: 'uploads', policy: { group: 'shop' }, restore });
+  bench.do({ op: 'set-policy', name: 'db', policy: { group: 'shop' } });
+  const first = firstBackups(bench, () => 1_000);
+  for (let look = 0; look < 4; look++, bench.nowMs += 10_000) await first.look();
+  expect(bench.runs('db')).not.toHaveProperty('askedAt');
+  expect(bench.runs('other')).toHaveProperty('askedAt');
+});
+
+it('asks for a first backup soon after a volume has data, until a backup has some', async () => {
+  const bench = new Bench('v');
+  let usedBytes = 0;
+  const first = firstBackups(bench, () => usedBytes);
   /** Lets 40 seconds pass. If a backup is asked for, it is made with so many files, of which one is the root. */
   const isAsked = async (files: number): Promise<boolean> => {
     for (let look = 0; look < 4; look++, bench.nowMs += 10_000) await first.look();

@@ -133,7 +133,7 @@ it('counts the backup that a volume was restored from while that exists', () => 
 
 it('counts a mirror where it has more than a backup that can be trusted', () => {
   const syncedAt = ago(2 * MINUTE);
-  const sent = ['older', 'newer', 'near', 'anew'].map((name) => ({ volume: name, syncedAt }));
+  const sent = ['older', 'newer', 'near', 'remade'].map((name) => ({ volume: name, syncedAt }));
   const mirrors = [
     { name: 'out', role: 'primary', isBehind: false, volumes: [...sent, { volume: 'unsent' }] },
     { name: 'in', role: 'standby', isBehind: false, volumes: [{ volume: 'theirs', syncedAt }] },
@@ -144,7 +144,7 @@ it('counts a mirror where it has more than a backup that can be trusted', () => 
     volume('newer', { lastBackup: backup(MINUTE) }),
     volume('near', { lastBackup: backup(MINUTE, NEAR) }),
     volume('unsent'),
-    volume('anew', { createdAt: NOW }),
+    volume('remade', { createdAt: NOW }),
     volume('theirs'),
     volume('unheard'),
   ];
@@ -153,7 +153,7 @@ it('counts a mirror where it has more than a backup that can be trusted', () => 
     losses.map(({ name, level, recoveryPoint }) => [name, level, recoveryPoint?.kind]),
   ).toEqual([
     ['unsent', 'error', undefined],
-    ['anew', 'error', undefined],
+    ['remade', 'error', undefined],
     ['unheard', 'warning', 'primary'],
     ['older', 'ok', 'standby'],
     ['near', 'ok', 'standby'],

@@ -82,7 +82,7 @@ export function wayBack(volume: ExposedVolume, outside: Outside, now: string): W
     .filter(({ why }) => why === undefined)
     .map(({ backup, known, where }): Copy => {
       const doubts = doubtsOf(backup, known, volume, outside);
-      const [at = backup.at] = [backup.at, outside.instants?.get(volume.name)].sort();
+      const [at = ''] = [backup.at, outside.instants?.get(volume.name) ?? backup.at].sort();
       return { at, kind: 'backup', where, ...doubts };
     });
   const [copy] = [...copies, ...mirrorCopies(volume, outside, now)].sort(

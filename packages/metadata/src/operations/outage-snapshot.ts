@@ -44,7 +44,7 @@ export interface KnownOutage {
 
 /**
  * Whether 'snapshot-before-outage' has to come before a command. It must if that may name a single copy. It also comes before
- * changes that were made in the outage: a program truncates a file before it writes it anew. Older changes go first, because
+ * changes that were made in the outage: a program truncates a file before it writes it again. Older changes go first, because
  * they may have been synced with two copies.
  */
 export function needsOutageSnapshot(

@@ -32,6 +32,14 @@ it('takes the newest group that has every volume that is named', () => {
   expect(() => chosen(all, { volumes: ['a', 'b'] }, 'a@3')).toThrow(/has no backup of 'b'/);
 });
 
+it('tells of a newer backup that one of the volumes has alone', () => {
+  const alone = group(2, ['a']).map((one) => ({ ...one, tags: one.tags.slice(0, 2) }));
+  const all = [...group(1, ['a', 'b']), ...alone];
+  expect(chooseGroup(all, { volumes: ['a', 'b'] }, {}).passedOver).toEqual([
+    expect.stringContaining("has only 'a'"),
+  ]);
+});
+
 it('passes over a group that lacks a backup, unless the volumes are named', () => {
   const all = [...group(1, ['a', 'b', 'c']), ...group(2, ['a', 'b'], { count: 3 })];
   expect(chosen(all, { volumes: ['*'] })).toEqual(['a@1', 'b@1', 'c@1']);

@@ -13,7 +13,7 @@ export interface PolicyOfThen {
 /**
  * The policy of then but for what is asked for now. As many durable copies as go with the copies that are
  * asked for; a schedule of backups when the cluster knows a repository of the name that they went into. Never
- * `archive-after`: a cluster that is begun anew has no bucket yet, and a restore must not fail for that. Under
+ * `archive-after`: a new cluster has no bucket yet, and a restore must not fail for that. Under
  * another `name` it is a copy, which does not join the group.
  */
 export async function policyOfThen(
