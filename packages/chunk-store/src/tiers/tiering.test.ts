@@ -213,6 +213,8 @@ describe('one disk', () => {
   });
 
   it('gives the space back, and keeps compressed chunks through compaction and the loss of its index', async () => {
+    // In the background it would move chunks that are about to be compressed, and leave their old bytes in segments that are worth keeping.
+    vi.spyOn(Compaction.prototype, 'soon').mockReturnValue();
     const samples = await bench.write(30, text);
     await afterAWeek();
     const [deleted, kept] = [

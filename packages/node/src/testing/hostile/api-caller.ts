@@ -56,7 +56,7 @@ export class HostileApiCaller {
     const asked = Object.entries(query).map(
       ([name, value]) => `${escaped(name)}=${escaped(value)}`,
     );
-    const content = body === undefined ? '' : JSON.stringify(harmless(method, body));
+    const content = body === undefined ? '' : JSON.stringify(body);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const headers = { 'content-type': 'application/json' };
       const at = { host: '127.0.0.1', port: this.#port, path: `${place}?${asked.join('&')}` };
@@ -69,12 +69,6 @@ export class HostileApiCaller {
     if (response.statusCode === 200) return answer;
     throw new HoldfastError(answer.code ?? 'INTERNAL', answer.message);
   }
-}
-
-/** An admin may replace the authority, which rightly locks out all hosts of this test. So it is asked of one that the cluster has not got. */
-function harmless(method: string, body: unknown): unknown {
-  const isReplacement = method === 'post /v1/authority' && Object(body).replaces === 1;
-  return isReplacement ? { ...Object(body), replaces: 2 } : body;
 }
 
 function partsOf({ parameters = [], requestBody }: Route): Parts {

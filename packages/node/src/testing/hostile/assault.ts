@@ -188,7 +188,7 @@ class Attacker {
       const calls = {
         wire: () => this.#wire.call(method, header, options),
         control: () => this.#rpc.call(method, header, options),
-        api: () => this.#api.call(method, Object(header)),
+        api: () => this.#api.call(method, harmless(method, Object(header))),
       };
       const code = await calls[door]().then(
         () => 'ok',
@@ -203,6 +203,13 @@ class Attacker {
     this.#rpc.close();
     await this.#wire.close();
   }
+}
+
+/** An admin may replace the authority, which rightly locks out all hosts of this test. So it is asked of one that the cluster has not got. */
+function harmless(method: string, parts: { readonly body?: unknown }): { readonly body?: unknown } {
+  const body = Object(parts.body);
+  const isReplacement = method === 'post /v1/authority' && body.replaces === 1;
+  return isReplacement ? { ...parts, body: { ...body, replaces: 2 } } : parts;
 }
 
 /** Methods that no sample knows are called as well, with next to nothing. */
