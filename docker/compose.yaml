@@ -25,7 +25,7 @@ services:
     init: true
     # Mounting needs these three. With LINUX_IMMUTABLE nobody can write
     # into /mnt/cluster while it is not mounted. With SYS_RESOURCE, Holdfast keeps the OOM killer off and grows block volumes
-    # in use. Remove that one if the engine says "unable to apply caps".
+    # in use. Remove that one if the engine says "unable to apply caps" or "invalid CapAdd".
     cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE, SYS_RESOURCE]
     devices: ["/dev/fuse:/dev/fuse"]
     # Block volumes need /dev/loop-control and loop devices, which appear after the container has started.

@@ -65,14 +65,14 @@ it("the compose file hands NO_PROXY on, and leaves that of Docker's own proxy in
 async function madeBy(
   environment: NodeJS.ProcessEnv,
   info: object = {},
-  grants = true,
+  refusedPath?: string,
 ): Promise<unknown[]> {
   const id = 'a'.repeat(64);
   vi.mocked(readFileSync).mockReturnValueOnce(`/containers/${id}/hostname`);
   const api = new EngineApi('');
   const { mock } = vi.spyOn(api, 'call').mockImplementation(async (method, path) => {
+    if (path === refusedPath) throw new HoldfastError('BAD_REQUEST');
     if (path === '/containers/create') return { Id: 'probe' };
-    if (path === '/containers/probe/start' && !grants) throw new HoldfastError('BAD_REQUEST');
     if (method !== 'GET' || path === '/info') return info;
     if (!path.includes(id)) throw new HoldfastError('NOT_FOUND');
     return { Image: 'image', State: { Status: 'running' }, Config: { Image: 'holdfast' } };
@@ -91,10 +91,11 @@ it.each([
   expect(Binds.filter((bind) => bind.includes('docker/volumes'))).toEqual(binds);
 });
 
-it.each([true, false])(
-  'asks for SYS_RESOURCE only of an engine that grants it: %s',
-  async (grants) => {
-    const [, made] = await madeBy({}, {}, grants);
+it.each([undefined, '/containers/create', '/containers/probe/start'])(
+  'asks for SYS_RESOURCE only of an engine that grants it; refused: %s',
+  async (refusedPath) => {
+    const [, made] = await madeBy({}, {}, refusedPath);
+    const grants = refusedPath === undefined;
     const { CapAdd } = (made as { HostConfig: { CapAdd: string[] } }).HostConfig;
     expect(CapAdd).toEqual([...CONTAINER_HOST_CONFIG.CapAdd, ...(grants ? ['SYS_RESOURCE'] : [])]);
   },

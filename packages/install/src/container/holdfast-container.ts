@@ -1,6 +1,6 @@
 /** Runs Holdfast as a container of this host's Docker Engine, from the image of which the caller is a container. */
 import { readFileSync } from 'node:fs';
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { EngineApi } from '@holdfast/volume-driver/engine-api';
 import { z } from 'zod';
 
@@ -131,12 +131,17 @@ export async function startContainer(
  */
 export async function optionalCapabilities(api: EngineApi, image: string): Promise<string[]> {
   const CapAdd = ['SYS_RESOURCE'];
-  const made = await api.call('POST', '/containers/create', {
+  const probe = {
     Image: image,
     Entrypoint: ['/bin/sh', '-c', ':'],
     Healthcheck: { Test: ['NONE'] },
     HostConfig: { CapAdd, NetworkMode: 'none', UsernsMode: 'host' },
+  };
+  const made = await api.call('POST', '/containers/create', probe).catch((error: unknown) => {
+    // Engine 28 refuses it here, and 20.10 at the start.
+    if (codeOf(error) !== 'BAD_REQUEST') throw error;
   });
+  if (made === undefined) return [];
   const path = `/containers/${z.object({ Id: z.string() }).parse(made).Id}`;
   const granted = await api.call('POST', `${path}/start`).then(
     () => CapAdd,
