@@ -296,13 +296,16 @@ describe('a removed volume', () => {
       const plain = { hosts: [], verifyParts: 0, credentialNames: [], createdAt: '' };
       const repository = { name: 'r', place, id: opened.config.id, ...plain };
       const backUp = async (of: VolumeRecord, due: string): Promise<void> => {
-        const volume = { ...of, policy: { ...of.policy, backupKeep: 'last=1' } };
+        const volume = {
+          ...of,
+          policy: { ...of.policy, backupRepository: 'r', backupKeep: 'last=1' },
+        };
         const job = { kind: 'backup', volume: volume.number } as const;
         const order = { job, due, volume, volumes: [], repository, secrets };
         const jobs = { renew: async () => [] };
         const held = new HeldRun({ jobs, worker: 'w', order, clock: () => 0 });
         // A run asks for the rule again at its end, and this cluster knows neither it nor the repository.
-        const asked = vi.spyOn(client.volumes, 'get').mockResolvedValue(volume);
+        const asked = vi.spyOn(client.volumes, 'list').mockResolvedValue([volume]);
         await doRun(order, { client, held, ...UNHEARD }).finally(() => held.close());
         asked.mockRestore();
       };
