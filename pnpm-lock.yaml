@@ -546,9 +546,6 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
-      '@holdfast/file-tree':
-        specifier: workspace:*
-        version: link:../file-tree
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history

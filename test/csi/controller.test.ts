@@ -3,23 +3,15 @@ import { join } from 'node:path';
 import type { VolumeRecord } from '@holdfast/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { adminAt } from '../../packages/cli/src/admin.ts';
-import { removeAbandoned } from '../../packages/csi-driver/src/controller/abandoned-copies.ts';
 import { ClusterVolumes } from '../../packages/csi-driver/src/controller/cluster-volumes.ts';
-import { copyMarkOf } from '../../packages/csi-driver/src/controller/copy-volume.ts';
 import { deleteVolume } from '../../packages/csi-driver/src/controller/delete-volume.ts';
-import {
-  parseVolumeId,
-  temporarySnapshotFor,
-  unfinishedNameOf,
-  type VolumeId,
-} from '../../packages/csi-driver/src/names.ts';
+import { parseVolumeId, type VolumeId } from '../../packages/csi-driver/src/names.ts';
 import { callDriver } from '../../packages/csi-driver/src/protocol/call.ts';
 import type {
   CsiGroupSnapshot,
   CsiSnapshot,
   CsiVolume,
 } from '../../packages/csi-driver/src/protocol/messages.ts';
-import { fillVolume } from '../../packages/volume-jobs/src/fill-volume.ts';
 import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
 import { callAdmin } from '../demo/call-api.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
@@ -332,11 +324,8 @@ describe('a snapshot', () => {
     },
   );
 
-  it('of a restore is restored, twelve deep, and the copy among these spares a volume with a name like its own', async () => {
-    const bystander = await driver.create('deep-9.copying');
-    await writeFile(fileIn(bystander), 'mine');
+  it('of a restore is restored, twelve deep, each time as a clone', async () => {
     let volume = await driver.create('deep-0');
-    const copies: string[] = [];
     for (let depth = 1; depth <= 12; depth++) {
       await writeFile(fileIn(volume, `file-${depth}`), String(depth));
       const snapshot = await driver.snapshot(volume, `deep-${depth}`);
@@ -344,13 +333,11 @@ describe('a snapshot', () => {
       volume = await driver.restore(`deep-${depth}`, snapshot);
       expect(await driver.restore(`deep-${depth}`, snapshot)).toEqual(volume);
       await driver.call('DeleteSnapshot', snapshot);
-      if ((await recordOf(volume)).from === undefined) copies.push(nameOf(volume));
+      expect((await recordOf(volume)).from).toBeDefined();
     }
-    expect(copies).toEqual(['deep-9']);
     for (let depth = 1; depth <= 12; depth++)
       expect(await readFile(fileIn(volume, `file-${depth}`), 'utf8')).toBe(String(depth));
-    expect((await namesIn('volumes', 'deep')).sort()).toEqual(['deep-12', 'deep-9.copying']);
-    expect(await readFile(fileIn(bystander), 'utf8')).toBe('mine');
+    expect(await namesIn('volumes', 'deep')).toEqual(['deep-12']);
   });
 });
 
@@ -405,28 +392,4 @@ describe('a group snapshot', () => {
     await groupCall('Delete', meant(group));
     await expect(groupCall('Get', meant(group))).rejects.toMatchObject(REFUSED.notFound);
   });
-});
-
-it('removes what a killed copy has left, but neither one that runs nor what others have made', async () => {
-  const other = await elsewhere();
-  const { volumes, snapshots } = other.client;
-  const source = await volumes.create('left-source');
-  await snapshots.create(source, temporarySnapshotFor('left-killed'));
-  const [killed = '', running = '', foreign = ''] = ['killed', 'running', 'foreign'].map((name) =>
-    unfinishedNameOf(`left-${name}`),
-  );
-  for (const name of [killed, running])
-    await snapshots.create(await volumes.create(name), copyMarkOf('left-source'));
-  await volumes.create(foreign);
-  for (const volumeId of [killed, foreign])
-    await writeFile(fileIn({ volumeId, capacityBytes: 0 }), 'data', { flush: true });
-  const quiet = { debug() {}, info() {}, warn() {}, error() {} };
-  const report = { signal: new AbortController().signal, onWarning() {} };
-  await fillVolume(other.client, { name: running, policy: {} }, report, async () => {
-    await removeAbandoned(other, quiet, Date.now());
-    expect(await namesIn('volumes', 'left-')).toHaveLength(4);
-    await removeAbandoned(other, quiet, Date.now() + 3_600_000);
-  });
-  expect((await namesIn('volumes', 'left-')).sort()).toEqual([foreign, running, 'left-source']);
-  expect(await snapshots.list(source)).toEqual([]);
 });

@@ -2,12 +2,10 @@ import { checkVolumeName, LIMITS, type VolumeNumber } from '@holdfast/protocol';
 import { keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
 import { expect, it } from 'vitest';
 import {
-  finishedNameOf,
   parseSnapshotId,
   parseVolumeId,
   snapshotIdOf,
   snapshotNameFor,
-  unfinishedNameOf,
   volumeIdOf,
   volumeNameFor,
 } from './names.ts';
@@ -38,17 +36,6 @@ it('keeps claims of one long name apart', () => {
 it('leaves a volume its id while it is kept for its snapshots', () => {
   const volume = { name: 'shop.data', number };
   expect(volumeIdOf({ name: keptNameOf(volume), number })).toBe(volumeIdOf(volume));
-});
-
-it('takes no volume that somebody has asked for as an unfinished copy', () => {
-  expect(finishedNameOf(unfinishedNameOf('shop.data'))).toBe('shop.data');
-  for (const asked of [
-    'data',
-    'data.copying',
-    'data.copying-0123456789ab',
-    unfinishedNameOf('data'),
-  ])
-    expect(finishedNameOf(volumeNameFor(asked, {}))).toBeUndefined();
 });
 
 it('takes a name alone for an id, and nothing that is no name', () => {

@@ -56,7 +56,7 @@ export function volumeNameFor(asked: string, parameters: CsiParameters): string 
   const claim = claimIn(parameters);
   const digits = /^pvc-([0-9a-f]{8})-/.exec(asked)?.[1];
   const name = claim && digits ? `${claim.replace('/', '.')}-${digits}` : asked;
-  return finishedNameOf(name) === undefined ? fitted(name) : shortened(name);
+  return fitted(name);
 }
 
 /** NAMESPACE/NAME of the claim for which Kubernetes asks; undefined for other callers. */
@@ -74,17 +74,6 @@ export function snapshotNameFor(asked: string): string {
 /** Whether {@link snapshotNameFor} gives such names. */
 export function isCsiSnapshot({ name }: { readonly name: string }): boolean {
   return name.startsWith(SNAPSHOT_PREFIX);
-}
-
-/** The name of a volume while it is being copied. With the digest, nobody chooses such a name by chance. */
-export function unfinishedNameOf(name: string): string {
-  return `${name}.copying-${digestOf(name)}`;
-}
-
-/** The name whose {@link unfinishedNameOf} this is; undefined for all others. */
-export function finishedNameOf(unfinished: string): string | undefined {
-  const name = unfinished.slice(0, unfinished.lastIndexOf('.'));
-  return unfinishedNameOf(name) === unfinished ? name : undefined;
 }
 
 /** The snapshot that is taken of a volume to make the volume of this name from it, and removed after that. */

@@ -10,7 +10,6 @@ import type { ContainerUse } from '@holdfast/history/reports/report';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
 import { levelOf } from '@holdfast/protocol';
 import { type Log, Workers } from '@holdfast/runtime';
-import { watchCopies } from './controller/abandoned-copies.ts';
 import { ClusterVolumes } from './controller/cluster-volumes.ts';
 import { controllerAnswers } from './controller/controller.ts';
 import { identityAnswers, registrationAnswers } from './identity.ts';
@@ -25,8 +24,6 @@ const NAME_MAX = 256;
 /** Options of {@link startCsiDriver}. */
 export interface CsiDriverOptions {
   readonly client: ClusterClient;
-  /** Makes another client, for a copy. */
-  readonly connect: () => Promise<ClusterClient>;
   /** Makes this host's attachments for a user. */
   readonly attachmentsOf: (options: { user: string; log: Log }) => Attachments;
   /** Only the Controller needs it, so a host without a peer can serve Node. */
@@ -46,7 +43,7 @@ export interface CsiDriverOptions {
  * Throws PORT_IN_USE when another process serves a socket, and BAD_CONFIG when its path cannot be used.
  */
 export async function startCsiDriver(options: CsiDriverOptions): Promise<() => Promise<void>> {
-  const { client, connect, socketPath, registrationPath } = options;
+  const { client, socketPath, registrationPath } = options;
   const host = client.cluster.identity.name;
   const outbox = new EventOutbox();
   const log = notingEvents(options.log, outbox, host);
@@ -54,7 +51,7 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
   const stop = new AbortController();
   const stopping = stop.signal;
   const cluster = new ClusterVolumes(client, options.admin);
-  const { controller, groups } = controllerAnswers({ cluster, connect, stopping, log });
+  const { controller, groups } = controllerAnswers(cluster);
   const services = [
     [SERVICES.identity, identityAnswers(options.version)],
     [SERVICES.controller, controller],
@@ -72,7 +69,6 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
   const reporter = new Reporter({ ...route, source: 'csi-driver', outbox, measure, workers });
   reporter.start();
   closers.push(
-    watchCopies(cluster, log),
     () => watch.close(),
     () => reporter.close(),
   );

@@ -4,7 +4,6 @@ import { THIS_BUILD } from '@holdfast/durable/this-build';
 import { requireMember } from '@holdfast/host/data-directory';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { createLog } from '@holdfast/runtime/create-log';
-import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { runsForLong } from '../memory.ts';
@@ -60,7 +59,6 @@ export function addCsi(program: Command): void {
         });
         const stop = await startCsiDriver({
           client,
-          connect: () => connectToCluster(dataDirectory),
           attachmentsOf: (user) =>
             hostAttachments({ client, mountPath: options.mountPath, ...user }),
           admin: context.admin,

@@ -5,7 +5,6 @@ import { claimIn } from '../names.ts';
 import type { CreateVolumeRequest } from '../protocol/messages.ts';
 import { CsiRefusal } from '../protocol/status-codes.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';
-import type { CopyingParts } from './copy-volume.ts';
 import { createVolume } from './create-volume.ts';
 import { fitsRange, wantedPolicy } from './wanted-volume.ts';
 
@@ -14,23 +13,23 @@ import { fitsRange, wantedPolicy } from './wanted-volume.ts';
  * earlier one. The volume may still be incomplete, and cannot be published then. Throws as {@link createVolume}.
  */
 export async function claimVolume(
-  parts: CopyingParts,
+  cluster: ClusterVolumes,
   name: string,
   request: CreateVolumeRequest,
 ): Promise<VolumeRecord> {
-  const { volumes, cluster } = parts.cluster.client;
+  const { volumes } = cluster.client;
   const claim = claimIn(request.parameters);
-  if (claim === undefined) return createVolume(parts, name, request);
+  if (claim === undefined) return createVolume(cluster, name, request);
   const all = await volumes.list();
-  if (levelOf(cluster.map) < 3) return createVolume(parts, name, request);
+  if (levelOf(cluster.client.cluster.map) < 3) return createVolume(cluster, name, request);
   const isWaiting = (one: VolumeRecord): boolean =>
     notedClaim(one) === claim && (one.kubernetesClaim?.boundAs ?? request.name) === request.name;
   // An earlier try may have made a new one before the rebuild came.
   const rebuilt = all.some((one) => one.name === name) ? undefined : all.find(isWaiting);
   const volume =
     rebuilt === undefined
-      ? await createVolume(parts, name, request)
-      : await fitted(parts.cluster, rebuilt, request);
+      ? await createVolume(cluster, name, request)
+      : await fitted(cluster, rebuilt, request);
   await volumes.noteKubernetesClaim(volume.number, { name: claim, boundAs: request.name });
   return volume;
 }

@@ -28,13 +28,6 @@ export class ClusterVolumes {
     return this.#admin('GET /v1/status');
   }
 
-  /** Whether somebody fills the volume now. */
-  async isBeingFilled({ name }: VolumeRecord): Promise<boolean> {
-    const { incomplete } = await this.#admin('GET /v1/volumes/{name}/completeness', { name });
-    if (incomplete === undefined) return false;
-    return (await this.status()).leftVolumes.every(({ volume }) => volume !== name);
-  }
-
   /** The volume of an id, also if it was deleted and is kept for its snapshots. */
   async findOwner(id: VolumeId | undefined): Promise<VolumeRecord | undefined> {
     const volume = await findVolume(this.client.volumes, id);

@@ -1,7 +1,7 @@
 /** The services Controller and GroupController. They keep nothing: each call reads from the cluster how far an earlier one has come. */
 import { KeyedQueue } from '@holdfast/attachment/keyed-queue';
 import type { CallAnswers } from '../protocol/serve.ts';
-import type { CopyingParts } from './copy-volume.ts';
+import type { ClusterVolumes } from './cluster-volumes.ts';
 import { GroupCalls } from './group-calls.ts';
 import { SnapshotCalls } from './snapshot-calls.ts';
 import { VolumeCalls } from './volume-calls.ts';
@@ -23,12 +23,12 @@ const CAPABILITIES = [
 
 /** Calls that change one volume run one after the other. */
 export function controllerAnswers(
-  parts: CopyingParts,
+  cluster: ClusterVolumes,
 ): Record<'controller' | 'groups', CallAnswers> {
   const queue = new KeyedQueue();
-  const volumes = new VolumeCalls(parts, queue);
-  const snapshots = new SnapshotCalls(parts.cluster, queue);
-  const groupCalls = new GroupCalls(parts.cluster, snapshots, queue);
+  const volumes = new VolumeCalls(cluster, queue);
+  const snapshots = new SnapshotCalls(cluster, queue);
+  const groupCalls = new GroupCalls(cluster, snapshots, queue);
   const controller: CallAnswers = {
     ControllerGetCapabilities: () => ({
       capabilities: CAPABILITIES.map((type) => ({ rpc: { type } })),

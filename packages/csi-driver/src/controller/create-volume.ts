@@ -1,17 +1,10 @@
 /** Answers CreateVolume: makes an empty volume, or one with the content of a snapshot or of another volume. */
-import {
-  bytesText,
-  codeOf,
-  type VolumePolicy,
-  type VolumeRecord,
-  valueText,
-} from '@holdfast/protocol';
+import { bytesText, type VolumePolicy, type VolumeRecord, valueText } from '@holdfast/protocol';
 import { requireVolume } from '../find-volume.ts';
 import { parseSnapshotId, parseVolumeId, temporarySnapshotFor, type VolumeId } from '../names.ts';
 import type { CapacityRange, ContentSource, CreateVolumeRequest } from '../protocol/messages.ts';
 import { CsiRefusal } from '../protocol/status-codes.ts';
 import type { ClusterVolumes, OwnedSnapshot } from './cluster-volumes.ts';
-import { type CopyingParts, copyMarkOf, copyVolume, type WantedCopy } from './copy-volume.ts';
 import { differenceOf, fitsRange, wantedPolicy } from './wanted-volume.ts';
 
 /** The snapshot that a new volume begins with. */
@@ -29,23 +22,23 @@ interface Beginning {
  * that does not fit in, what {@link wantedPolicy} throws, and outages.
  */
 export async function createVolume(
-  parts: CopyingParts,
+  cluster: ClusterVolumes,
   name: string,
   request: CreateVolumeRequest,
 ): Promise<VolumeRecord> {
-  const { cluster } = parts;
   const asked = wantedPolicy(request);
   const source = request.volumeContentSource;
   const beginning = source === null ? undefined : beginningOf(source, name);
   const policy = beginning === undefined ? asked : withoutRoot(asked);
   let volume = await cluster.client.volumes.get(name);
-  if (volume !== undefined) await refuseOther(cluster, volume, { request, policy, beginning });
+  if (volume !== undefined) refuseOther(volume, { request, policy, beginning });
   else if (beginning === undefined) volume = await cluster.client.volumes.create(name, policy);
   else {
     const from = await snapshotFor(cluster, beginning);
     try {
-      const wanted = { name, policy, from, sourceId: beginning.id };
-      volume = await cloneOrCopy(parts, withRoom(wanted, request.capacityRange));
+      const sized = withRoom({ policy, from, sourceId: beginning.id }, request.capacityRange);
+      const snapshot = `${from.volume.name}@${from.snapshot.name}`;
+      volume = await cluster.client.volumes.clone(name, snapshot, sized);
     } catch (error) {
       // The caller may give up for good. If this fails too, so has the cluster, and the caller tries again.
       await removeTemporary(cluster, beginning).catch(() => {});
@@ -94,21 +87,19 @@ async function removeTemporary(cluster: ClusterVolumes, beginning: Beginning): P
   if (volume !== undefined) await cluster.removeSnapshot(volume, beginning.snapshot);
 }
 
-async function cloneOrCopy(parts: CopyingParts, wanted: WantedCopy): Promise<VolumeRecord> {
-  const { name, policy, from } = wanted;
-  try {
-    const snapshot = `${from.volume.name}@${from.snapshot.name}`;
-    return await parts.cluster.client.volumes.clone(name, snapshot, policy);
-  } catch (error) {
-    // EINVAL: clones of clones go no deeper. ENOSPC: the snapshot has as many clones as it can.
-    if (!['EINVAL', 'ENOSPC'].includes(codeOf(error) ?? '')) throw error;
-    return copyVolume(parts, wanted);
-  }
+/** A volume that is to be a clone. */
+interface WantedClone {
+  readonly policy: Partial<VolumePolicy>;
+  readonly from: OwnedSnapshot;
+  /** The id of the snapshot or volume that the caller has named. */
+  readonly sourceId: string;
 }
 
 /** An image cannot shrink, and its size at the snapshot is not known. So a block volume is as large as its source is now. */
-function withRoom(wanted: WantedCopy, range: CapacityRange | null): WantedCopy {
-  const { policy, from, sourceId } = wanted;
+function withRoom(
+  { policy, from, sourceId }: WantedClone,
+  range: CapacityRange | null,
+): Partial<VolumePolicy> {
   const { type = 'file', quotaBytes: ofSource } = from.volume.policy;
   if ((policy.type ?? 'file') !== type)
     throw new CsiRefusal(
@@ -117,39 +108,31 @@ function withRoom(wanted: WantedCopy, range: CapacityRange | null): WantedCopy {
     );
   const isBlock = type === 'block';
   const least = isBlock ? ofSource : from.snapshot.usedBytes;
-  if (policy.quotaBytes === undefined || policy.quotaBytes >= least) return wanted;
-  if (isBlock && fitsRange(least, range))
-    return { ...wanted, policy: { ...policy, quotaBytes: least } };
+  if (policy.quotaBytes === undefined || policy.quotaBytes >= least) return policy;
+  if (isBlock && fitsRange(least, range)) return { ...policy, quotaBytes: least };
   throw new CsiRefusal('OUT_OF_RANGE', `'${sourceId}' needs a volume of ${bytesText(least)}`);
 }
 
-async function refuseOther(
-  cluster: ClusterVolumes,
+function refuseOther(
   volume: VolumeRecord,
   wanted: {
     readonly request: CreateVolumeRequest;
     readonly policy: Partial<VolumePolicy>;
     readonly beginning: Beginning | undefined;
   },
-): Promise<void> {
+): void {
   const { quotaBytes } = volume.policy;
   let difference = differenceOf(wanted.policy, volume.policy);
   if (!fitsRange(quotaBytes, wanted.request.capacityRange))
     difference = `size is ${valueText('quotaBytes', quotaBytes)}`;
-  if (!(await beganWith(cluster, volume, wanted.beginning))) difference = 'source is another one';
+  if (!beganWith(volume, wanted.beginning)) difference = 'source is another one';
   if (difference === undefined) return;
   throw new CsiRefusal('ALREADY_EXISTS', `volume '${volume.name}' exists, and its ${difference}`);
 }
 
-async function beganWith(
-  cluster: ClusterVolumes,
-  volume: VolumeRecord,
-  beginning: Beginning | undefined,
-): Promise<boolean> {
-  const { from } = volume;
-  if (beginning === undefined) return from === undefined;
-  if (from === undefined)
-    return (await cluster.snapshotOf(volume, copyMarkOf(beginning.id))) !== undefined;
+function beganWith({ from }: VolumeRecord, beginning: Beginning | undefined): boolean {
+  if (beginning === undefined || from === undefined)
+    return beginning === undefined && from === undefined;
   const { name, number } = beginning.volume;
   const isSameVolume = number === undefined ? from.volumeName === name : from.volume === number;
   return isSameVolume && from.snapshot === beginning.snapshot;

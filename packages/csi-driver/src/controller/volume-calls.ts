@@ -6,7 +6,7 @@ import { type VolumeRecord, valueText } from '@holdfast/protocol';
 import { isKept } from '@holdfast/volume-jobs/rebuild/claims';
 import { whyUnsupported } from '../capabilities.ts';
 import { requireVolume } from '../find-volume.ts';
-import { finishedNameOf, parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
+import { parseVolumeId, volumeIdOf, volumeNameFor } from '../names.ts';
 import { conditionOf, healthOf } from '../protocol/health.ts';
 import type {
   CapacityRange,
@@ -18,7 +18,7 @@ import type {
 } from '../protocol/messages.ts';
 import { CsiRefusal, requireFields } from '../protocol/status-codes.ts';
 import { claimVolume } from './claim-volume.ts';
-import type { CopyingParts } from './copy-volume.ts';
+import type { ClusterVolumes } from './cluster-volumes.ts';
 import { deleteVolume } from './delete-volume.ts';
 import { troubleOf } from './health.ts';
 import { pageOf } from './pages.ts';
@@ -34,27 +34,26 @@ type OfVolume = { readonly volumeId: string };
 
 /** The methods have the names of the calls, and the codes of the specification. */
 export class VolumeCalls {
-  readonly #parts: CopyingParts;
+  readonly #cluster: ClusterVolumes;
   readonly #queue: KeyedQueue;
 
   /** In `queue`, all calls for a volume run under its name. */
-  constructor(parts: CopyingParts, queue: KeyedQueue) {
-    this.#parts = parts;
+  constructor(cluster: ClusterVolumes, queue: KeyedQueue) {
+    this.#cluster = cluster;
     this.#queue = queue;
   }
 
   async createVolume(request: CreateVolumeRequest): Promise<{ volume: CsiVolume }> {
     requireFields({ name: request.name, volume_capabilities: request.volumeCapabilities });
     const name = volumeNameFor(request.name, request.parameters);
-    const volume = await this.#queue.run(name, () => claimVolume(this.#parts, name, request));
+    const volume = await this.#queue.run(name, () => claimVolume(this.#cluster, name, request));
     return { volume: { ...described(volume), contentSource: request.volumeContentSource } };
   }
 
   async deleteVolume({ volumeId }: OfVolume): Promise<object> {
     requireFields({ volume_id: volumeId });
     const id = parseVolumeId(volumeId);
-    if (id !== undefined)
-      await this.#queue.run(id.name, () => deleteVolume(this.#parts.cluster, id));
+    if (id !== undefined) await this.#queue.run(id.name, () => deleteVolume(this.#cluster, id));
     return {};
   }
 
@@ -75,7 +74,7 @@ export class VolumeCalls {
           `the size of volume '${volume.name}' is ${valueText('quotaBytes', quotaBytes)}, and it cannot shrink`,
         );
       refuseTooLarge(volume.policy, wanted);
-      await this.#parts.cluster.update(volume, { quotaBytes: wanted });
+      await this.#cluster.update(volume, { quotaBytes: wanted });
       return { capacityBytes: wanted };
     });
   }
@@ -98,24 +97,24 @@ export class VolumeCalls {
 
   async getVolume({ volumeId }: OfVolume): Promise<object> {
     requireFields({ volume_id: volumeId });
-    return withStatus(await this.#volume(volumeId), await this.#parts.cluster.status());
+    return withStatus(await this.#volume(volumeId), await this.#cluster.status());
   }
 
   async listVolumes(request: ListRequest): Promise<object> {
     const { page, nextToken } = pageOf(await this.#listed(), volumeIdOf, request);
-    const status = await this.#parts.cluster.status();
+    const status = await this.#cluster.status();
     return { entries: page.map((volume) => withStatus(volume, status)), nextToken };
   }
 
   async getVolumeHealth({ volumeId }: OfVolume): Promise<object> {
     requireFields({ volume_id: volumeId });
-    const trouble = troubleOf(await this.#volume(volumeId), await this.#parts.cluster.status());
+    const trouble = troubleOf(await this.#volume(volumeId), await this.#cluster.status());
     return { volumeHealth: healthOf(volumeId, trouble) };
   }
 
   /** Only of volumes with a trouble. */
   async listVolumeHealth(request: ListRequest): Promise<object> {
-    const status = await this.#parts.cluster.status();
+    const status = await this.#cluster.status();
     const troubled = (await this.#listed()).filter((volume) => troubleOf(volume, status));
     const { page, nextToken } = pageOf(troubled, volumeIdOf, request);
     const entries = page.map((volume) => healthOf(volumeIdOf(volume), troubleOf(volume, status)));
@@ -123,12 +122,12 @@ export class VolumeCalls {
   }
 
   async #listed(): Promise<VolumeRecord[]> {
-    const volumes = await this.#parts.cluster.client.volumes.list();
-    return volumes.filter((volume) => !isKept(volume) && finishedNameOf(volume.name) === undefined);
+    const volumes = await this.#cluster.client.volumes.list();
+    return volumes.filter((volume) => !isKept(volume));
   }
 
   #volume(id: string): Promise<VolumeRecord> {
-    return requireVolume(this.#parts.cluster.client.volumes, id);
+    return requireVolume(this.#cluster.client.volumes, id);
   }
 }
 

@@ -13,7 +13,7 @@ import { meaningOf, whyUnsupported } from '../capabilities.ts';
 import type { CapacityRange, CreateVolumeRequest, CsiParameters } from '../protocol/messages.ts';
 import { CsiRefusal } from '../protocol/status-codes.ts';
 
-/** Milliseconds. A volume without any time in the trash can be neither renamed nor, while it has clones, removed. */
+/** Milliseconds. A volume without any time in the trash cannot be renamed. */
 export const TRASH_MS_MIN = POLICY_FIELDS.trashMs.range[0];
 
 /** The parameters that somebody has written, without those that Kubernetes adds. */
