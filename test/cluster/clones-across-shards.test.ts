@@ -127,13 +127,14 @@ describe('a clone in another shard', { timeout: 300_000 }, () => {
     expect({ from, shard }).toMatchObject({ from: { volumeName: 'c', shard: 2 }, shard: 1 });
   });
 
-  it('keeps its volume from being deleted until it is gone, and leaves nothing behind', async () => {
-    await holdfast('volume', 'rm', 'v', '--force');
-    await expect(holdfast('trash', 'empty')).rejects.toMatchObject({
-      cause: { code: 5, stdout: expect.stringMatching(/^0 volumes .*\nkept: .*has clones/) },
-    });
-    for (const volume of ['near', 'back', 'c']) await holdfast('volume', 'rm', volume, '--force');
-    expect(await holdfast('trash', 'empty')).toBe('4 volumes deleted for good\n');
+  it('outlives the volumes that it comes from, and leaves nothing behind', async () => {
+    const before = sorted(await treeOf(1, 'back'));
+    for (const volume of ['v', 'c']) await holdfast('volume', 'rm', volume, '--force');
+    expect(await holdfast('trash', 'empty')).toBe('2 volumes deleted for good\n');
+    for (const volume of ['near', 'back']) expect(sorted(await treeOf(2, volume))).toEqual(before);
+    await holdfast('fsck');
+    for (const volume of ['near', 'back']) await holdfast('volume', 'rm', volume, '--force');
+    expect(await holdfast('trash', 'empty')).toBe('2 volumes deleted for good\n');
     // What the shards have on disk, of a peer that has stopped.
     const [peer] = cluster.peers;
     await peer?.stopMount();

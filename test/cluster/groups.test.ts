@@ -215,22 +215,15 @@ describe('a rollback of a group', () => {
     expect(await textsOf(both)).toEqual(['new', 'new']);
   });
 
-  it('checks the limits of each shard first', LONG, async () => {
+  it('goes back any number of times', LONG, async () => {
     const both = ['deep-a', 'deep-b'];
-    await put(both, 'old');
-    for (let depth = 0; ; depth++) {
+    for (let depth = 0; depth < 12; depth++) {
+      await put(both, `kept ${depth}`);
       await client.snapshots.createGroup(both, `depth-${depth}`);
-      const [alone] = await Promise.allSettled([
-        client.snapshots.rollBack('deep-b', `depth-${depth}`, { force: false }),
-      ]);
-      if (alone.status === 'fulfilled') continue;
-      await put(both, 'new');
-      await expect(holdfast('snapshot', 'rollback', `deep-*@depth-${depth}`)).rejects.toThrow(
-        /volume 'deep-b': /,
-      );
-      break;
+      await put(both, 'undone');
+      await holdfast('snapshot', 'rollback', `deep-*@depth-${depth}`);
+      expect(await textsOf(both)).toEqual([`kept ${depth}`, `kept ${depth}`]);
     }
-    expect(await textsOf(both)).toEqual(['new', 'new']);
   });
 
   it('can be repeated when only some volumes have gone back', LONG, async () => {

@@ -4,7 +4,6 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LIMITS } from '@holdfast/protocol';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../demo/local-cluster.ts';
 import { AlternatingWriter, isOfOneInstant } from './alternating-writer.ts';
@@ -170,13 +169,13 @@ test('a group shows one instant when the primary has died in the middle of a rou
   ]);
 });
 
-test('a copy that is out of rollbacks stops at a round that can be promoted', async () => {
+test('a copy goes on following after any number of rollbacks', async () => {
   await east.holdfast('volume', 'create', 'deep');
   await writeFile(east.path('deep', 'text'), 'first');
   await east.pair(west, 'deep', 'deep', '--interval', '1s');
   await west.untilSynced('deep');
   await west.holdfast('mirror', 'promote', 'deep', '--force');
-  for (let depth = 0; depth < LIMITS.cloneDepthMax; depth++) {
+  for (let depth = 0; depth < 12; depth++) {
     await west.holdfast('snapshot', 'create', `deep@${depth}`);
     await west.holdfast('snapshot', 'rollback', `deep@${depth}`);
   }
@@ -184,22 +183,10 @@ test('a copy that is out of rollbacks stops at a round that can be promoted', as
   await east.holdfast('mirror', 'resync', 'deep');
   await west.untilSynced('deep');
   await west.holdfast('mirror', 'demote', 'deep');
-  const untilRefused = () =>
-    until('the refusal', async () =>
-      /rests on 8 rollbacks.*copied whole/.test((await west.mirror('deep'))?.problem ?? ''),
-    );
-  await untilRefused();
-  await west.holdfast('mirror', 'promote', 'deep', '--force');
-  expect(await readFile(west.path('deep', 'text'), 'utf8')).toBe('first');
-
-  await until('the primary to answer', async () => !(await west.mirror('deep'))?.isAlone);
-  await west.holdfast('mirror', 'resync', 'deep');
-  await untilRefused();
-  await west.holdfast('volume', 'rm', '--force', 'deep');
-  await west.holdfast('trash', 'restore', 'deep', '--as', 'deep-old');
+  await until('the switch', async () => (await east.mirror('deep'))?.role === 'primary');
+  await writeFile(east.path('deep', 'text'), 'second');
   await west.untilSynced('deep');
-  expect(await readFile(west.path('deep', 'text'), 'utf8')).toBe('first');
-  expect(await west.snapshots('deep-old')).toContainEqual(expect.stringMatching(/^split-brain-/));
+  expect(await readFile(west.path('deep', 'text'), 'utf8')).toBe('second');
   for (const site of [east, west]) await site.holdfast('mirror', 'rm', 'deep');
 });
 

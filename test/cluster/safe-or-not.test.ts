@@ -226,13 +226,3 @@ describe('a block volume on a host without a driver', () => {
     expect((detached?.totalBytes ?? 0) / totalBytes).toBeCloseTo(1, 1);
   });
 });
-
-it('names no day on which a removed volume is deleted while a clone keeps it', async () => {
-  await holdfast('snapshot', 'create', 'idle@base');
-  await holdfast('volume', 'create', 'clone', '--from', 'idle@base');
-  await holdfast('volume', 'rm', '--force', 'idle');
-  expect(await holdfast('trash', 'ls')).toMatch(/^idle .* kept by 1 clone /m);
-  expect(await holdfast('status')).toMatch(/^trash: .*which clones keep$/m);
-  await open('/volumes');
-  await page.getByRole('row', { name: /^idle .* not before its clone/ }).waitFor();
-});

@@ -148,12 +148,7 @@ describe('a removed volume', () => {
     expect(await fs.readdir(at(1, 'db'))).toEqual([]);
     await fs.rmdir(at(1, 'db'));
     expect(await namesBy('trash', 'ls')).toEqual(['db', 'db']);
-    const kept = expect.stringMatching(/^1 volume deleted for good\nkept: .*has clones.*\(clone\)/);
-    await expect(cluster.peer(0).holdfast('trash', 'empty')).rejects.toMatchObject({
-      cause: { code: 5, stdout: kept },
-    });
-    await cluster.peer(0).holdfast('trash', 'restore', 'db', '--as', 'old');
-    expect(await fs.readFile(at(1, 'old', 'row'), 'utf8')).toBe('first');
+    expect(await cluster.peer(0).holdfast('trash', 'empty')).toBe('2 volumes deleted for good\n');
     expect(await fs.readFile(at(1, 'clone', 'row'), 'utf8')).toBe('first and more');
   });
 

@@ -12,6 +12,7 @@ import {
   type NodeReference,
   ROOT_INODE,
   type ShardId,
+  type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RunningPeer } from '../../packages/node/src/daemon.ts';
 import { initCluster, joinCluster } from '../../packages/node/src/index.ts';
@@ -193,6 +194,37 @@ async function noteFailures({
   });
 }
 
+/** Leaves flattened clones of a deleted volume: one in its shard, and one that has borrowed its chunks. */
+async function flattenClones(root: string, { core: { queryShard } }: RunningPeer): Promise<void> {
+  const client = await ClusterClient.connect({ dataDirectory: join(root, 'data') });
+  const origin = await client.volumes.create('origin', {});
+  await makeFile(client.fileSystem(), { volume: origin.number, ino: ROOT_INODE }, 'shared', LARGE);
+  await client.close();
+  await command(root, 'snapshot', 'create', 'origin@base');
+  for (const shard of ['1', '2'])
+    await command(
+      root,
+      'volume',
+      'create',
+      `flat-${shard}`,
+      '--from',
+      'origin@base',
+      '--shard',
+      shard,
+    );
+  await command(root, 'volume', 'rm', 'origin', '--force');
+  await command(root, 'trash', 'empty', 'origin');
+  for (const shard of [1, 2] as ShardId[]) {
+    const { number } = JSON.parse(
+      await command(root, '--json', 'volume', 'inspect', `flat-${shard}`),
+    ) as VolumeRecord;
+    await eventually(
+      'the clone is flat',
+      async () => (await queryShard(shard, number, { view: 'generation' })).depth === 0,
+    );
+  }
+}
+
 /** Adds a volume shard, and a witness that never starts. */
 async function grow({ core: { registry, self, map } }: RunningPeer): Promise<void> {
   await registry.execute({ op: 'add-shard', shard: 3 as ShardId, members: [self] });
@@ -222,6 +254,7 @@ async function writeArchive(scratch: string): Promise<string> {
     await replaceAuthority(peer);
     await useCluster(root);
     await noteFailures(peer);
+    await flattenClones(root, peer);
     await admitClients(root, port);
     await leaveUnsent(root);
     await grow(peer);

@@ -1,6 +1,6 @@
 // oxlint-disable vitest/no-standalone-expect -- the body of a test lives in this class
 /** Runs steps on the model and on the state machine and compares whatever can be seen. */
-import { type FreedChunk, freedChunks } from '@holdfast/metadata';
+import { type FreedChunk, freedChunks, shardLevel } from '@holdfast/metadata';
 import {
   type Attributes,
   type CommandResult,
@@ -86,7 +86,12 @@ export class Comparison {
     this.#interpreter = new Interpreter(
       (chunks) => {
         const chunkBytes = (chunk: string): Uint8Array => chunks.get(chunk) as Uint8Array;
-        const model = { quotaBytes, quotaInodes, chunkBytes };
+        const model = {
+          quotaBytes,
+          quotaInodes,
+          chunkBytes,
+          level: () => shardLevel(this.real.state),
+        };
         return new ModelShard(model, this.real.nowNs, {
           sessions: group.names,
           ...(frozen !== undefined && { snapshot: frozen }),
@@ -133,8 +138,7 @@ export class Comparison {
 
   /** Destroys a clone; its base is refused as long as it is held. */
   async destroy(): Promise<void> {
-    this.#model.holders.clear();
-    for (const one of this.#sessions) await this.real.execute(one, { op: 'return-delegation' });
+    await this.#returnDelegations();
     const destroyed = await this.real.internal({ op: 'destroy-volume', force: true });
     expect(destroyed).toMatchObject(this.isHeld ? { ok: false, code: 'EBUSY' } : { ok: true });
     if (this.isHeld) return;
@@ -147,6 +151,33 @@ export class Comparison {
     await this.real.collectChunks();
     for (const chunk of freed) expect(this.#interpreter.isOwn(chunk.chunk)).toBe(true);
     expect(this.real.keyCount()).toBe(0);
+  }
+
+  /** Destroys the volume, whether or not it has clones. */
+  async abandon(): Promise<void> {
+    await this.#returnDelegations();
+    expect(await this.real.internal({ op: 'destroy-volume', force: true })).toMatchObject({
+      ok: true,
+    });
+    const { members } = this.#group;
+    members.splice(members.indexOf(this), 1);
+  }
+
+  async #returnDelegations(): Promise<void> {
+    this.#model.holders.clear();
+    for (const one of this.#sessions) await this.real.execute(one, { op: 'return-delegation' });
+  }
+
+  /** The chunks that its files and snapshots show. */
+  get shownChunks(): string[] {
+    const snapshots = [...this.#model.snapshots.values()];
+    const nodes = [...this.#model.alive, ...snapshots.flatMap((snapshot) => snapshot.nodes)];
+    return nodes.flatMap(({ content }) => content.chunks);
+  }
+
+  /** The bases below a snapshot, if nothing was flattened. */
+  depthAt(snapshot: string): number {
+    return this.#model.snapshots.get(snapshot)?.tree.depth ?? 0;
   }
 
   get #model(): ModelShard {
@@ -162,6 +193,7 @@ export class Comparison {
   /** Does one step on both, compares the answers, and makes sure that nothing shown was given up. */
   async step(step: Step): Promise<void> {
     await this.#take(step);
+    if (this.#options.isFlattened) return;
     const freed = await this.#freedChunks();
     if (freed.length === this.#freedBefore) return;
     this.#freedBefore = freed.length;
@@ -224,10 +256,9 @@ export class Comparison {
   }
 
   /** Compares all that can be seen, and checks the state's invariants. */
-  async finish(): Promise<void> {
+  async compareShown(): Promise<void> {
     const session = this.#sessions[0] as TestSession;
-    this.#model.holders.clear();
-    for (const one of this.#sessions) await this.real.execute(one, { op: 'return-delegation' });
+    await this.#returnDelegations();
     // What was cut off below is deleted when all of it is there.
     if (this.#options.isFar || this.real.pair.roll(2) === 0) await this.real.copyAll();
     expect(await this.real.problems()).toEqual([]);
@@ -235,6 +266,12 @@ export class Comparison {
     expect(await this.real.problems()).toEqual([]);
     for (const node of this.#model.nodes) await this.#compareNode(session, node);
     await this.#snapshots.compareAll(session);
+  }
+
+  /** As {@link compareShown}; then compares the chunks, and the space that each snapshot frees. */
+  async finish(): Promise<void> {
+    const session = this.#sessions[0] as TestSession;
+    await this.compareShown();
     await this.#compareChunks();
     await this.#snapshots.removeAll(session);
     await this.#compareChunks();
@@ -277,13 +314,16 @@ export class Comparison {
     const { attributes: wanted, replaced: wantedReplaced, ...others } = expected.answer;
     const { whiteout: wantedWhiteout, ...wantedRest } = others;
     const { snapshot } = wantedRest;
-    // As with attributes: bytes that were cut off count until they are reclaimed.
-    if (this.#options.isFar && snapshot !== undefined && rest.snapshot !== undefined) {
-      const { usedBytes } = rest.snapshot;
-      expect(rest).toEqual({ ...wantedRest, snapshot: { ...snapshot, usedBytes } });
-    } else {
-      expect(rest).toEqual(wantedRest);
-    }
+    const { isFar, isFlattened } = this.#options;
+    const unknown = rest.snapshot && {
+      // As with attributes: bytes that were cut off count until they are reclaimed.
+      ...(isFar && { usedBytes: rest.snapshot.usedBytes }),
+      ...(isFlattened && { clones: rest.snapshot.clones }),
+    };
+    expect(rest).toEqual({
+      ...wantedRest,
+      ...(snapshot && { snapshot: { ...snapshot, ...unknown } }),
+    });
     this.#compareAttributes(attributes, wanted);
     this.#compareAttributes(replaced, wantedReplaced);
     this.#compareAttributes(whiteout, wantedWhiteout);

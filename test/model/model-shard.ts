@@ -23,6 +23,8 @@ export type ExpectedOutcome = { readonly code: string } | { readonly answer: Ope
 export type ChunkBytes = (chunk: string) => Uint8Array;
 
 interface ModelOptions {
+  /** The feature level in force; 1 if absent. */
+  readonly level?: () => number;
   readonly quotaBytes: number;
   readonly quotaInodes: number;
   readonly chunkBytes: ChunkBytes;
@@ -37,6 +39,9 @@ export interface ModelBase {
 }
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
+
+/** Below feature level 4. */
+const DEPTH_MAX = 8;
 
 /** One volume and the sessions that use it. */
 export class ModelShard {
@@ -249,7 +254,7 @@ export class ModelShard {
   #rollBack({ snapshot, keep }: Of<'rollback-volume'>): OperationAnswer {
     const base = this.snapshots.get(snapshot) ?? refuse('ENOENT');
     if (this.snapshots.has(keep)) refuse('EEXIST');
-    if (base.tree.depth >= LIMITS.cloneDepthMax) refuse('EINVAL');
+    if (base.tree.depth >= DEPTH_MAX && (this.#options.level?.() ?? 1) < 4) refuse('EINVAL');
     const kept = this.#createSnapshot({ op: 'create-snapshot', name: keep });
     this.nodes.splice(0, this.nodes.length, ...frozen(base.nodes));
     this.#tree = { base, depth: base.tree.depth + 1 };

@@ -5,6 +5,7 @@ import {
   type FreedChunk,
   freedChunks,
   MemoryState,
+  nextCopy,
   partialRemoteBases,
   planAdoption,
   planReclaim,
@@ -156,6 +157,16 @@ export class RealShard {
     if (late.ok || late.code !== 'CONFLICT') throw new Error('what was released is held again');
   }
 
+  /** The volume was destroyed, and releases its snapshot. Returns false while its own clones still need that. */
+  tryRelease(): boolean {
+    const { real, generation = 0 } = this.#remote ?? {};
+    const release = { op: 'release-snapshot', generation, by: this.volume } as const;
+    const released = this.#apply(release);
+    if (!released.ok && released.code === 'EBUSY') return false;
+    for (const shard of real === undefined ? [this] : [this, real]) shard.#do(release);
+    return true;
+  }
+
   /** The generation of a snapshot by its name. */
   generationOf(snapshot: string): number {
     const key = snapshotNameKeyOf(treeShownBy(this.state, this.volume), snapshot);
@@ -264,7 +275,14 @@ export class RealShard {
   /** The background copies all that is missing anywhere. */
   async copyAll(): Promise<void> {
     for (const here of this.pair.all) {
-      while ((await partialRemoteBases(here.state)).length > 0) await this.copySome(0, 7);
+      for (const remoteBase of await partialRemoteBases(here.state))
+        for (;;) {
+          const step = await nextCopy(here, remoteBase, 7);
+          if (step === undefined) break;
+          here.late.push(step);
+          this.pair.apply(here, this.#own(step));
+          this.#disturb();
+        }
     }
   }
 

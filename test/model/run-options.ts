@@ -14,4 +14,6 @@ export interface RunOptions {
   readonly courier?: Courier;
   /** Sessions hold the volume exclusively when they change it. */
   readonly isHeld?: boolean;
+  /** Trees may be flattened, so only a whole family can tell which chunks are needed. */
+  readonly isFlattened?: boolean;
 }

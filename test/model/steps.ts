@@ -110,6 +110,37 @@ export function stepsOnContent(): fc.Arbitrary<Step> {
   return stepsOfWeights(Object.entries(CONTENT_ACTIONS) as [Action, number][], undefined);
 }
 
+/** What makes a clone differ from its base, and leaves garbage in both. */
+const LAYER_ACTIONS = {
+  create: 10,
+  write: 20,
+  truncate: 8,
+  fallocate: 3,
+  attributes: 2,
+  unlink: 8,
+  rename: 3,
+  setXattr: 6,
+  releaseOrphans: 5,
+  reclaim: 1,
+  moveBegin: 2,
+  moveEnd: 2,
+  snapshot: 6,
+  removeSnapshot: 4,
+  lookBack: 4,
+  planBegin: 2,
+  planEnd: 2,
+} as const;
+
+/** Random steps that mostly succeed: on regular files, often at far offsets where those are allowed. */
+export function stepsOnLayers(): fc.Arbitrary<Step> {
+  const steps = stepsOfWeights(Object.entries(LAYER_ACTIONS) as [Action, number][], undefined);
+  return steps.map((step) => {
+    if (step.action === 'create') return { ...step, e: 0 };
+    if (step.action === 'setXattr') return { ...step, b: 2, c: 0, d: step.d % 2 };
+    return step.action === 'write' && step.e % 3 === 0 ? { ...step, b: step.b | 15 } : step;
+  });
+}
+
 function stepsOfWeights(
   weights: readonly [Action, number][],
   only: readonly Action[] | undefined,

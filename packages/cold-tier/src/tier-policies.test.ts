@@ -13,7 +13,7 @@ function classesInChain(asked: readonly Class[]): Class[] {
   }));
   return Array.from(
     tierPoliciesOf(volumes as unknown as VolumeRecord[]).values(),
-    (policy) => policy.class,
+    ({ own }) => own.class,
   );
 }
 
@@ -32,7 +32,7 @@ it('archives shared chunks only when all volumes that show them would', () => {
     }));
     return Array.from(
       tierPoliciesOf(volumes as unknown as VolumeRecord[]).values(),
-      (policy) => policy.archiveAfterMs,
+      ({ own }) => own.archiveAfterMs,
     );
   };
   expect(periodsInChain([5, 9, 7])).toEqual([9, 9, 7]);
@@ -47,5 +47,17 @@ it('lets a clone decide for what it shares with a volume in the trash', () => {
     { number: 3, state: 'trashed', policy: { archiveAfterMs: 5 } },
   ] as unknown as VolumeRecord[];
   const policy = { archiveAfterMs: 0, class: 'hdd' };
-  expect([...tierPoliciesOf(volumes).values()]).toEqual([policy, policy]);
+  const both = { own: policy, shared: policy };
+  expect([...tierPoliciesOf(volumes).values()]).toEqual([both, both]);
+});
+
+it('asks all clones of a deleted volume about the chunks that they share', () => {
+  const volumes = [
+    { number: 3, policy: { class: 'hdd', archiveAfterMs: 5 }, from: { volume: 2, ancestor: 1 } },
+    { number: 4, policy: { class: 'ssd' }, from: { volume: 1, ancestor: 1 } },
+  ] as unknown as VolumeRecord[];
+  expect([...tierPoliciesOf(volumes).values()][0]).toEqual({
+    own: { class: 'hdd', archiveAfterMs: 5 },
+    shared: { class: 'ssd', archiveAfterMs: 0 },
+  });
 });

@@ -1,6 +1,11 @@
 /** Brings the options `class` and `archive-after` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
 import type { DiskSet, TierPolicy } from '@holdfast/chunk-store';
-import { type VolumeNumber, type VolumeRecord, volumesWithTrash } from '@holdfast/protocol';
+import {
+  CloneFamilies,
+  type VolumeNumber,
+  type VolumeRecord,
+  volumesWithTrash,
+} from '@holdfast/protocol';
 import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
 import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
 import { chunksOfVolume } from '@holdfast/shard/calls/volume-chunks';
@@ -29,30 +34,36 @@ interface Walk {
   readonly nextMs: number;
 }
 
-/**
- * What each volume asks for its chunks. Its clones share them, so the fastest class among them all wins, and the latest archiving.
- * For a volume in the trash, only its clones ask.
- */
+/** What a volume asks for its own chunks, which its clones may inherit, and for those that any of its family may hold. */
+export interface VolumeTierPolicy {
+  readonly own: Required<TierPolicy>;
+  readonly shared: Required<TierPolicy>;
+}
+
+/** Of all volumes that may show a chunk, the fastest class wins, and the latest archiving. Those in the trash ask for nothing. */
 export function tierPoliciesOf(
   volumes: readonly VolumeRecord[],
-): Map<VolumeRecord, Required<TierPolicy>> {
-  const clones = Map.groupBy(volumes, ({ from }) => from?.volume);
-  const familyOf = (volume: VolumeRecord): VolumeRecord[] => [
-    ...(volume.state === 'trashed' ? [] : [volume]),
-    ...(clones.get(volume.number) ?? []).flatMap(familyOf),
-  ];
-  const shown = volumes.filter((volume) => familyOf(volume).length > 0);
-  return new Map(
-    shown.map((volume) => {
-      const classes = familyOf(volume).map(({ policy }) => policy.class);
-      const slowest = classes.every((one) => one === 'hdd') ? 'hdd' : undefined;
-      const periods = familyOf(volume).map(({ policy }) => policy.archiveAfterMs ?? 0);
-      const latest = periods.includes(0) ? 0 : Math.max(...periods);
-      const archiveAfterMs =
-        volume.state === 'trashed' ? latest : volume.policy.archiveAfterMs && latest;
-      return [volume, { class: classes.includes('ssd') ? 'ssd' : slowest, archiveAfterMs }];
-    }),
-  );
+): Map<VolumeRecord, VolumeTierPolicy> {
+  const families = new CloneFamilies(volumes);
+  const isAsking = ({ state }: VolumeRecord): boolean => state !== 'trashed';
+  const policies = new Map<VolumeRecord, VolumeTierPolicy>();
+  for (const volume of volumes) {
+    const heirs = [volume, ...families.descendantsOf(volume.number)].filter(isAsking);
+    if (heirs.length === 0) continue;
+    const family = families.familyOf(volume).filter(isAsking);
+    policies.set(volume, { own: agreedBy(heirs, volume), shared: agreedBy(family, volume) });
+  }
+  return policies;
+}
+
+function agreedBy(volumes: readonly VolumeRecord[], holder: VolumeRecord): Required<TierPolicy> {
+  const classes = volumes.map(({ policy }) => policy.class);
+  const slowest = classes.every((one) => one === 'hdd') ? 'hdd' : undefined;
+  const periods = volumes.map(({ policy }) => policy.archiveAfterMs ?? 0);
+  const latest = periods.includes(0) ? 0 : Math.max(...periods);
+  const archiveAfterMs =
+    holder.state === 'trashed' ? latest : holder.policy.archiveAfterMs && latest;
+  return { class: classes.includes('ssd') ? 'ssd' : slowest, archiveAfterMs };
 }
 
 /**
@@ -98,15 +109,19 @@ export class TierPolicies {
 
   async #walk(
     volume: VolumeRecord,
-    policy: Required<TierPolicy>,
+    { own, shared }: VolumeTierPolicy,
     signal: AbortSignal,
   ): Promise<void> {
     const { queryShard, tiering } = this.#parts;
-    const [beganMs, text] = [performance.now(), JSON.stringify(policy)];
+    const [beganMs, text] = [performance.now(), JSON.stringify([own, shared])];
     const last = this.#walks.get(volume.number);
     if (last?.policy === text && beganMs < last.nextMs) return;
     for await (const chunks of chunksOfVolume(queryShard, volume, signal))
-      await tiering.setPolicy(chunks, policy);
+      for (const [isShared, some] of Map.groupBy(chunks, (one) => one.isShared))
+        await tiering.setPolicy(
+          some.map(({ chunk }) => chunk),
+          isShared ? shared : own,
+        );
     const nowMs = performance.now();
     const firstMs = last?.policy === text ? last.firstMs : beganMs;
     const restMs = Math.max(
@@ -114,7 +129,7 @@ export class TierPolicies {
       REST_FACTOR * (nowMs - beganMs),
     );
     // Writers go on with an old class for a while, so the end of a policy is also walked more than once.
-    const isSettled = text === '{}' && (last === undefined || nowMs - firstMs > AGAIN_MS_MAX);
+    const isSettled = text === '[{},{}]' && (last === undefined || nowMs - firstMs > AGAIN_MS_MAX);
     const nextMs = isSettled ? Number.POSITIVE_INFINITY : nowMs + restMs;
     this.#walks.set(volume.number, { policy: text, firstMs, nextMs });
   }

@@ -355,6 +355,10 @@ export const OF_SHARD: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'prepare-level',
   'raise-level',
   'adopt-base-records',
+  'note-loan',
+  'return-chunks',
+  'begin-flatten',
+  'flatten',
 ]);
 
 /** Operations that only the leader itself may do. */
@@ -373,6 +377,11 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'release-snapshot',
   'clone-remote',
   'adopt-base-records',
+  'lend-chunks',
+  'note-loan',
+  'return-chunks',
+  'begin-flatten',
+  'flatten',
   'set-access',
   'attach-volume',
   'detach-volume',
@@ -391,6 +400,7 @@ const ON_ANY: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'clone-remote',
   'destroy-volume',
   'release-snapshot',
+  'lend-chunks',
 ]);
 
 /**

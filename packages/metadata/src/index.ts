@@ -1,5 +1,6 @@
 export { type AppliedStep, apply, dryRun, type Outcome, outcomeOf } from './apply.ts';
 export { check } from './check/check.ts';
+export { nextLoanRequest } from './clones/loans.ts';
 export {
   BaseMemory,
   type BaseOrigin,
@@ -56,6 +57,7 @@ export {
   standingOf,
   subtreesBelow,
 } from './delegation/positions.ts';
+export { FlattenPlanner } from './flatten/flatten-planner.ts';
 export { keyFromText, keyText } from './format/key-text.ts';
 export {
   type ChunkContents,

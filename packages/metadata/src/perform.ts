@@ -1,6 +1,8 @@
 /** Calls the function of each operation. */
 import { HoldfastError, type Operation, type OperationAnswer } from '@holdfast/protocol';
+import { lendChunks, noteLoan, returnChunks } from './clones/loans.ts';
 import type { Context } from './context.ts';
+import { beginFlatten, flatten } from './flatten/flatten.ts';
 import {
   attachVolume,
   detachVolume,
@@ -11,6 +13,7 @@ import {
 } from './operations/access.ts';
 import { noteAccesses, setAttributes } from './operations/attributes.ts';
 import { cloneVolume } from './operations/clones.ts';
+import { destroyVolume } from './operations/destroy.ts';
 import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
 import { raiseGcWatermark } from './operations/gc-watermark.ts';
 import { enterIncarnation } from './operations/incarnation.ts';
@@ -45,7 +48,6 @@ import {
 import { createSnapshot, removeSnapshot } from './operations/snapshots.ts';
 import { trashVolume, untrashVolume } from './operations/trash.ts';
 import {
-  destroyVolume,
   downgradeDelegation,
   initVolume,
   returnDelegation,
@@ -78,6 +80,11 @@ const OPERATIONS: {
   'release-snapshot': releaseForRemoteClone,
   'clone-remote': cloneRemote,
   'adopt-base-records': adoptBaseRecords,
+  'lend-chunks': lendChunks,
+  'note-loan': noteLoan,
+  'return-chunks': returnChunks,
+  'begin-flatten': beginFlatten,
+  flatten,
   'rollback-volume': rollbackVolume,
   'acknowledge-rollback': acknowledgeRollback,
   create,

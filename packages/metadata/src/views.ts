@@ -32,9 +32,11 @@ import { withCaching, withCachingOfName } from './no-cache/subtrees.ts';
 import { conflictingLock, holdersOf, type LockHolder } from './operations/locks.ts';
 import { openSessionOf } from './operations/sessions.ts';
 import { exclusiveHolder } from './operations/volumes.ts';
+import { countersOf } from './sessions/counters.ts';
 import { ownerOfSession } from './sessions/open-sessions.ts';
 import { sharedMemoryUses } from './sessions/shared-memory.ts';
 import { isOutside, isSeenOutside, refuseDisplaced } from './sessions/single-host.ts';
+import { basesOf, onSameBases } from './snapshots/bases.ts';
 import { difference } from './snapshots/difference.ts';
 import { PastReader } from './snapshots/past.ts';
 import { snapshotSpace } from './snapshots/snapshot-space.ts';
@@ -61,13 +63,38 @@ export async function view<V extends View>(
   if (isOfShard(request)) return (await knownChunks(state, request)) as Answer<V['view']>;
   if (request.view.view === 'ended-sessions')
     return endedSessions(state, request.session, request.view) as Answer<V['view']>;
-  const context = contextOf(state, request);
-  const answer = (await answerOf(state, context, request.view)) as Answer<V['view']>;
-  // Check again: if the snapshot was removed meanwhile, versions may have vanished during the read.
-  if (context.at !== undefined) {
-    checkShown(new Transaction(state), { ...context, at: context.at }, request.view);
-  }
-  return answer;
+  const answer = async (): Promise<Answer<V['view']>> => {
+    const context = contextOf(state, request);
+    const found = (await answerOf(state, context, request.view)) as Answer<V['view']>;
+    // Check again: if the snapshot was removed meanwhile, versions may have vanished during the read.
+    if (context.at !== undefined)
+      checkShown(new Transaction(state), { ...context, at: context.at }, request.view);
+    return found;
+  };
+  const mayMiss = SCANS_BASES.has(request.view.view) && state.isOfHolder !== true;
+  return mayMiss ? onSameBases(state, treesRead(state, request), answer) : answer();
+}
+
+/** Queries that scan a tree together with its bases. */
+const SCANS_BASES: ReadonlySet<View['view']> = new Set<View['view']>([
+  'read-directory',
+  'seek',
+  'data-ranges',
+  'difference',
+  'changed-ranges',
+  'base-range',
+  'records',
+]);
+
+function treesRead(
+  state: StateReader,
+  { volume: home, view: wanted }: ViewRequest,
+): VolumeNumber[] {
+  if (home === 0) return [];
+  const transaction = new Transaction(state);
+  const older = 'from' in wanted && typeof wanted.from === 'number' ? [wanted.from] : [];
+  const generations = [wanted.at ?? Number.POSITIVE_INFINITY, ...older];
+  return generations.map((generation) => treeAt(transaction, home, generation));
 }
 
 /**
@@ -260,7 +287,7 @@ function answerOf(
     case 'snapshots':
       return listSnapshots(state, context.home, wanted);
     case 'generation':
-      return { generation: volumeOf(context).generation, depth: volumeOf(context).depth };
+      return { generation: volumeOf(context).generation, depth: depthOf(context) };
     case 'test-lock': {
       if (context.at !== undefined) return {};
       const found = conflictingLock(context, wanted.ino, wanted.lock);
@@ -294,6 +321,14 @@ function answerOf(
     case 'parent':
       return { parent: directoryOf(context, wanted.ino).record.parent };
   }
+}
+
+/** A remote base stands for the bases that its snapshot had too, while those count against a limit. */
+function depthOf(context: Context): number {
+  const { transaction, volume } = context;
+  return countersOf(transaction).level < 4
+    ? volumeOf(context).depth
+    : basesOf(transaction, volume).length;
 }
 
 function lookup(context: Context, { parent, name }: Of<'lookup'>): Answer<'lookup'> {

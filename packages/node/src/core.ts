@@ -351,6 +351,7 @@ async function openVolumeShards(
     intents,
     takeIntents: (peer, id, from) => takeIntents(intentPeers.call, map.current, { peer, id, from }),
     queryBase: ({ shard, volume }, wanted) => look(shard, volume, wanted),
+    runInShard: shardRunner(calls),
     confirmFreed: async (shard, freed) => {
       incarnation.refuseWhileUnfinished();
       const question = { shard, chunks: [], freed };

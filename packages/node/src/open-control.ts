@@ -153,7 +153,7 @@ function volumeWorkHandlers(core: Core, jobs: ReturnType<typeof openJobs>, group
   return {
     attachments: attachmentHandlers({ registry, volumes, freezes }),
     snapshots: snapshotHandlers(snapshots, groups, registry),
-    trash: trashHandlers({ registry, volumes }),
+    trash: trashHandlers({ map, registry, volumes }),
     repositories: repositoryHandlers(registry, snapshots),
     backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
     schedules: scheduleHandlers({ registry, map }),

@@ -114,14 +114,6 @@ export const LIMITS = {
   directoryDepthMax: 16_384,
   /** Snapshots of one volume: their generations are one record. */
   snapshotsMax: 4096,
-  /** Clones of one snapshot, and how deep clones of clones go: bounds reading through them. */
-  clonesMax: 256,
-  cloneDepthMax: 8,
-  /**
-   * Trees that rollbacks left behind in a volume, and that its snapshots or their dependents still
-   * need.
-   */
-  treesMax: 256,
   /** Changes in one reply to 'difference'. A larger count is capped, not refused. */
   differencesMax: 1024,
   /** Voters of one shard. */

@@ -29,6 +29,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    A repository's saved settings have only its own secrets, unless it is named to hold all.
  *    A volume notes its last backup in several repositories, and peers look whether those are still there.
  *    Mounts report how full block volumes are and write them back for snapshots, and drivers report refused database servers.
+ *    Clones and rolled back volumes are flattened, share chunks, and borrow them from other shards. A clone's origin can be destroyed.
  */
 export const FEATURE_LEVEL: number = 4;
 

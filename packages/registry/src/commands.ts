@@ -144,7 +144,7 @@ export type RegistryChange =
       readonly op: 'create-volume';
       readonly name: string;
       readonly policy: Partial<VolumePolicy>;
-      readonly from?: Omit<VolumeOrigin, 'volumeName' | 'shard'>;
+      readonly from?: Omit<VolumeOrigin, 'volumeName' | 'shard' | 'ancestor'>;
       /** A size that holds the image of that snapshot, where its block volume is larger by now. Since feature level 3. */
       readonly snapshotBytes?: number;
       readonly restore?: { readonly source: BackupSource; readonly withPolicy: boolean };
@@ -164,8 +164,8 @@ export type RegistryChange =
   /**
    * Closes the volume to new attachments; it stays visible until `volume-destroyed`, since its shard
    * may still refuse (ENOTEMPTY). CONFLICT while a host has it attached. It
-   * goes to the trash if its policy says so; else, and if it is `forGood`, it is deleted at once, EBUSY while it
-   * has clones.
+   * goes to the trash if its policy says so; else, and if it is `forGood`, it is deleted at once. Below feature level 4,
+   * that is refused with EBUSY while it has clones.
    */
   | {
       readonly op: 'begin-remove';

@@ -1,24 +1,37 @@
 /** How many copies data should have after somebody has changed the number of its volume. */
-import type { CopyGoal, VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+import {
+  CloneFamilies,
+  type CopyGoal,
+  parentOf,
+  type VolumeNumber,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 
 /**
- * The goals of all volumes whose number was changed. A clone shares data with the volume that it comes from, so that
+ * The goals of all volumes whose number was changed. A clone inherits data from the volume that it comes from, so that
  * volume gets the highest number among its own and those of its clones.
  */
 export function copyGoals(volumes: Iterable<StoredVolume>): readonly CopyGoal[] {
   const records = [...volumes].map(({ record }) => record);
-  const clones = new Map<VolumeNumber, VolumeRecord[]>();
-  for (const record of records) {
-    if (record.from === undefined) continue;
-    clones.set(record.from.volume, [...(clones.get(record.from.volume) ?? []), record]);
-  }
-  const copiesOf = ({ number, policy }: VolumeRecord): number =>
-    Math.max(policy.replicas, ...(clones.get(number) ?? []).map(copiesOf));
+  const families = new CloneFamilies(records);
+  const mostOf = (some: readonly VolumeRecord[]): number =>
+    some.reduce((most, { policy }) => Math.max(most, policy.replicas), 0);
   return records.flatMap((record) => {
-    const { number, name, shard, state, copiesRevision } = record;
-    if (copiesRevision === undefined || state === 'creating' || state === 'removing') return [];
-    return [{ volume: number, name, shard, copies: copiesOf(record), revision: copiesRevision }];
+    const { number, name, shard, state, copiesRevision: revision } = record;
+    if (revision === undefined || state === 'creating' || state === 'removing') return [];
+    const copies = mostOf([record, ...families.descendantsOf(number)]);
+    const sharedCopies = mostOf(families.familyOf(record));
+    return [
+      {
+        volume: number,
+        name,
+        shard,
+        copies,
+        revision,
+        ...(sharedCopies > copies && { sharedCopies }),
+      },
+    ];
   });
 }
 
@@ -32,10 +45,10 @@ export function noteCopies(records: RegistryRecords, record: VolumeRecord, befor
   const revision = records.present.answered;
   const highest = Math.max(before, policy.replicas);
   if (before > 0) mark(records, number, revision);
-  for (let at = record.from?.volume; at !== undefined;) {
+  for (let at = parentOf(record); at !== undefined;) {
     const origin = records.volumes.get(at)?.record;
     if (origin !== undefined && highest > origin.policy.replicas) mark(records, at, revision);
-    at = origin?.from?.volume;
+    at = origin && parentOf(origin);
   }
 }
 

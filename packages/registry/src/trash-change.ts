@@ -36,7 +36,7 @@ export type TrashChange =
     }
   /**
    * Begins to delete a volume of the trash for good; `isDue`: only when its time is over. NOT_FOUND; EBUSY while
-   * it has clones, in the trash or not.
+   * it has clones, in the trash or not, below feature level 4.
    */
   | {
       readonly op: 'delete-trash';

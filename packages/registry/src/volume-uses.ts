@@ -1,5 +1,5 @@
-/** Refuses to remove volumes that others need, such as clones. */
-import type { VolumeNumber, VolumeRecord } from '@holdfast/protocol';
+/** What the removal of a volume means for its clones. */
+import { levelOf, parentOf, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
 import type { RegistryResult } from './commands.ts';
 import type { RegistryRecords } from './records.ts';
 import { refuse } from './results.ts';
@@ -7,18 +7,30 @@ import { refuse } from './results.ts';
 /** Clones that a refusal names. */
 const CLONES_SHOWN = 8;
 
-/** Why a volume cannot be deleted for good: EBUSY while it has clones. */
+/** Keeps the clones of a volume that is deleted in its family. They also take over the change of its number of copies. */
+export function leaveClones(records: RegistryRecords, gone: VolumeRecord): void {
+  if (levelOf(records.cluster) < 4) return;
+  const ancestor = parentOf(gone) ?? gone.number;
+  for (const clone of records.volumes.values().toArray()) {
+    const { from, copiesRevision = gone.copiesRevision } = clone.record;
+    if (from === undefined || parentOf(clone.record) !== gone.number) continue;
+    const changed = { from: { ...from, ancestor }, ...(copiesRevision && { copiesRevision }) };
+    records.putVolume({ ...clone, record: { ...clone.record, ...changed } });
+  }
+}
+
+/** Why a volume cannot be deleted for good: below feature level 4, EBUSY while it has clones. */
 export function whyInUse(
   records: RegistryRecords,
   { number, name }: VolumeRecord,
 ): RegistryResult | undefined {
-  const clones = clonesOf(records, number);
+  const clones = levelOf(records.cluster) < 4 ? clonesOf(records, number) : [];
   if (clones.length === 0) return undefined;
   const shown = clones.slice(0, CLONES_SHOWN).join(', ');
   const more = clones.length > CLONES_SHOWN ? ` and ${clones.length - CLONES_SHOWN} more` : '';
   return refuse(
     'EBUSY',
-    `volume '${name}' has clones that show its data: remove them first (${shown}${more})`,
+    `volume '${name}' has clones that show its data: remove them first (${shown}${more}), or run 'holdfast cluster upgrade --finish'`,
     { clones: clones.slice(0, CLONES_SHOWN) },
   );
 }

@@ -40,7 +40,7 @@ import { beginRestore, refuseSource, restoreAgain, sameSource, whyIncomplete } f
 import { changed, done, refuse, unchanged } from './results.ts';
 import { withPolicy } from './schedule-runs.ts';
 import { chargeToken, refuseBeyondShare } from './token-shares.ts';
-import { whyInUse } from './volume-uses.ts';
+import { leaveClones, whyInUse } from './volume-uses.ts';
 
 /** See the change's own description; likewise all below. `time` is the command's, ISO 8601. */
 export function createVolume(
@@ -344,6 +344,7 @@ export function finishRemove(
     return refuse('CONFLICT', `volume '${volume.record.name}' is not being removed`);
   }
   records.deleteVolume(volume);
+  leaveClones(records, volume.record);
   return changed();
 }
 

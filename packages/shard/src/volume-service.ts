@@ -5,7 +5,6 @@ import {
   BaseMemory,
   conflictingDelegations,
   dryRun,
-  type FreedPlace,
   intentLogsOf,
   type KnownOutage,
   lockHolders,
@@ -19,7 +18,6 @@ import {
   writerToAsk,
 } from '@holdfast/metadata';
 import {
-  type ChunkId,
   type Command,
   type CommandResult,
   DELEGATION_TUNING,
@@ -36,17 +34,13 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { Workers } from '@holdfast/runtime';
+import { type BackgroundOptions, BackgroundWork } from './background-work.ts';
 import type { PauseRequest } from './calls/shard-calls.ts';
-import { BaseCopier } from './clones/base-copier.ts';
 import { toldAsOutage } from './clones/base-outage.ts';
 import { Delegator } from './delegations/delegator.ts';
 import { DelegationRecalls, type Recallable } from './delegations/recalls.ts';
 import { Revocations } from './delegations/revocations.ts';
 import { StoreAllowance } from './free-space/enospc-reserve.ts';
-import { Housekeeping } from './gc/housekeeping.ts';
-import { InlineMover } from './inline/inline-mover.ts';
-import type { InlineDestination } from './inline/options.ts';
 import {
   expireSilent,
   type ReplayOptions,
@@ -68,18 +62,8 @@ import { waitUntilLeft } from './sessions/single-host.ts';
 import type { VolumeShard } from './shard.ts';
 
 /** What {@link VolumeService} works with. */
-export interface VolumeServiceOptions {
-  /** Default: their failures are told to nobody. */
-  readonly workers?: Workers;
+export interface VolumeServiceOptions extends BackgroundOptions {
   readonly raft: Pick<ShardHost, 'propose' | 'readBarrier' | 'leaderOf' | 'isLeader'>;
-  readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
-  /** See Housekeeping; when absent, this replica is asked alone. */
-  readonly confirmFreed?: (
-    shard: ShardId,
-    freed: readonly FreedPlace[],
-  ) => Promise<ReadonlySet<number>>;
-  /** See HousekeepingOptions.onRefusal. */
-  readonly onReclaimRefused?: (shard: ShardId, error: HoldfastError) => void;
   /** Queries snapshots in other shards that have clones in this one. If absent: NO_QUORUM. */
   readonly queryBase?: QueryBase;
   /** Reads intent logs, wherever they are. NO_QUORUM when absent. */
@@ -88,8 +72,6 @@ export interface VolumeServiceOptions {
   readonly onSyncedLost?: (loss: SyncedLoss) => void;
   /** Called when a volume has waited for one session for `recallWaitMs`. */
   readonly onBlocked?: (blocked: BlockedVolume) => void;
-  /** Where inline writes are eventually moved. If absent, they stay in the metadata. */
-  readonly inline?: InlineDestination;
   /** Milliseconds of a monotonic clock. */
   readonly now?: () => number;
   /** Nanoseconds since the epoch. */
@@ -97,7 +79,6 @@ export interface VolumeServiceOptions {
   /** See SessionLeasesOptions. */
   readonly isPeerDown?: (host: string) => boolean;
   readonly leaseMs?: number;
-  readonly collectGraceMs?: number;
   /** Milliseconds that a request waits for a recall. Default: LIMITS.operationWaitMs. */
   readonly recallWaitMs?: number;
 }
@@ -115,10 +96,8 @@ export class VolumeService {
   readonly #callbacks: SessionCallbacks;
   readonly #revocations: Revocations;
   readonly #lockWaits: LockWaits;
-  readonly #housekeeping: Housekeeping;
-  readonly #inlineMover: InlineMover | undefined;
+  readonly #background: BackgroundWork;
   readonly #base: PartialClonesParts;
-  readonly #copier: BaseCopier;
   readonly #now: () => number;
   readonly #nowNs: () => bigint;
   readonly #stopListening: () => void;
@@ -132,7 +111,7 @@ export class VolumeService {
     this.#now = options.now ?? (() => performance.now());
     this.#nowNs = options.nowNs ?? (() => BigInt(Date.now()) * 1_000_000n);
     const { state } = shard;
-    const { deleteChunks, leaseMs, collectGraceMs } = options;
+    const { leaseMs } = options;
     const replay: ReplayOptions = {
       shard: shard.shard,
       state,
@@ -159,26 +138,14 @@ export class VolumeService {
     this.#delegator = this.#makeDelegator();
     this.#callbacks = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
-    const { workers = new Workers() } = options;
-    this.#housekeeping = new Housekeeping({
-      state,
-      workers,
-      propose: (operation) => this.#propose(operation),
-      confirm: async (freed) =>
-        options.confirmFreed?.(this.#id, freed) ?? new Set(freed.map(({ place }) => place)),
-      deleteChunks,
-      onRefusal: (error) => options.onReclaimRefused?.(this.#id, error),
-      nowNs: this.#nowNs,
-      ...(collectGraceMs !== undefined && { graceMs: collectGraceMs }),
-    });
-    this.#inlineMover = this.#moverTo(options.inline, workers);
     const look = toldAsOutage(options.queryBase);
     this.#base = { state, memory: new BaseMemory(), look };
-    this.#copier = new BaseCopier({ state, look, workers, propose: this.#propose.bind(this) });
+    const clocks = { now: this.#now, nowNs: this.#nowNs };
+    const led = { shard: shard.shard, state, look, propose: this.#propose.bind(this), ...clocks };
+    this.#background = new BackgroundWork(led, options);
     this.#stopListening = shard.onApplied((command, answer) => {
       this.leases.applied(command, answer);
-      this.#inlineMover?.applied(command, answer);
-      this.#copier.applied(command);
+      this.#background.applied(command, answer);
       this.#recalls.applied(command);
       this.blocked.applied(command);
       this.#callbacks.applied(command);
@@ -221,20 +188,6 @@ export class VolumeService {
     }
   }
 
-  #moverTo(destination: InlineDestination | undefined, workers: Workers): InlineMover | undefined {
-    if (destination === undefined) return undefined;
-    return new InlineMover({
-      ...destination,
-      workers,
-      shard: this.#id,
-      state: this.#shard.state,
-      propose: (operation, volume) => this.#propose(operation, volume),
-      deleteChunks: this.#options.deleteChunks,
-      now: this.#now,
-      nowNs: this.#nowNs,
-    });
-  }
-
   get #id(): ShardId {
     return this.#shard.shard;
   }
@@ -266,9 +219,7 @@ export class VolumeService {
       this.blocked.sweep();
     }, SWEEP_MS);
     this.#sweeping.unref();
-    this.#housekeeping.start();
-    this.#inlineMover?.start();
-    this.#copier.start();
+    this.#background.start();
   }
 
   #stopLeading(): void {
@@ -280,17 +231,20 @@ export class VolumeService {
     this.#delegator.forget();
     this.#callbacks.release();
     this.#lockWaits.release();
-    void this.#housekeeping.stop();
-    void this.#inlineMover?.stop();
-    void this.#copier.stop();
+    void this.#background.stop();
   }
 
   /** Proposes an internal operation. */
-  async #propose(operation: Operation, volume: VolumeNumber = ROOT_VOLUME): Promise<CommandResult> {
+  async #propose(
+    operation: Operation,
+    volume: VolumeNumber = ROOT_VOLUME,
+    how: ShardCallOptions = {},
+  ): Promise<CommandResult> {
     const command = this.#internalCommand(operation, volume);
     return this.#retryAfterFetch(
       command,
-      async () => (await this.#options.raft.propose(this.#id, encode(command))) as CommandResult,
+      async () =>
+        (await this.#options.raft.propose(this.#id, encode(command), how)) as CommandResult,
     );
   }
 
@@ -408,8 +362,7 @@ export class VolumeService {
         }),
       );
       if (!result.ok && result.code === 'DELEGATED') throw refusalOf(result);
-      if (!result.ok) this.#inlineMover?.refused(command, result.detail);
-      if (!result.ok && result.code === 'EDQUOT') this.#housekeeping.wake();
+      if (!result.ok) this.#background.refused(command, result);
       // A refused conversion of a flock releases the old lock, so waiters may proceed.
       if (!result.ok && result.code === 'EAGAIN') this.#lockWaits.applied(command);
       return result;
@@ -636,9 +589,7 @@ export class VolumeService {
     this.#leadership += 1;
     this.#stopListening();
     this.#stopLeading();
-    await this.#housekeeping.stop();
-    await this.#inlineMover?.stop();
-    await this.#copier.stop();
+    await this.#background.stop();
   }
 }
 

@@ -183,7 +183,7 @@ export const SNAPSHOT_CALLS = {
     http: { route: 'POST /v1/group-snapshots/{name}/rollback', shown: SHOWN_GROUP, pace: 'long' },
   }),
   remove: call({
-    summary: 'Remove a snapshot; while it has clones, its space stays with them',
+    summary: 'Remove a snapshot; its clones keep what they show',
     request: {
       ...OF_VOLUME,
       since,

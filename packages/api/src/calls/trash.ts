@@ -11,8 +11,10 @@ const TRASHED = z
     name: z.string(),
     createdAt: z.string(),
     removedAt: z.string().describe('ISO 8601'),
-    until: z.string().describe('when it is deleted for good, unless clones keep it'),
-    clones: COUNT.optional().describe('also those in the trash; it stays as long as they do'),
+    until: z.string().describe('when it is deleted for good'),
+    clones: COUNT.optional().describe(
+      'below feature level 4: the clones that keep it, also those in the trash',
+    ),
     snapshots: COUNT.describe('that it has'),
     cloneOf: VOLUME_NUMBER.optional().describe('the volume that it was cloned from'),
     bytes: COUNT.optional().describe(
@@ -60,7 +62,7 @@ export const TRASH_CALLS = {
     http: { route: 'POST /v1/trash/{number}/restore' },
   }),
   delete: call({
-    summary: 'Delete a removed volume for good; refused while clones show its data',
+    summary: 'Delete a removed volume for good; its clones keep what they show',
     request: ONE,
     answer: trusted<{ readonly name: string }>(),
     roles: ADMINS,

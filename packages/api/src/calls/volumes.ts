@@ -196,7 +196,7 @@ export const VOLUME_CALLS = {
     wire: { method: 'registry.volume-remove', by: 'confirmed-leader' },
   }),
   tiers: call({
-    summary: "Where a volume's bytes lie. What a clone shares counts for its origin",
+    summary: "Where a volume's bytes lie. What a clone inherits counts for its origin",
     request: { name },
     answer: VOLUME_TIERS,
     roles: EVERYONE,

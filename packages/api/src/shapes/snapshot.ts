@@ -19,7 +19,7 @@ const FIELDS = {
     .describe(
       "a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round, an outage's when all data has two copies again",
     ),
-  clones: COUNT.describe('volumes that were cloned from it and exist'),
+  clones: COUNT.describe('volumes that read their unchanged files through it'),
   usedBytes: COUNT.describe('what the volume used then'),
   usedInodes: COUNT,
   origin: z

@@ -109,6 +109,9 @@ export const VOLUME = z
         snapshot: z.string(),
         generation: z.int(),
         shard: SHARD_NUMBER.optional().describe('of the snapshot, where the clone is in another'),
+        ancestor: VOLUME_NUMBER.optional().describe(
+          'once that volume is deleted: the one before it, or the first of its family',
+        ),
       })
       .optional()
       .describe('of a clone'),

@@ -94,7 +94,7 @@ function addList(snapshot: Command): void {
 
 function addRemove(snapshot: Command): void {
   withGroup(snapshot.command('rm <volume@name>'))
-    .description('remove a snapshot; while it has clones, its space stays with them')
+    .description('remove a snapshot; its clones keep what they show')
     .action(async (text: string, options: ProjectOptions, command: Command) => {
       const { volume, group, name } = parseSnapshotOfVolumes(text, options);
       if (group !== undefined) return removeOfGroup(contextOf(command), { group, name }, options);
@@ -109,7 +109,9 @@ function addRemove(snapshot: Command): void {
         `snapshot ${volume}@${name} removed`,
         ...(clones === 0
           ? []
-          : [`its space comes back when its clones are gone; it has ${clones}`]),
+          : [
+              `its ${countText(clones, 'clone')} keep${clones === 1 ? 's' : ''} the data that ${clones === 1 ? 'it shows' : 'they show'}`,
+            ]),
       ]);
     });
 }

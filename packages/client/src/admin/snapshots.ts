@@ -133,7 +133,7 @@ export class Snapshots {
     return (await this.#call('registry.snapshot-measure', { volume, name }, signal)).snapshot;
   }
 
-  /** Removes the snapshot that has the name now; while it has clones, its space stays with them. NOT_FOUND. */
+  /** Removes the snapshot that has the name now. Its clones keep what they show. NOT_FOUND. */
   async remove(meant: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
     // All tries carry the same numbers, so a late one cannot remove a new owner of these names.
     const given = nameAndNumber(meant);
@@ -263,7 +263,7 @@ export class Snapshots {
     return ranges;
   }
 
-  /** How many clones and rollbacks the snapshot of a generation rests on. See `LIMITS.cloneDepthMax`. ESTALE. */
+  /** How many clones and rollbacks the snapshot of a generation is based on. ESTALE. */
   async depthAt(volume: VolumeRecord, generation: number, signal?: AbortSignal): Promise<number> {
     const view = at({ view: 'generation' }, generation);
     return (await this.#options.view(volume, view, signal)).depth;

@@ -103,7 +103,7 @@ export class Volumes {
   /**
    * Creates a volume at once as a copy-on-write clone of `from`, which is VOLUME@SNAPSHOT. It gets
    * VOLUME's policy, overridden by `policy`. Succeeds if that clone exists already. Throws
-   * NOT_FOUND, CONFLICT, ENOSPC above LIMITS.clonesMax, and BAD_REQUEST for an owner or mode, which
+   * NOT_FOUND, CONFLICT, and BAD_REQUEST for an owner or mode, which
    * the clone inherits.
    */
   async clone(

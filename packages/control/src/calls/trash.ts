@@ -1,5 +1,6 @@
 /** Answers the calls about removed volumes. */
-import { HoldfastError, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
+import { HoldfastError, levelOf, type VolumeNumber, type VolumeRecord } from '@holdfast/protocol';
+import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { volumePage } from '../volumes/volume-pages.ts';
 import type { VolumeLifecycle } from '../volumes/volumes.ts';
@@ -7,12 +8,13 @@ import type { HandlersOf } from './handlers.ts';
 
 /** What {@link trashHandlers} works with. */
 export interface TrashCallParts {
+  readonly map: Pick<MapCache, 'current'>;
   readonly registry: Pick<Registry, 'view' | 'viewHere'>;
   readonly volumes: Pick<VolumeLifecycle, 'restore' | 'deleteTrashed'>;
 }
 
 /** See TRASH_CALLS. */
-export function trashHandlers({ registry, volumes }: TrashCallParts): HandlersOf<'trash'> {
+export function trashHandlers({ map, registry, volumes }: TrashCallParts): HandlersOf<'trash'> {
   const all = async () => (await registry.view({ view: 'trash' })).volumes;
   const nameOf = async (volume: VolumeNumber): Promise<string | undefined> =>
     (await all()).find(({ number }) => number === volume)?.name;
@@ -24,7 +26,8 @@ export function trashHandlers({ registry, volumes }: TrashCallParts): HandlersOf
         all(),
         registry.view({ view: 'volumes' }),
       ]);
-      const clones = Map.groupBy([...present, ...trashed], ({ from }) => from?.volume);
+      const keeping = levelOf(map.current) < 4 ? [...present, ...trashed] : [];
+      const clones = Map.groupBy(keeping, ({ from }) => from?.volume);
       return { volumes: trashed.map((one) => shown(one, clones.get(one.number))) };
     },
     restore: async ({ number, name, since }) => ({

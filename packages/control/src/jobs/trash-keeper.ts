@@ -2,7 +2,7 @@
  * Deletes removed volumes whose time is over, on the leader of the system shard. It never does so sooner: a full disk fails
  * writes, which an operator can mend, but nobody can bring a deleted volume back.
  */
-import { HoldfastError, type ShardId, type VolumeRecord } from '@holdfast/protocol';
+import { HoldfastError, levelOf, type ShardId, type VolumeRecord } from '@holdfast/protocol';
 import { REGISTRY_LIMITS, trashedVolumes } from '@holdfast/registry';
 import type { Log, OnFailure, Rounds, Workers } from '@holdfast/runtime';
 import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
@@ -98,9 +98,10 @@ export class TrashKeeper {
     return trashedVolumes(this.#options.registry.applied().volumes);
   }
 
-  /** Without those whose data clones show: they stay as long as the clones do. */
+  /** Below feature level 4, a volume stays as long as its clones do. */
   #deletable(): readonly VolumeRecord[] {
-    const { volumes } = this.#options.registry.applied();
+    const { volumes, cluster } = this.#options.registry.applied();
+    if (levelOf(cluster) >= 4) return this.#trash();
     const bases = new Set([...volumes].map(({ record }) => record.from?.volume));
     return this.#trash().filter(({ number }) => !bases.has(number));
   }

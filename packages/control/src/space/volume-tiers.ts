@@ -84,7 +84,7 @@ export class VolumeTiers {
     return count.get(COUNT_MS, async () => {
       const pages: TierBytes[] = [];
       for await (const chunks of chunksOfVolume(queryShard, volume, stopping))
-        pages.push(this.#tiering.bytesOf(chunks));
+        pages.push(this.#tiering.bytesOf(chunks.map(({ chunk }) => chunk)));
       return sumOfTiers(pages);
     });
   }

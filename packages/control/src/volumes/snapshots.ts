@@ -240,8 +240,8 @@ export class VolumeSnapshots {
   }
 
   /**
-   * Gives a snapshot up; its space comes back behind that, or, while it has clones, with the last of
-   * them. Answers what it was. NOT_FOUND, also for one that was taken `since`; ENOENT when the volume is removed meanwhile.
+   * Gives a snapshot up; the space that nothing else shows comes back behind that.
+   * Answers what it was. NOT_FOUND, also for one that was taken `since`; ENOENT when the volume is removed meanwhile.
    */
   async remove(volume: MeantVolume, meant: MeantSnapshot, since?: number): Promise<Snapshot> {
     const record = await this.volume(volume);
@@ -271,7 +271,7 @@ export class VolumeSnapshots {
    * Shows a volume as a snapshot of it again; answers the snapshot that keeps what it was until now.
    * Files that are open in it are stale then. `timeNs` and `since` as with create. Throws NOT_FOUND, CONFLICT when it is late, while
    * hosts have the volume attached and it is not forced, while somebody fills it, or when the snapshot is of
-   * an incomplete volume; ENOSPC, EINVAL too many upon each other, or an outage.
+   * an incomplete volume; ENOSPC, or an outage.
    */
   async rollBack(
     volume: MeantVolume,

@@ -2,6 +2,7 @@
 
 import {
   type BackupSource,
+  codeOf,
   type Database,
   databaseAdvice,
   describeFailure,
@@ -115,7 +116,7 @@ export class VolumeLifecycle {
     // Made before: the snapshot may have lost its name since.
     const isKnown = known?.volumeName === volume && known.snapshot === snapshot;
     const found = isKnown ? known : await this.#snapshots.origin(volume, snapshot);
-    const { volumeName: _, shard: _shard, ...origin } = found;
+    const { volumeName: _, shard: _shard, ancestor: _ancestor, ...origin } = found;
     const snapshotBytes =
       isKnown || wantedBytes === undefined
         ? undefined
@@ -252,8 +253,7 @@ export class VolumeLifecycle {
   }
 
   /**
-   * Deletes a volume of the trash for good; with `isDue` only if its time is over. False: it is not. NOT_FOUND, EBUSY
-   * while it has clones.
+   * Deletes a volume of the trash for good; with `isDue` only if its time is over. False: it is not. NOT_FOUND.
    */
   async deleteTrashed(
     number: VolumeNumber,
@@ -309,20 +309,25 @@ export class VolumeLifecycle {
   async #finishRemove(volume: VolumeRecord): Promise<void> {
     // A clone whose making was given up may be there all the same, and would hold its snapshot.
     if (volume.from !== undefined) await this.#destroyAnyway(volume);
-    await this.#release(volume);
+    if (!(await this.#release(volume))) return;
     await this.#registry.execute({ op: 'finish-remove', volume: volume.number });
   }
 
   /**
    * Shuts a clone out of its own shard for ever: a try to make it may still be under way. One elsewhere than its snapshot
-   * releases that then.
+   * releases that then. False: its own clones need the snapshot a little longer, and the leader of the system shard tries again.
    */
-  async #release({ shard, number, from }: VolumeRecord): Promise<void> {
-    if (from === undefined) return;
-    const { volume, generation } = from;
-    await this.#run(shard, number, { op: 'release-snapshot', generation, by: number });
-    if (from.shard === undefined) return;
-    await this.#run(from.shard, volume, { op: 'release-snapshot', generation, by: number });
+  async #release({ shard, number, from }: VolumeRecord): Promise<boolean> {
+    if (from === undefined) return true;
+    const release = { op: 'release-snapshot', generation: from.generation, by: number } as const;
+    try {
+      await this.#run(shard, number, release);
+    } catch (error) {
+      if (codeOf(error) === 'EBUSY') return false;
+      throw error;
+    }
+    if (from.shard !== undefined) await this.#run(from.shard, from.volume, release);
+    return true;
   }
 
   async #destroyAnyway({ shard, number }: VolumeRecord): Promise<void> {

@@ -6,9 +6,8 @@ import { Plus, Scaling, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { api, ask, type Shapes, sinceRevision, sinceRevisionOf } from '../api/client.ts';
-import { useDataHosts, useLive, useMirrorCopies } from '../api/live.ts';
+import { useDataHosts, useMirrorCopies } from '../api/live.ts';
 import { volumeNow } from '../api/looks.ts';
-import { useTrash } from '../api/trash.ts';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Choice, Field, Tick } from './action.tsx';
 import { unless, useEdits } from './edits.ts';
@@ -189,21 +188,6 @@ function LimitForm({ volume }: { volume: Volume }) {
   );
 }
 
-/** Why a volume cannot be deleted for good, if it has clones. Those in the trash count too. */
-function useCloneObstacle(number: number): string | false {
-  const live =
-    useLive('/v1/volumes').data?.volumes.filter(({ from }) => from?.volume === number) ?? [];
-  const removed = useTrash().data?.volumes.filter(({ cloneOf }) => cloneOf === number) ?? [];
-  const names = [
-    ...live.map(({ name }) => name),
-    ...removed.map(({ name }) => `${name} (in the trash)`),
-  ];
-  return (
-    names.length > 0 &&
-    `its clones still show its data; delete them for good first: ${names.join(', ')}`
-  );
-}
-
 /** `holdfast volume rm` */
 export function RemoveVolume({ volume }: { volume: Volume }) {
   const { name, policy, attachedTo } = volume;
@@ -214,7 +198,6 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
     trashMs === 0
       ? 'The volume has no trash, so its files and snapshots are deleted for good.'
       : `The volume disappears from every host, with its files and snapshots. You can bring it back from the trash for ${durationText(trashMs)}.`;
-  const clones = useCloneObstacle(volume.number);
   const inUse =
     attachedTo.length > 0 &&
     `it is attached to ${attachedTo.join(', ')}; stop the containers that use it, or if it was attached by hand, run '${holdfast('volume', 'detach', name)}' there`;
@@ -223,7 +206,7 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
       <ActionForm
         verb={trashMs === 0 ? 'Delete for good' : 'Move to trash'}
         isHarmful
-        obstacle={inUse || (trashMs === 0 && clones)}
+        obstacle={inUse}
         confirmWith={trashMs === 0 ? name : undefined}
         effect={fate}
         command={holdfast('volume', 'rm', name, '--force')}
@@ -249,7 +232,6 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
 /** `holdfast trash restore` and `holdfast trash empty` */
 export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) {
   const { name, number, bytes, snapshots } = removed;
-  const clones = useCloneObstacle(number);
   return (
     <>
       <Action label="Bring back" title={`Bring back ${name}`} look="row">
@@ -259,7 +241,6 @@ export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) 
         <ActionForm
           verb="Delete for good"
           isHarmful
-          obstacle={clones}
           confirmWith={name}
           effect={`Its files and ${countText(snapshots, 'snapshot')} are deleted${bytes === undefined ? '' : `, which gives back ${bytesText(bytes)} for each copy`}. Its backups stay.`}
           command={holdfast('trash', 'empty', name, `--number=${number}`)}

@@ -1,6 +1,7 @@
 /** Sorts all records of a state by kind, for the checks. */
 import type { ChunkId, InodeNumber, VolumeNumber } from '@holdfast/protocol';
 import {
+  chunkIn,
   headOfDeath,
   headOfVersions,
   KIND,
@@ -48,6 +49,8 @@ import {
   CLOSED_TREE,
   DEAD_VOLUME,
   type DeadVolumeRecord,
+  LENT_CHUNK,
+  type LentChunkRecord,
   LIVE_SESSIONS,
   type LiveSessionsRecord,
   LOCKS,
@@ -60,6 +63,8 @@ import {
   SESSION,
   SESSION_ID,
   type SessionRecord,
+  SHARED_CHUNK,
+  type SharedChunkRecord,
   TREES,
   type TreesRecord,
 } from '../format/shard-records.ts';
@@ -95,6 +100,7 @@ export class VolumeCensus {
   /** The generations of removed snapshots, which only clones hold and which have no name. */
   readonly removedSnapshots = new Set<number>();
   readonly snapshotNames = new Map<string, number>();
+  whiteouts = 0;
   keyCount = 0;
 
   constructor(number: VolumeNumber) {
@@ -135,6 +141,8 @@ export class Census {
   readonly remoteBases = new Map<VolumeNumber, RemoteBaseRecord>();
   readonly deadVolumes = new Map<VolumeNumber, DeadVolumeRecord>();
   readonly freedChunks: Counted<FreedChunkRecord>[] = [];
+  readonly sharedChunks: Counted<SharedChunkRecord>[] = [];
+  readonly lentChunks: Counted<LentChunkRecord>[] = [];
 
   /** Takes in one entry of the state; what cannot be decoded is a problem. */
   add(key: Uint8Array, bytes: Uint8Array): void {
@@ -216,6 +224,7 @@ export class Census {
       }
       case KIND.whiteout:
         WHITEOUT.decode(bytes);
+        volume.whiteouts++;
         return;
       case KIND.pins:
         volume.pins = PINS.decode(bytes).generations;
@@ -286,11 +295,26 @@ export class Census {
       case SHARD_KIND.contentCut:
         this.contentCuts.add(`${inode} ${at.number}`);
         return;
+      default:
+        this.#addOfGarbage(entry);
+    }
+  }
+
+  #addOfGarbage(entry: Entry): void {
+    const { key, at, bytes } = entry;
+    switch (at.kind) {
       case SHARD_KIND.deadVolume:
+      case SHARD_KIND.goneVolume:
         this.deadVolumes.set(at.subject, DEAD_VOLUME.decode(bytes));
         return;
       case SHARD_KIND.freedChunk:
         this.freedChunks.push(counted(FREED_CHUNK, entry));
+        return;
+      case SHARD_KIND.sharedChunk:
+        this.sharedChunks.push(counted(SHARED_CHUNK, entry));
+        return;
+      case SHARD_KIND.lentChunk:
+        this.lentChunks.push(counted(LENT_CHUNK, entry));
         return;
       default:
         this.problems.push(`${textOf(key)}: a key of no known kind`);
@@ -323,10 +347,6 @@ function nameIn(key: Uint8Array): string {
 
 function textOf(key: Uint8Array): string {
   return `key ${Buffer.from(key).toString('hex')}`;
-}
-
-function chunkIn(key: Uint8Array): ChunkId {
-  return Buffer.from(key.subarray(VOLUME_KIND_BYTES)).toString('hex') as ChunkId;
 }
 
 function sessionIn(key: Uint8Array): string {

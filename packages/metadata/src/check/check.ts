@@ -6,6 +6,7 @@ import type { StateSource } from '../state/state.ts';
 import { Census } from './census.ts';
 import { checkChunks, checkContents } from './contents.ts';
 import { checkNames, type Report } from './names.ts';
+import { checkSharedChunks } from './shared-chunks.ts';
 import { checkTree, checkTrees } from './trees.ts';
 import { checkVersions } from './versions.ts';
 
@@ -32,6 +33,7 @@ export async function check(state: StateSource): Promise<string[]> {
   const report: Report = (problem) => void census.problems.push(problem);
   checkVolumes(census, report);
   checkTrees(census, report);
+  checkSharedChunks(census, report);
   for (const remoteBase of census.remoteBases.keys()) {
     if (census.volumes.get(remoteBase)?.volume?.isRemoteBase !== true)
       report(`remoteBase ${remoteBase} is gone`);

@@ -4,7 +4,8 @@ import { REGION_BYTES } from '../content/content-editor.ts';
 import { isCutOff } from '../content/cuts.ts';
 import { type Piece, tallyOf } from '../content/pieces.ts';
 import { numberIn } from '../format/key-parts.ts';
-import { KIND } from '../format/keys.ts';
+import { keyText } from '../format/key-text.ts';
+import { bareKey, headOfHistory, KIND } from '../format/keys.ts';
 import { REGION, type RegionRecord, type ShardVolumeRecord } from '../format/records.ts';
 import { type Census, type Counted, isBorn, type VolumeCensus } from './census.ts';
 import type { Report } from './names.ts';
@@ -89,15 +90,20 @@ function checkSums(
   for (const [ino, inode] of found.inodes) {
     const { bytes, inline } = allocated.get(ino) ?? { bytes: 0, inline: 0 };
     usedBytes += inode.allocatedBytes;
-    if (inode.allocatedBytes !== bytes) {
+    // A file that was inherited goes on counting what was cut off it in the snapshot, and may lack the marks of those cuts.
+    const wasClone = volume.depth !== 0;
+    const isWrong = (counted: number, there: number) =>
+      wasClone ? counted < there : counted !== there;
+    if (isWrong(inode.allocatedBytes, bytes)) {
       report(`inode ${ino}: ${inode.allocatedBytes} bytes counted, ${bytes} there`);
     }
-    if (inode.inlineBytes !== inline) {
+    if (isWrong(inode.inlineBytes, inline)) {
       report(`inode ${ino}: ${inode.inlineBytes} inline bytes counted, ${inline} there`);
     }
     const name = `${found.number} ${ino}`;
-    if (census.inlineFiles.has(name) !== inline > 0) report(`inode ${ino}: mark of inline bytes`);
-    for (const { epoch } of inode.cuts) {
+    if (census.inlineFiles.has(name) !== inode.inlineBytes > 0)
+      report(`inode ${ino}: mark of inline bytes`);
+    for (const { epoch } of wasClone ? [] : inode.cuts) {
       if (!census.contentCuts.has(`${name} ${epoch}`)) report(`inode ${ino}: a cut without mark`);
     }
   }
@@ -143,16 +149,19 @@ function checkBlobs(found: VolumeCensus, report: Report): void {
  */
 export function checkChunks(census: Census, found: VolumeCensus, report: Report): void {
   const live = new Map<ChunkId, number>();
-  const count = (pieces: readonly Piece[]): void => {
+  const { baseVolume, flattenedTo = '' } = found.volume ?? {};
+  const count = (region: Uint8Array, pieces: readonly Piece[]): void => {
+    const isCopied = keyText(bareKey(region)) < flattenedTo;
     for (const [chunk, bytes] of tallyOf(pieces).chunks) {
+      if (!isCopied && found.chunks.get(chunk)?.from === baseVolume) continue;
       live.set(chunk, (live.get(chunk) ?? 0) + bytes);
     }
   };
-  for (const { record } of found.regions) count(record.pieces.all());
+  for (const { key, record } of found.regions) count(key, record.pieces.all());
   for (const { key, record } of found.history) {
     if (record.birth >= record.death) report('an older version that no generation saw');
     const isRegion = key[HISTORY_KIND_AT] === KIND.region;
-    if (isRegion) count(REGION.decode(record.record).pieces.all());
+    if (isRegion) count(headOfHistory(key).head, REGION.decode(record.record).pieces.all());
   }
   const freed = new Map(census.freedChunks.map(({ at, record }) => [at.number, record]));
   for (const [chunk, record] of found.chunks) {

@@ -16,7 +16,9 @@ export function checkTrees(census: Census, report: Report): void {
     const recordOf = (tree: VolumeNumber): ShardVolumeRecord | undefined =>
       census.volumes.get(tree)?.volume;
     const shown = recordOf(present);
-    if (shown === undefined || shown.isClosed) say('the present one is closed or gone');
+    const isDestroyed = census.deadVolumes.has(present) && former.length > 0;
+    if (shown === undefined ? !isDestroyed : shown.isClosed)
+      say('the present one is closed or gone');
     let before = 0;
     for (const { tree, last } of former) {
       const record = recordOf(tree);
@@ -41,6 +43,7 @@ export function checkTree(
   volume: ShardVolumeRecord,
   report: Report,
 ): void {
+  checkFlattening(census, found, volume, report);
   if (volume.isRemoteBase) {
     checkRemoteBase(census, found, volume, report);
     return;
@@ -57,6 +60,23 @@ export function checkTree(
   }
 }
 
+function checkFlattening(
+  census: Census,
+  found: VolumeCensus,
+  volume: ShardVolumeRecord,
+  report: Report,
+): void {
+  const copying = census.volumes
+    .values()
+    .filter((other) => other.volume?.baseVolume === found.number && other.volume.flattenedTo !== '')
+    .toArray();
+  if (copying.length !== volume.flattening) report('the trees that copy it are counted wrong');
+  const isFlattening = volume.flattenedTo !== '';
+  if (isFlattening && copying.length > 0) report('it is flattened while it is copied');
+  if (!isFlattening && volume.baseVolume === 0 && !volume.isRemoteBase && found.whiteouts > 0)
+    report('whiteouts without a base, and nobody deletes them');
+}
+
 function headsOf(found: VolumeCensus): readonly HeadRecord[] {
   return [
     ...found.inodes.values(),
@@ -68,7 +88,7 @@ function headsOf(found: VolumeCensus): readonly HeadRecord[] {
   ];
 }
 
-/** Checks a remote base's records, and that its clone rests on it. */
+/** Checks a remote base's records, and that its clone is based on it. */
 function checkRemoteBase(
   census: Census,
   found: VolumeCensus,
@@ -80,11 +100,12 @@ function checkRemoteBase(
     report('a remoteBase of nothing');
     return;
   }
-  if (!volume.isClosed || volume.baseVolume !== 0 || volume.cloneCount !== 1) {
-    report('a remoteBase is closed, rests on nothing, and has one clone');
+  if (!volume.isClosed || volume.baseVolume !== 0 || volume.cloneCount === 0) {
+    report('a remoteBase is closed, has no base, and has a clone');
   }
   const clone = census.volumes.get(remoteBase.holder)?.volume;
-  if (clone?.baseVolume !== found.number) report('its clone does not rest on it');
+  if (!remoteBase.isLent && clone?.baseVolume !== found.number)
+    report('its clone is not based on it');
   const chunksOf = found.regions.flatMap(({ record }) => [
     ...tallyOf(record.pieces.all()).chunks.keys(),
   ]);

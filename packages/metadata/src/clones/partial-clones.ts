@@ -32,6 +32,7 @@ import {
 } from '../format/keys.ts';
 import { BORROWED, REGION } from '../format/records.ts';
 import { FIRST_TREE, REMOTE_BASE, type RemoteBaseRecord } from '../format/shard-records.ts';
+import { shardLevel } from '../operations/levels.ts';
 import { COPY_END } from '../operations/remote-clones.ts';
 import { askUntilKnown, missingIn, recordMissing } from '../state/ask-until-known.ts';
 import type { StateReader, StateSource, StateWriter } from '../state/state.ts';
@@ -337,12 +338,14 @@ export async function planAdoption(parts: PartialClonesParts, command: Command):
   throw new HoldfastError('OVERLOADED', 'the change needs too much of a snapshot in another shard');
 }
 
-/** Remote bases of the shard that lack records; for the leader, which copies them. */
+/** Remote bases of the shard that lack records, or the loan of their chunks; for the leader, which gets both. */
 export async function partialRemoteBases(state: StateSource): Promise<VolumeNumber[]> {
   const found: VolumeNumber[] = [];
+  const hasLoans = shardLevel(state) >= 4;
   const { from, to } = shardKindRange('remoteBase');
   for await (const [key, bytes] of state.scan(from, to, Number.MAX_SAFE_INTEGER)) {
-    if (!REMOTE_BASE.decode(bytes).isWhole) found.push(parseKey(key).subject);
+    const { isWhole, isLent } = REMOTE_BASE.decode(bytes);
+    if (!(hasLoans ? isLent : isWhole)) found.push(parseKey(key).subject);
   }
   return found;
 }

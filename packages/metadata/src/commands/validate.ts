@@ -46,6 +46,8 @@ const INTENT_PEERS_MAX = 16;
 const BATCHES_MAX = 4_096;
 /** The highest tree number that fits in a key. Trees of rollbacks are numbered above volumes. */
 const TREES_MAX = 2 ** 24 - 1;
+/** The most bases below a snapshot that a shard reports. */
+const DEPTH_MAX = 8;
 
 const session = being('16 hex digits', (value) => typeof value === 'string' && isSessionId(value));
 
@@ -154,6 +156,9 @@ const nullOr = (check: Check): Check =>
     (value, level) => (value === null ? undefined : check(value, level)),
   );
 
+const since4 = FIELD_CHECKS.since(4, any);
+const tree = whole(TREES_MAX, 1);
+const key = bytes(KEY_BYTES_MAX);
 const baseEntry = tuple(bytes(KEY_BYTES_MAX), nullOr(bytes(LIMITS.entryBytesMax)));
 const borrowedChunk = tuple(chunk, whole(LIMITS.chunkBytesMax, 1));
 
@@ -187,7 +192,7 @@ const OPERATIONS: {
     since: optional(generation),
     unlessRestoring: optional(flag),
   },
-  'snapshot-before-outage': { op: FIELD_CHECKS.since(4, any), outage: count },
+  'snapshot-before-outage': { op: since4, outage: count },
   'remove-snapshot': { name, generation: optional(generation) },
   'clone-volume': {
     name: latin1(LIMITS.volumeNameBytesMax),
@@ -210,7 +215,7 @@ const OPERATIONS: {
       usedBytes: quota,
       usedInodes: quota,
       nextInode: whole(Number.MAX_SAFE_INTEGER, 1),
-      depth: whole(LIMITS.cloneDepthMax),
+      depth: whole(DEPTH_MAX),
     }),
     ...quotas,
   },
@@ -219,6 +224,28 @@ const OPERATIONS: {
     records: list(baseEntry, KEYS_MAX),
     chunks: list(borrowedChunk, KEYS_MAX),
     copied: optional(object({ from: bytes(KEY_BYTES_MAX), to: bytes(KEY_BYTES_MAX) })),
+  },
+  'lend-chunks': {
+    op: since4,
+    generation,
+    by: whole(LIMITS.volumesMax, 1),
+    chunks: list(chunk, LIMITS.knownChunksMax),
+    isLast: flag,
+  },
+  'note-loan': { op: since4, remoteBase: tree },
+  'return-chunks': {
+    op: since4,
+    by: whole(LIMITS.volumesMax, 1),
+    chunks: list(chunk, LIMITS.knownChunksMax),
+  },
+  'begin-flatten': { op: since4, tree, base: tree },
+  flatten: {
+    op: since4,
+    tree,
+    base: whole(TREES_MAX),
+    from: key,
+    to: key,
+    keys: list(key, KEYS_MAX),
   },
   'rollback-volume': {
     snapshot: name,

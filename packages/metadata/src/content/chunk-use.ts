@@ -13,7 +13,9 @@ import {
 import { CHUNK, REGION, VOLUME } from '../format/records.ts';
 import { entriesOf } from '../state/range-scans.ts';
 import type { StateReader, StateSource } from '../state/state.ts';
+import { Transaction } from '../state/transaction.ts';
 import { tallyOf } from './pieces.ts';
+import { shareOf } from './shared-chunks.ts';
 
 /** A chunk, its length, and how many of its bytes files and snapshots refer to. */
 export interface ChunkUse {
@@ -21,6 +23,8 @@ export interface ChunkUse {
   readonly length: number;
   /** A byte with two references counts twice; 0 if the chunk is freed. */
   readonly liveBytes: number;
+  /** The part of it that counts for this tree's space: less than 1 if other trees hold it too. */
+  readonly share: number;
 }
 
 /** A region of a file, and how many bytes of each chunk it refers to. */
@@ -62,8 +66,9 @@ export function liveBytesOf(state: StateReader, tree: VolumeNumber, chunk: Chunk
  */
 export async function* chunkUses(state: StateSource, tree: VolumeNumber): AsyncGenerator<ChunkUse> {
   for await (const [key, bytes] of entriesOf(state, kindRange(tree, KIND.chunk))) {
-    const { length, liveBytes } = CHUNK.decode(bytes);
-    yield { chunk: chunkIn(key), length, liveBytes };
+    const { length, liveBytes, loan } = CHUNK.decode(bytes);
+    const chunk = chunkIn(key);
+    yield { chunk, length, liveBytes, share: shareOf(new Transaction(state), { chunk, loan }) };
   }
 }
 

@@ -13,6 +13,7 @@ import {
   rangeOf,
 } from '../format/keys.ts';
 import { HISTORY, REGION } from '../format/records.ts';
+import { abandonedBasesOf } from '../snapshots/bases.ts';
 import { allTrees } from '../snapshots/trees.ts';
 import { entriesOf } from '../state/range-scans.ts';
 import type { StateSource } from '../state/state.ts';
@@ -37,7 +38,8 @@ export async function chunkUsers(
   if (session !== INTERNAL_SESSION)
     throw new HoldfastError('FORBIDDEN', 'only peers of the cluster may query this');
   const resumed = keyAfter(keyFromText(after));
-  const ranges = allTrees(new Transaction(state), home)
+  const transaction = new Transaction(state);
+  const ranges = [...allTrees(transaction, home), ...abandonedBasesOf(transaction, home)]
     .toSorted((a, b) => a - b)
     .flatMap((tree): KeyRange[] => [
       kindRange(tree, KIND.region),

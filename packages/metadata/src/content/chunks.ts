@@ -3,16 +3,37 @@
  * goes on the list of freed chunks and never becomes live again, because the leader may already be
  * deleting it.
  *
+ * A clone does not count the chunks of its bases, which their snapshots keep, until flattening takes
+ * them over. Then they are shared: see shared-chunks.ts.
+ *
  * Only the shard counts. The holder of a write delegation frees nothing, and would have to fetch
  * the record of each chunk that it overwrites.
  */
 import { type ChunkId, HoldfastError, madeAtOf, type VolumeNumber } from '@holdfast/protocol';
-import { borrowedKey, chunkKey, freedChunkKey, volumeKey } from '../format/keys.ts';
-import { BORROWED, CHUNK, type ChunkRecord, FREED_CHUNK, VOLUME } from '../format/records.ts';
+import { loanOf } from '../clones/remote-bases.ts';
+import { keyText } from '../format/key-text.ts';
+import {
+  bareKey,
+  borrowedKey,
+  chunkKey,
+  freedChunkKey,
+  volumeIn,
+  volumeKey,
+} from '../format/keys.ts';
+import {
+  BORROWED,
+  CHUNK,
+  type ChunkRecord,
+  FREED_CHUNK,
+  type FreedChunkRecord,
+  VOLUME,
+} from '../format/records.ts';
 import { changeCounters, countersOf } from '../sessions/counters.ts';
+import { basesOf } from '../snapshots/bases.ts';
 import { allTrees } from '../snapshots/trees.ts';
 import type { Transaction } from '../state/transaction.ts';
 import { type Piece, tallyOf } from './pieces.ts';
+import { addHolder, dropHolder, wasShared } from './shared-chunks.ts';
 
 /** A chunk of one volume. */
 export interface ChunkOfVolume {
@@ -36,16 +57,15 @@ export function registerChunk(
     return;
   }
   const known = transaction.read(CHUNK, chunkKey(volume, chunk));
+  // The clone's snapshot may not refer to that chunk, and then nothing would keep it for the clone.
+  if (
+    known === undefined ? isOfOtherTree(transaction, { volume, chunk }) : known.from !== undefined
+  ) {
+    throw new HoldfastError('CHUNK_FREED', 'the chunk belongs to the volume of the snapshot', {
+      detail: { chunk },
+    });
+  }
   if (known === undefined) {
-    // The clone's snapshot may not refer to that chunk, and then nothing would keep it for the
-    // clone.
-    const elsewhere =
-      borrowedChunk(transaction, { volume, chunk }) ?? leftChunk(transaction, { volume, chunk });
-    if (elsewhere !== undefined) {
-      throw new HoldfastError('CHUNK_FREED', 'the chunk belongs to the volume of the snapshot', {
-        detail: { chunk },
-      });
-    }
     addChunk(transaction, { volume, chunk }, length);
     return;
   }
@@ -77,33 +97,32 @@ function checkGcWatermark(transaction: Transaction, chunk: ChunkId): void {
   });
 }
 
+function isOfOtherTree(transaction: Transaction, of: ChunkOfVolume): boolean {
+  const known = inheritedChunk(transaction, of) ?? leftChunk(transaction, of);
+  return known !== undefined || wasShared(transaction, of.chunk);
+}
+
 /** Looks a chunk up in a clone's bases, nearest first. */
-function borrowedChunk(
+function inheritedChunk(
   transaction: Transaction,
   { volume, chunk }: ChunkOfVolume,
 ): ChunkRecord | undefined {
-  for (let at = volume; ;) {
-    const base = transaction.read(VOLUME, volumeKey(at))?.baseVolume ?? 0;
-    if (base === 0) return undefined;
-    at = base as VolumeNumber;
-    const known =
-      transaction.read(CHUNK, chunkKey(at, chunk)) ?? inRemoteBase(transaction, at, chunk);
+  for (const base of basesOf(transaction, volume)) {
+    const known = chunkOfBase(transaction, { volume: base, chunk });
     if (known !== undefined) return known;
   }
+  return undefined;
 }
 
-/**
- * Looks a chunk up in a remote base. Another shard owns it, and keeps it while the remote base
- * exists.
- */
-function inRemoteBase(
+/** A base's own record of a chunk. Those of a remote base belong to another shard, which keeps them for it. */
+function chunkOfBase(
   transaction: Transaction,
-  volume: VolumeNumber,
-  chunk: ChunkId,
+  { volume, chunk }: ChunkOfVolume,
 ): ChunkRecord | undefined {
-  if (transaction.read(VOLUME, volumeKey(volume))?.isRemoteBase !== true) return undefined;
+  if (transaction.read(VOLUME, volumeKey(volume))?.isRemoteBase !== true)
+    return transaction.read(CHUNK, chunkKey(volume, chunk));
   const borrowed = transaction.read(BORROWED, borrowedKey(volume, chunk));
-  return borrowed && { length: borrowed.length, liveBytes: 0, freed: 0 };
+  return borrowed && { ...borrowed, liveBytes: 0, freed: 0, loan: loanOf(transaction, volume) };
 }
 
 /** A chunk that the volume had before it was rolled back. */
@@ -122,20 +141,38 @@ function leftChunk(
 
 /** A chunk that pieces of a volume may refer to: its own, or one that it inherited as a clone. */
 export function shownChunk(transaction: Transaction, of: ChunkOfVolume): ChunkRecord | undefined {
-  return transaction.read(CHUNK, chunkKey(of.volume, of.chunk)) ?? borrowedChunk(transaction, of);
+  return transaction.read(CHUNK, chunkKey(of.volume, of.chunk)) ?? inheritedChunk(transaction, of);
 }
 
-/** Counts live bytes; the chunk must be registered. */
+/**
+ * Those of a region's chunks whose bytes its tree counts. While the tree is flattened, it counts the base's chunks only in the
+ * regions that were copied so far.
+ */
+export function countedOf(
+  transaction: Transaction,
+  region: Uint8Array,
+  chunks: ReadonlyMap<ChunkId, number>,
+): Iterable<readonly [ChunkId, number]> {
+  if (transaction.isOfHolder) return [];
+  const volume = volumeIn(region);
+  const tree = transaction.read(VOLUME, volumeKey(volume));
+  if (tree === undefined || tree.baseVolume === 0) return chunks;
+  const isCopied = keyText(bareKey(region)) < tree.flattenedTo;
+  return [...chunks].filter(([chunk]) => {
+    const known = transaction.read(CHUNK, chunkKey(volume, chunk));
+    return known !== undefined && (isCopied || known.from !== tree.baseVolume);
+  });
+}
+
+/** Counts live bytes of a chunk that {@link countedOf} gave. */
 export function countChunk(
   transaction: Transaction,
   { volume, chunk }: ChunkOfVolume,
   delta: number,
 ): void {
-  if (delta === 0 || transaction.isOfHolder) return;
+  if (delta === 0) return;
   const key = chunkKey(volume, chunk);
   const known = transaction.read(CHUNK, key);
-  // Inherited chunks are not counted, because the pin on the clone's snapshot keeps them.
-  if (known === undefined && borrowedChunk(transaction, { volume, chunk }) !== undefined) return;
   const liveBytes = (known?.liveBytes ?? 0) + delta;
   if (known === undefined || known.freed !== 0 || liveBytes < 0) {
     throw new HoldfastError('INTERNAL', 'live bytes of a chunk do not add up', {
@@ -145,27 +182,41 @@ export function countChunk(
   transaction.write(CHUNK, key, { ...known, liveBytes });
 }
 
-/** Adds the pieces' bytes to the live bytes of their chunks. */
-export function retainChunks(
-  transaction: Transaction,
-  volume: VolumeNumber,
-  pieces: readonly Piece[],
-): void {
-  for (const [chunk, bytes] of tallyOf(pieces).chunks) {
-    countChunk(transaction, { volume, chunk }, bytes);
+/** Counts bytes of a chunk for a tree that is being flattened, if the chunk is one of its nearest base. */
+export function countInherited(transaction: Transaction, of: ChunkOfVolume, bytes: number): void {
+  const { volume, chunk } = of;
+  const key = chunkKey(volume, chunk);
+  const from = transaction.read(VOLUME, volumeKey(volume))?.baseVolume as VolumeNumber;
+  const known = transaction.read(CHUNK, key);
+  if (known !== undefined) {
+    if (known.from === from) countChunk(transaction, of, bytes);
+    return;
   }
+  const inBase = chunkOfBase(transaction, { volume: from, chunk });
+  if (inBase === undefined) return;
+  const { length, loan } = inBase;
+  addHolder(transaction, { chunk, loan }, 'trees');
+  transaction.write(CHUNK, key, { length, liveBytes: bytes, freed: 0, from, loan });
 }
 
-/** Drops the chunk references of a deleted record's pieces, and frees chunks that become unused. */
-export function releasePieces(
-  {
-    transaction,
-    volume,
-    nowNs,
-  }: { readonly transaction: Transaction; readonly volume: VolumeNumber; readonly nowNs: bigint },
+/** Adds the bytes of a region's pieces to the live bytes of their chunks. */
+export function retainChunks(
+  transaction: Transaction,
+  region: Uint8Array,
   pieces: readonly Piece[],
 ): void {
-  for (const [chunk, bytes] of tallyOf(pieces).chunks) {
+  for (const [chunk, bytes] of countedOf(transaction, region, tallyOf(pieces).chunks))
+    countChunk(transaction, { volume: volumeIn(region), chunk }, bytes);
+}
+
+/** Drops the chunk references of a deleted region's pieces, and frees chunks that become unused. */
+export function releasePieces(
+  { transaction, nowNs }: { readonly transaction: Transaction; readonly nowNs: bigint },
+  region: Uint8Array,
+  pieces: readonly Piece[],
+): void {
+  const volume = volumeIn(region);
+  for (const [chunk, bytes] of countedOf(transaction, region, tallyOf(pieces).chunks)) {
     countChunk(transaction, { volume, chunk }, -bytes);
     freeUnused(transaction, { volume, chunk }, nowNs);
   }
@@ -187,19 +238,24 @@ function freeIfUnused(
   const key = chunkKey(volume, chunk);
   const known = transaction.read(CHUNK, key);
   if (known === undefined || known.liveBytes > 0 || known.freed !== 0) return;
-  const place = listFreed(transaction, { volume, chunk }, known.length, nowNs);
-  transaction.write(CHUNK, key, { ...known, freed: place });
+  const { length, loan } = known;
+  const place = letGo(transaction, { chunk, volume, length, timeNs: nowNs, loan }, 'trees');
+  if (place === undefined) transaction.remove(CHUNK, key);
+  else transaction.write(CHUNK, key, { ...known, freed: place });
 }
 
-/** Adds to the list of freed chunks; gives the place in it. */
-export function listFreed(
+/**
+ * One holder lets go of a chunk. If it was the last, this adds the chunk to the list of freed chunks, and returns its place
+ * there.
+ */
+export function letGo(
   transaction: Transaction,
-  { volume, chunk }: ChunkOfVolume,
-  length: number,
-  nowNs: bigint,
-): number {
+  freed: FreedChunkRecord,
+  holder: 'trees' | 'loans',
+): number | undefined {
+  if (!dropHolder(transaction, freed, holder)) return undefined;
   const place = countersOf(transaction).nextFreed;
   changeCounters(transaction, { nextFreed: place + 1 });
-  transaction.write(FREED_CHUNK, freedChunkKey(place), { chunk, volume, length, timeNs: nowNs });
+  transaction.write(FREED_CHUNK, freedChunkKey(place), freed);
   return place;
 }

@@ -13,7 +13,7 @@ import { MARK } from '../format/shard-records.ts';
 import { takeQuotaBytes } from '../free-space/quota.ts';
 import { outOfSight, takeNumber } from '../namespace/inodes.ts';
 import { putHead, removeHead } from '../snapshots/history.ts';
-import { countChunk, freeUnused, registerChunk } from './chunks.ts';
+import { countChunk, countedOf, freeUnused, registerChunk } from './chunks.ts';
 import type { ContentCut } from './cut-record.ts';
 import { cutOffIn } from './cuts.ts';
 import { markDead } from './dead-content.ts';
@@ -418,14 +418,14 @@ export class ContentEditor {
     const after = tallyOf(added);
     this.#allocatedBytes += after.bytes - before.bytes;
     this.#inlineBytes += after.inlineBytes - before.inlineBytes;
-    for (const [chunk, bytes] of before.chunks) {
+    const { transaction, volume } = this.#context;
+    for (const [chunk, bytes] of countedOf(transaction, key, before.chunks)) {
       counts.set(chunk, (counts.get(chunk) ?? 0) - bytes);
     }
-    for (const [chunk, bytes] of after.chunks) {
+    for (const [chunk, bytes] of countedOf(transaction, key, after.chunks)) {
       counts.set(chunk, (counts.get(chunk) ?? 0) + bytes);
     }
     this.#finishBlobs(region, unshownBlobs(gone, pieces), after.blobs);
-    const { transaction, volume } = this.#context;
     // The version that is kept for a snapshot counts all of its chunks once more.
     const isKept = birth !== undefined && birth <= volumeOf(this.#context).newestPin;
     transaction.willRecount(isKept ? stored.count : gone.length);

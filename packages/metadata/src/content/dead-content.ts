@@ -10,7 +10,7 @@ import {
   REGION,
 } from '../format/records.ts';
 import { removeHead } from '../snapshots/history.ts';
-import { countChunk, freeUnused } from './chunks.ts';
+import { releasePieces } from './chunks.ts';
 import { cutOffIn } from './cuts.ts';
 import { tallyOf } from './pieces.ts';
 
@@ -30,20 +30,17 @@ type Drop = Omit<DeadContentRecord, 'timeNs'>;
 
 /** Deletes a region of a content that no inode shows any more; without effect when it is absent. */
 export function releaseRegion(context: Context, content: number, index: number, drop: Drop): void {
-  const { transaction, volume, nowNs } = context;
+  const { transaction, volume } = context;
   const key = regionKey(volume, content, index);
   const region = transaction.read(REGION, key);
   if (region === undefined) return;
   const death = Math.min(drop.generation, cutOffIn(drop.cuts, index, region));
   removeHead(transaction, REGION, { volume, key, death });
-  const { blobs, chunks } = tallyOf(region.pieces.all());
-  for (const blob of blobs) {
+  const pieces = region.pieces.all();
+  for (const blob of tallyOf(pieces).blobs) {
     removeHead(transaction, BLOB, { volume, key: blobKey(volume, content, index, blob), death });
   }
-  for (const [chunk, bytes] of chunks) {
-    countChunk(transaction, { volume, chunk }, -bytes);
-    freeUnused(transaction, { volume, chunk }, nowNs);
-  }
+  releasePieces(context, key, pieces);
 }
 
 /** Deletes the content of a deleted file, or marks it for garbage collection if it is large. */

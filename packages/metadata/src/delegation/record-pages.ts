@@ -1,6 +1,5 @@
 /** Reads a shard's records in pages of bounded size, for the holder of a write delegation. */
 import type { KnownRecords, VolumeNumber } from '@holdfast/protocol';
-import { volumeOf } from '../context.ts';
 import { headType } from '../format/head-types.ts';
 import { keyFromText, keyText } from '../format/key-text.ts';
 import {
@@ -11,6 +10,7 @@ import {
   versionsOf,
   volumeIn,
 } from '../format/keys.ts';
+import { basesOf } from '../snapshots/bases.ts';
 import type { StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 
@@ -65,12 +65,6 @@ function takenOverBytes(transaction: Transaction, key: Uint8Array): Uint8Array |
   const type = headType(parseKey(key).kind);
   const record = transaction.takenOver(type, key);
   return record && type.encode(record);
-}
-
-/** The chain of a clone's bases, nearest first. */
-export function basesOf(transaction: Transaction, volume: VolumeNumber): VolumeNumber[] {
-  const { baseVolume } = volumeOf({ transaction, volume });
-  return baseVolume === 0 ? [] : [baseVolume, ...basesOf(transaction, baseVolume)];
 }
 
 /** All keys below `to`, in order, of which the clone or one of its bases has any version. */

@@ -5,10 +5,11 @@ import { type Context, volumeOf } from '../context.ts';
 import { isHeadKey, keyAfter, neighboursOf, volumeIn, volumeKey } from '../format/keys.ts';
 import { VOLUME } from '../format/records.ts';
 import { exclusiveHolder } from '../operations/volumes.ts';
+import { basesOf } from '../snapshots/bases.ts';
 import type { StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 import { ownDelegation } from './own-delegation.ts';
-import { basesOf, flatPage, storedPage } from './record-pages.ts';
+import { flatPage, storedPage } from './record-pages.ts';
 
 /** The most records in one response. */
 const COUNT_MAX = 1024;
@@ -21,8 +22,11 @@ export async function recordsFrom(
 ): Promise<KnownRecords> {
   const isHolder =
     exclusiveHolder(context) === context.session || ownDelegation(context) !== undefined;
-  if (!isHolder || !mayBeTold(context, from))
+  if (!isHolder || (isHeadKey(from) && volumeIn(from) !== context.volume))
     throw new HoldfastError('CONFLICT', 'this session has no write delegation of the volume');
+  // It may have been a base until a moment ago. The holder learns that from `finishedCuts`.
+  if (!mayBeTold(context, from))
+    return { records: [], to: keyAfter(from), finishedCuts: finishedCutsIn(state, context) };
   // Read a single record directly, because a scan costs several times as much.
   const one = count === 1 ? state.get(from) : undefined;
   if (one !== undefined)
@@ -51,7 +55,6 @@ function finishedCutsIn(state: StateSource, { volume }: Context): number {
 function mayBeTold({ transaction, volume, home }: Context, key: Uint8Array): boolean {
   const tree = volumeIn(key);
   if (tree === 0 || tree === volume) return true;
-  if (isHeadKey(key)) return false;
   // A tree from before a rollback is deleted with its last snapshot, and the session may not know
   // yet.
   const record = transaction.read(VOLUME, volumeKey(tree));

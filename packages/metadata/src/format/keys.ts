@@ -51,9 +51,13 @@ export const SHARD_KIND = {
   trees: 0x18,
   closedTree: 0x19,
   remoteBase: 0x1a,
+  sharedChunk: 0x1b,
+  lentChunk: 0x1c,
+  goneVolume: 0x1d,
 } as const;
 
 const SHARD = 0 as VolumeNumber;
+const CHUNK_ID_BYTES = 16;
 
 const inode = (ino: number): KeyPart => [WIDTH.inode, ino];
 const number = (value: number): KeyPart => [WIDTH.number, value];
@@ -113,9 +117,9 @@ export function chunkKey(volume: VolumeNumber, chunk: ChunkId): Uint8Array {
   return chunkKeys(volume, chunk);
 }
 
-/** The chunk in a key of chunkKey. */
+/** The chunk with which a key ends. */
 export function chunkIn(key: Uint8Array): ChunkId {
-  return Buffer.from(key.subarray(WIDTH.volume + 1)).toString('hex') as ChunkId;
+  return Buffer.from(key.subarray(-CHUNK_ID_BYTES)).toString('hex') as ChunkId;
 }
 
 /** In a remote base: a chunk of the volume that its records come from, in another shard. */
@@ -282,9 +286,24 @@ export function contentCutKey(volume: VolumeNumber, ino: InodeNumber, epoch: num
   return keyOf(SHARD, SHARD_KIND.contentCut, [WIDTH.volume, volume], inode(ino), number(epoch));
 }
 
-/** The tombstone of a destroyed volume. It stays, so that the number is never reused. */
+/** The tombstone of a destroyed volume or tree. From feature level 4 on, only while records of it are left. */
 export function deadVolumeKey(volume: VolumeNumber): Uint8Array {
   return keyOf(SHARD, SHARD_KIND.deadVolume, [WIDTH.volume, volume]);
+}
+
+/** The tombstone of a destroyed volume of which nothing is left. It stays, so that the number is never reused. */
+export function goneVolumeKey(volume: VolumeNumber): Uint8Array {
+  return keyOf(SHARD, SHARD_KIND.goneVolume, [WIDTH.volume, volume]);
+}
+
+/** Who holds a chunk of this shard, or one that another shard has lent for the clone `by`. */
+export function sharedChunkKey(chunk: ChunkId, by = 0): Uint8Array {
+  return keyOf(SHARD, SHARD_KIND.sharedChunk, [WIDTH.volume, by], Buffer.from(chunk, 'hex'));
+}
+
+/** A chunk that this shard has lent for the clone `by` of another one. */
+export function lentChunkKey(chunk: ChunkId, by: VolumeNumber): Uint8Array {
+  return keyOf(SHARD, SHARD_KIND.lentChunk, [WIDTH.volume, by], Buffer.from(chunk, 'hex'));
 }
 
 /** The trees of a volume that was rolled back. Other volumes have no such record. */
@@ -446,6 +465,9 @@ const SUBJECT_KINDS: ReadonlySet<number> = new Set([
   SHARD_KIND.trees,
   SHARD_KIND.closedTree,
   SHARD_KIND.remoteBase,
+  SHARD_KIND.sharedChunk,
+  SHARD_KIND.lentChunk,
+  SHARD_KIND.goneVolume,
 ]);
 
 /** Parses a key. It never throws: arbitrary bytes give fields that refer to nothing. */

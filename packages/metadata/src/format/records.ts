@@ -4,6 +4,7 @@
  */
 import type {
   ChunkId,
+  ChunkLoan,
   FileKind,
   InodeNumber,
   NoCacheSubtree,
@@ -12,6 +13,7 @@ import type {
 import { type ContentCut, packCuts, unpackCuts } from '../content/cut-record.ts';
 import { PieceList } from '../content/piece-list.ts';
 import type { DelegatedDirectories } from '../delegation/delegation-record.ts';
+import { LOAN_FIELD } from './loan-field.ts';
 import { recordType } from './record-type.ts';
 import { FOR_MANY_HOSTS, USE_FIELDS, type VolumeUse } from './use-record.ts';
 
@@ -61,14 +63,21 @@ export interface ShardVolumeRecord extends VolumeUse {
   /**
    * Counts the cuts whose regions were deleted during a write or subtree delegation. A holder must
    * not combine an inode read after such a deletion with a region read before it: the truncated
-   * data would reappear.
+   * data would reappear. A change of the base counts too, since the holder finds chunks there.
    */
   readonly finishedCuts: number;
-  /** For a clone: the volume and generation that it was made from; 0 if it is not a clone. */
+  /** The tree and generation from which it inherits what it has not written; 0 if there is none. */
   readonly baseVolume: VolumeNumber;
   readonly baseGeneration: number;
-  /** The length of its chain of bases; 0 if it is not a clone. */
+  /** 0 unless it began with a base. Below feature level 4, the length of its chain of bases. */
   readonly depth: number;
+  /**
+   * While it is being flattened: the first key, as text and without the volume, that has not been copied from its base. Without a
+   * base, the first whose whiteout has not been deleted. Else ''. Since feature level 4.
+   */
+  readonly flattenedTo: string;
+  /** The number of its clones that are copying its records. Since feature level 4. */
+  readonly flattening: number;
   /** The number of clones of its snapshots, including trees made by rollbacks. */
   readonly cloneCount: number;
   /** For a tree made by a rollback: the number of its volume. 0 for a volume's first tree. */
@@ -108,6 +117,8 @@ export const NEW_VOLUME = {
   baseVolume: 0 as VolumeNumber,
   baseGeneration: 0,
   depth: 0,
+  flattenedTo: '',
+  flattening: 0,
   cloneCount: 0,
   home: 0 as VolumeNumber,
   isClosed: false,
@@ -151,6 +162,8 @@ export const VOLUME = recordType<ShardVolumeRecord>('volume', {
   accessRevision: { short: 'ac', absent: 0 },
   isStandby: { short: 'sb', absent: false },
   lastOutage: { short: 'lo', absent: 0 },
+  flattenedTo: { short: 'ft', absent: '' },
+  flattening: { short: 'fg', absent: 0 },
 });
 
 const KINDS: readonly FileKind[] = [
@@ -359,6 +372,10 @@ export interface ChunkRecord {
   readonly liveBytes: number;
   /** Its place in the list of freed chunks; 0: alive. A freed chunk never becomes live again. */
   readonly freed: number;
+  /** The base from which flattening took it over. Absent for a chunk that was written to the tree. Since feature level 4. */
+  readonly from?: VolumeNumber | undefined;
+  /** Present if it belongs to another shard. Since feature level 4. */
+  readonly loan?: ChunkLoan | undefined;
 }
 
 /** {@link ChunkRecord} in bytes. */
@@ -366,6 +383,8 @@ export const CHUNK = recordType<ChunkRecord>('chunk', {
   length: { short: 'l' },
   liveBytes: { short: 'n', absent: 0 },
   freed: { short: 'f', absent: 0 },
+  from: { short: 'b' },
+  loan: LOAN_FIELD,
 });
 
 /** In a remote base: a chunk that its records refer to. Another shard counts and frees it. */
@@ -509,6 +528,8 @@ export interface FreedChunkRecord {
   readonly length: number;
   /** Time of the command that freed it. */
   readonly timeNs: bigint;
+  /** Present if it is to be returned to another shard, and not deleted. Since feature level 4. */
+  readonly loan?: ChunkLoan | undefined;
 }
 
 /** {@link FreedChunkRecord} in bytes. */
@@ -517,4 +538,5 @@ export const FREED_CHUNK = recordType<FreedChunkRecord>('freed-chunk', {
   volume: { short: 'o' },
   length: { short: 'l' },
   timeNs: { short: 't' },
+  loan: LOAN_FIELD,
 });

@@ -1,5 +1,6 @@
 /** Records of a whole shard: sessions, locks, and what waits to be cleaned up. See records.ts. */
 import {
+  type ChunkLoan,
   type CommandResult,
   decode,
   encode,
@@ -10,6 +11,7 @@ import {
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { LOAN_FIELD } from './loan-field.ts';
 import { recordType } from './record-type.ts';
 
 /** Counters of the shard. */
@@ -201,11 +203,42 @@ export const MARK = recordType<MarkRecord>('mark', { timeNs: { short: 't' } });
 export interface DeadVolumeRecord {
   /** Nothing of it is left but this record. */
   readonly empty: boolean;
+  /** Of a remote base: its chunks are to be returned. Since feature level 4. */
+  readonly loan?: ChunkLoan | undefined;
 }
 
 /** {@link DeadVolumeRecord} in bytes. */
 export const DEAD_VOLUME = recordType<DeadVolumeRecord>('dead-volume', {
   empty: { short: 'e', absent: false },
+  loan: LOAN_FIELD,
+});
+
+/** The holders of a chunk that has had more than one. Since feature level 4. */
+export interface SharedChunkRecord {
+  /** Trees that have a record of it. */
+  readonly trees: number;
+  /** Clones in other shards that it is lent for. */
+  readonly loans: number;
+}
+
+/** {@link SharedChunkRecord} in bytes. */
+export const SHARED_CHUNK = recordType<SharedChunkRecord>('shared-chunk', {
+  trees: { short: 't', absent: 0 },
+  loans: { short: 'l', absent: 0 },
+});
+
+/** A chunk that is kept for a clone in another shard. Since feature level 4. */
+export interface LentChunkRecord {
+  /** Whole length in bytes. */
+  readonly length: number;
+  /** Present if this shard has only borrowed it. */
+  readonly loan?: ChunkLoan | undefined;
+}
+
+/** {@link LentChunkRecord} in bytes. */
+export const LENT_CHUNK = recordType<LentChunkRecord>('lent-chunk', {
+  length: { short: 'l' },
+  loan: LOAN_FIELD,
 });
 
 /** A tree that a rollback has closed. */
@@ -229,7 +262,7 @@ export interface Acknowledgement {
  * each belongs to exactly one tree.
  */
 export interface TreesRecord {
-  /** The one that the volume shows. */
+  /** The one that the volume shows. For a destroyed volume whose trees are still bases of others, a number with a tombstone. */
   readonly present: VolumeNumber;
   /** Those that snapshots still need, by the generations they had. */
   readonly former: readonly FormerTree[];
@@ -290,6 +323,8 @@ export interface RemoteBaseRecord {
   readonly copied: Uint8Array;
   /** All records have been copied. */
   readonly isWhole: boolean;
+  /** The other shard has lent all its chunks, and no longer keeps the snapshot. Since feature level 4. */
+  readonly isLent: boolean;
 }
 
 const NOTHING = new Uint8Array();
@@ -303,4 +338,5 @@ export const REMOTE_BASE = recordType<RemoteBaseRecord>('remoteBase', {
   nextInode: { short: 'i' },
   copied: { short: 'c', absent: NOTHING },
   isWhole: { short: 'w', absent: false },
+  isLent: { short: 'l', absent: false },
 });

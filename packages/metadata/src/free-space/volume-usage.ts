@@ -15,7 +15,7 @@ export interface VolumeUsage {
   readonly usedInodes: number;
 }
 
-/** Bytes of one copy of a volume's own chunks. What a clone shares with its snapshot counts for the volume of that. */
+/** Bytes of one copy of a volume's own chunks. What a clone inherits counts for its base, and flattened trees divide what they share. */
 export interface ChunkContents {
   /** Shown by the files as they are now. */
   readonly files: number;
@@ -52,23 +52,38 @@ export async function chunkContents(
   const record = presentRecord(state, volume);
   if (record === undefined) return undefined;
   const trees = allTrees(new Transaction(state), volume);
-  let [live, overwritten, freed, overhead] = [0, 0, 0, 0];
-  for (const tree of trees) {
-    for await (const { length, liveBytes } of chunkUses(state, tree)) {
-      overhead += bytesOnDisk(length) - length;
-      if (liveBytes === 0) freed += length;
-      else {
-        live += Math.min(length, liveBytes);
-        overwritten += Math.max(0, length - liveBytes);
-      }
-    }
-  }
+  const { live, overwritten, freed, overhead } = await chunkSums(state, trees, bytesOnDisk);
   if (record.newestPin === 0 && trees.length === 1) {
     const files = Math.min(live, record.usedBytes);
     return { files, snapshots: 0, overwritten, freed: freed + live - files, overhead };
   }
   const files = Math.min(live, record.usedBytes, await shownBytes(state, record, trees));
   return { files, snapshots: live - files, overwritten, freed, overhead };
+}
+
+async function chunkSums(
+  state: StateSource,
+  trees: readonly VolumeNumber[],
+  bytesOnDisk: (length: number) => number,
+): Promise<Omit<ChunkContents, 'files' | 'snapshots'> & { readonly live: number }> {
+  let [live, overwritten, freed, overhead] = [0, 0, 0, 0];
+  for (const tree of trees) {
+    for await (const { length, liveBytes, share } of chunkUses(state, tree)) {
+      overhead += (bytesOnDisk(length) - length) * share;
+      if (liveBytes === 0) freed += length * share;
+      else {
+        live += Math.min(length, liveBytes) * share;
+        overwritten += Math.max(0, length - liveBytes) * share;
+      }
+    }
+  }
+  const { round } = Math;
+  return {
+    live: round(live),
+    overwritten: round(overwritten),
+    freed: round(freed),
+    overhead: round(overhead),
+  };
 }
 
 /** Bytes of the volume's own chunks that its present tree, the last of `trees`, refers to. */

@@ -2,7 +2,14 @@
  * Finds the background work of a shard's leader, in settled state. These functions only read; the
  * changes are commands of INTERNAL_SESSION.
  */
-import type { ChunkId, InodeNumber, Operation, SessionId, VolumeNumber } from '@holdfast/protocol';
+import type {
+  ChunkId,
+  ChunkLoan,
+  InodeNumber,
+  Operation,
+  SessionId,
+  VolumeNumber,
+} from '@holdfast/protocol';
 import { restsOnPart } from '../clones/remote-bases.ts';
 import { isCutOff } from '../content/cuts.ts';
 import {
@@ -29,6 +36,8 @@ import {
   SESSION,
   SESSION_ID,
 } from '../format/shard-records.ts';
+import { shardLevel } from '../operations/levels.ts';
+import { onSameBases } from '../snapshots/bases.ts';
 import { recordsAt } from '../snapshots/past-scan.ts';
 import { homeOf } from '../snapshots/trees.ts';
 import { recordAt } from '../snapshots/versions.ts';
@@ -55,6 +64,8 @@ export interface FreedChunk extends FreedPlace {
    * it.
    */
   readonly timeNs: bigint;
+  /** Present if it belongs to another shard. It is to be returned, and must not be deleted. */
+  readonly loan?: ChunkLoan;
 }
 
 /** Up to `count` freed chunks after a place (0: from the oldest). */
@@ -66,9 +77,16 @@ export async function freedChunks(
   const found: FreedChunk[] = [];
   const { to } = shardKindRange('freedChunk');
   for await (const [key, bytes] of state.scan(freedChunkKey(after + 1), to, count)) {
-    const { chunk, volume, length, timeNs } = FREED_CHUNK.decode(bytes);
+    const { chunk, volume, length, timeNs, loan } = FREED_CHUNK.decode(bytes);
     const place = parseKey(key).number;
-    found.push({ place, chunk, volume: volume as VolumeNumber, length, timeNs });
+    found.push({
+      place,
+      chunk,
+      volume: volume as VolumeNumber,
+      length,
+      timeNs,
+      ...(loan && { loan }),
+    });
   }
   return found;
 }
@@ -225,8 +243,9 @@ async function planVolumes(
   count: number,
   places: ReclaimPlaces,
 ): Promise<void> {
+  const keepsEmpty = shardLevel(state) < 4;
   for await (const [key, bytes] of entriesOf(state, shardKindRange('deadVolume'))) {
-    if (DEAD_VOLUME.decode(bytes).empty) continue;
+    if (keepsEmpty && DEAD_VOLUME.decode(bytes).empty) continue;
     const volume = parseKey(key).subject;
     const tables = TABLES_BY_VOLUME.map((kind) => shardKindRange(kind, volume));
     for (const range of [volumeRange(volume), ...tables]) {
@@ -278,7 +297,9 @@ async function planCuts(
   }
   for (const [at, mark] of marks.entries()) {
     const share = Math.ceil((count - keys.length) / (marks.length - at));
-    const regions = await cutOffRegions(state, mark, share, places);
+    const regions = await onSameBases(state, [parseKey(mark).subject], () =>
+      cutOffRegions(state, mark, share, places),
+    );
     keys.push(...regions);
     if (regions.length < share) keys.push(mark);
   }

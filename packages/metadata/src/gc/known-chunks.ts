@@ -7,6 +7,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { wasShared } from '../content/shared-chunks.ts';
 import { afterVolume, chunkIn, chunkKey, keyAfter, volumeIn, volumeRange } from '../format/keys.ts';
 import { CHUNK, type ChunkRecord } from '../format/records.ts';
 import { countersOf } from '../sessions/counters.ts';
@@ -46,6 +47,13 @@ export async function knownChunks(
       known.add(chunk);
       if (freed === 0) inUse.add(chunk);
     }
+  }
+  // Last, because a chunk may have passed from a tree that was not searched yet to one that was. It may also be only lent.
+  const transaction = new Transaction(state);
+  for (const chunk of wanted) {
+    if (inUse.has(chunk) || !wasShared(transaction, chunk)) continue;
+    known.add(chunk);
+    inUse.add(chunk);
   }
   const gcWatermark = Math.min(before, gcWatermarkIn(state));
   return { known: [...known], inUse: [...inUse], gcWatermark };

@@ -91,7 +91,7 @@ function markCuts(
   { cuts }: Pick<InodeRecord, 'cuts'>,
 ): void {
   if (cuts.length === 0) return;
-  if (transaction.read(VOLUME, volumeKey(volume))?.baseVolume === 0) return;
+  if (transaction.read(VOLUME, volumeKey(volume))?.depth === 0) return;
   for (const { epoch } of cuts) {
     transaction.write(MARK, contentCutKey(volume, ino, epoch), { timeNs: nowNs });
   }

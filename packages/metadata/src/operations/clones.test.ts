@@ -1,6 +1,5 @@
 import {
   INTERNAL_SESSION,
-  LIMITS,
   type Operation,
   ROOT_INODE,
   type VolumeNumber,
@@ -11,6 +10,7 @@ import { KIND } from '../format/keys.ts';
 import { freedChunks } from '../gc/background.ts';
 import { chunkExtent, chunkId, inlineExtent, TestShard } from '../test-shard.ts';
 import { view } from '../views.ts';
+import { UNFLATTENED_MAX } from './clones.ts';
 
 const C = 2 as VolumeNumber;
 
@@ -108,10 +108,10 @@ describe('clones', () => {
 
   it('of a snapshot are as many as is allowed', () => {
     const { shard } = family();
-    for (let index = 1; index < LIMITS.clonesMax; index++) {
+    for (let index = 1; index < UNFLATTENED_MAX.clones; index++) {
       shard.do(cloned(1), { volume: (C + index) as VolumeNumber });
     }
-    const more = (C + LIMITS.clonesMax) as VolumeNumber;
+    const more = (C + UNFLATTENED_MAX.clones) as VolumeNumber;
     expect(shard.code(cloned(1), { volume: more })).toBe('ENOSPC');
     shard.do({ op: 'destroy-volume', force: true }, { volume: C });
     expect(shard.code(cloned(1), { volume: more })).toBe('ok');
@@ -120,12 +120,12 @@ describe('clones', () => {
   it('of clones go as deep as is allowed', () => {
     const shard = new TestShard();
     shard.do({ op: 'create-snapshot', name: 's' });
-    for (let depth = 1; depth <= LIMITS.cloneDepthMax; depth++) {
+    for (let depth = 1; depth <= UNFLATTENED_MAX.depth; depth++) {
       const volume = (1 + depth) as VolumeNumber;
       shard.do(cloned(depth), { volume });
       shard.do({ op: 'create-snapshot', name: 's' }, { volume });
     }
-    const last = LIMITS.cloneDepthMax + 1;
+    const last = UNFLATTENED_MAX.depth + 1;
     expect(shard.code(cloned(last), { volume: (last + 1) as VolumeNumber })).toBe('EINVAL');
   });
 });

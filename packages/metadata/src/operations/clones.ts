@@ -1,23 +1,34 @@
 /**
  * Clones: volumes that begin as a snapshot of another one. A clone keeps what it changes under its
- * own number and reads the rest through its snapshot, which it holds as long as it exists.
+ * own number and reads the rest through its snapshot, which it holds until it is flattened.
  */
 import {
   HoldfastError,
-  LIMITS,
   type Operation,
   type OperationAnswer,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type Context, changeVolume, volumeOf } from '../context.ts';
-import { deadVolumeKey, snapshotKey, volumeKey } from '../format/keys.ts';
-import { NEW_VOLUME, SNAPSHOT, type SnapshotRecord, VOLUME } from '../format/records.ts';
-import { DEAD_VOLUME } from '../format/shard-records.ts';
+import { type Context, volumeOf } from '../context.ts';
+import { volumeKey } from '../format/keys.ts';
+import { NEW_VOLUME, type SnapshotRecord, VOLUME } from '../format/records.ts';
+import { countersOf } from '../sessions/counters.ts';
+import { basesOf } from '../snapshots/bases.ts';
 import { snapshotRecordOf } from '../snapshots/snapshots.ts';
 import { presentTree, treeAt } from '../snapshots/trees.ts';
+import { addClone } from './release.ts';
 import { generationOf } from './snapshots.ts';
+import { refuseDestroyed } from './tombstones.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
+
+/** What a shard allows below feature level 4, where nothing is flattened. */
+export const UNFLATTENED_MAX = { depth: 8, clones: 256, trees: 256 } as const;
+
+/** The way out of those limits. */
+export const FINISH_UPGRADE = "that limit ends with 'holdfast cluster upgrade --finish'";
+
+/** With so many bases, a clone or rollback waits for flattening to catch up. Each base adds to the cost of a read. */
+const BASES_MAX = 32;
 
 /**
  * Creates a volume from a snapshot, at a cost independent of its size. An existing volume is left
@@ -26,9 +37,7 @@ type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 export function cloneVolume(context: Context, operation: Of<'clone-volume'>): OperationAnswer {
   const { transaction, volume } = context;
   const { name, from, snapshot, quotaBytes, quotaInodes } = operation;
-  if (transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) !== undefined) {
-    throw new HoldfastError('CONFLICT', 'a volume of this number was destroyed');
-  }
+  refuseDestroyed(context);
   if (transaction.read(VOLUME, volumeKey(volume)) !== undefined) return { created: false };
   const shown = { ...context, volume: presentTree(transaction, from) };
   const generation = generationOf(shown, { ...operation, name: snapshot });
@@ -52,7 +61,7 @@ export function cloneVolume(context: Context, operation: Of<'clone-volume'>): Op
 
 /**
  * Registers a clone or tree with its snapshot. Returns the snapshot and the clone depth of the
- * snapshot's tree. Throws ESTALE, EINVAL (too deep) or ENOSPC (too many clones).
+ * snapshot's tree. Throws ESTALE, OVERLOADED, and below feature level 4 EINVAL or ENOSPC.
  */
 export function holdSnapshot(
   context: Context,
@@ -63,20 +72,22 @@ export function holdSnapshot(
   }: { readonly base: VolumeNumber; readonly generation: number; readonly by: VolumeNumber },
 ): SnapshotRecord & { readonly depth: number } {
   const { transaction } = context;
-  const parent = { ...context, volume: base };
-  const { depth, cloneCount } = volumeOf(parent);
-  if (depth >= LIMITS.cloneDepthMax) {
-    throw new HoldfastError(
-      'EINVAL',
-      `clones of clones, and rollbacks upon rollbacks, go ${LIMITS.cloneDepthMax} deep; choose an older snapshot, or copy the data into a new volume`,
-    );
+  const isFlattening = countersOf(transaction).level >= 4;
+  const depth = isFlattening ? 0 : volumeOf({ transaction, volume: base }).depth;
+  if (depth >= UNFLATTENED_MAX.depth) {
+    const limit = `clones of clones, and rollbacks upon rollbacks, go ${UNFLATTENED_MAX.depth} deep`;
+    throw new HoldfastError('EINVAL', `${limit}; ${FINISH_UPGRADE}`);
   }
   const record = snapshotRecordOf(transaction, base, generation);
-  if (record.clones.length >= LIMITS.clonesMax) {
-    throw new HoldfastError('ENOSPC', `a snapshot has at most ${LIMITS.clonesMax} clones`);
+  if (!isFlattening && record.clones.length >= UNFLATTENED_MAX.clones) {
+    const limit = `a snapshot has at most ${UNFLATTENED_MAX.clones} clones`;
+    throw new HoldfastError('ENOSPC', `${limit}; ${FINISH_UPGRADE}`);
   }
-  const clones = [...record.clones, by];
-  transaction.write(SNAPSHOT, snapshotKey(base, generation), { ...record, clones });
-  changeVolume(parent, { cloneCount: cloneCount + 1 });
+  if (basesOf(transaction, base).length >= BASES_MAX) {
+    const message =
+      'the last clones and rollbacks are still being flattened; try again in a moment';
+    throw new HoldfastError('OVERLOADED', message);
+  }
+  addClone(context, { base, baseGeneration: generation, by });
   return { ...record, depth };
 }

@@ -25,7 +25,7 @@ export function reclaimHead(context: Context, key: Uint8Array): boolean {
   if (head === undefined || head.birth <= newestPin) return false;
   if (kind === KIND.region) {
     const region = transaction.read(REGION, key);
-    if (region !== undefined) releasePieces(context, region.pieces.all());
+    if (region !== undefined) releasePieces(context, key, region.pieces.all());
   }
   // Leave a whiteout. Otherwise a cut would find the base tree's record and put it in place of a
   // snapshot's version.

@@ -1,6 +1,6 @@
 /** Deletes records that nothing needs any more, in small steps. */
 import type { InodeNumber, Operation, OperationAnswer, VolumeNumber } from '@holdfast/protocol';
-import { listFreed } from '../content/chunks.ts';
+import { letGo } from '../content/chunks.ts';
 import { ContentEditor } from '../content/content-editor.ts';
 import { isCutOff } from '../content/cuts.ts';
 import { deadContentOf, releaseRegion } from '../content/dead-content.ts';
@@ -18,13 +18,22 @@ import {
   SHARD_KIND,
   volumeKey,
 } from '../format/keys.ts';
-import { CHUNK, FREED_CHUNK, INODE, REGION, VOLUME } from '../format/records.ts';
+import {
+  BORROWED,
+  CHUNK,
+  type ChunkRecord,
+  FREED_CHUNK,
+  INODE,
+  REGION,
+  VOLUME,
+} from '../format/records.ts';
 import { DEAD_VOLUME, LOCKS, MARK, ORPHAN } from '../format/shard-records.ts';
 import { putInode } from '../namespace/inodes.ts';
 import { dropHolders } from '../namespace/orphan-inodes.ts';
 import { isOpen } from '../sessions/open-sessions.ts';
 import { advanceClosed, reclaimHead } from './closed-trees.ts';
 import { dropRevokedLocks } from './locks.ts';
+import { markGone } from './tombstones.ts';
 import { advanceUnpinned, reclaimVersion } from './versions.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
@@ -59,12 +68,11 @@ function reclaimOfShard(context: Context, key: Uint8Array, parsed: ParsedKey): v
     return;
   }
   const life = lifeOf(context, parsed.subject);
-  if (life === 'unknown') return;
   if (life === 'alive') {
     reclaimOfInode({ ...context, volume: parsed.subject }, key, parsed);
   } else if (parsed.kind === SHARD_KIND.deadVolume) {
-    transaction.write(DEAD_VOLUME, deadVolumeKey(parsed.subject), { empty: true });
-  } else if (isOfVolume(parsed.kind)) {
+    if (transaction.isStored(deadVolumeKey(parsed.subject))) markGone(transaction, parsed.subject);
+  } else if (life === 'dead' && isOfVolume(parsed.kind)) {
     transaction.remove(MARK, key);
   }
 }
@@ -134,15 +142,18 @@ function reclaimOfVolume(context: Context, key: Uint8Array, parsed: ParsedKey): 
   if (parsed.kind === KIND.history) reclaimVersion(context, key);
 }
 
-/** Every record of a destroyed volume is garbage. Its chunks are freed whatever refers to them. */
+/** Every record of a destroyed volume is garbage. It lets go of its chunks whatever refers to them. */
 function reclaimOfDeadVolume(context: Context, key: Uint8Array, { kind }: ParsedKey): void {
   const { transaction, volume, nowNs } = context;
+  const release = ({ length, loan }: Pick<ChunkRecord, 'length' | 'loan'>): void =>
+    void letGo(transaction, { chunk: chunkIn(key), volume, length, timeNs: nowNs, loan }, 'trees');
   if (kind === KIND.chunk) {
-    const chunk = chunkIn(key);
     const known = transaction.read(CHUNK, key);
-    if (known !== undefined && known.freed === 0) {
-      listFreed(transaction, { volume, chunk }, known.length, nowNs);
-    }
+    if (known?.freed === 0) release(known);
+  } else if (kind === KIND.borrowed) {
+    const { loan } = transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) ?? {};
+    const borrowed = transaction.read(BORROWED, key);
+    if (borrowed !== undefined && loan !== undefined) release({ ...borrowed, loan });
   }
   transaction.remove(MARK, key);
 }

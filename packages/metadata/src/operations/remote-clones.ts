@@ -11,13 +11,12 @@ import {
   type Operation,
   type OperationAnswer,
 } from '@holdfast/protocol';
-import { REMOTE_BASE_GENERATION } from '../clones/remote-bases.ts';
+import { REMOTE_BASE_GENERATION, waitsForLoan } from '../clones/remote-bases.ts';
 import { tallyOf } from '../content/pieces.ts';
 import { type Context, volumeOf } from '../context.ts';
 import { headType } from '../format/head-types.ts';
 import {
   borrowedKey,
-  deadVolumeKey,
   isHeadKey,
   KIND,
   keyIn,
@@ -41,13 +40,14 @@ import {
   VOLUME,
   WHITEOUT,
 } from '../format/records.ts';
-import { DEAD_VOLUME, REMOTE_BASE } from '../format/shard-records.ts';
-import { treeAt } from '../snapshots/trees.ts';
+import { REMOTE_BASE } from '../format/shard-records.ts';
+import { presentTree, treeAt } from '../snapshots/trees.ts';
 import type { Transaction } from '../state/transaction.ts';
 import { holdSnapshot } from './clones.ts';
 import { releaseHold } from './release.ts';
 import { numberOfTree } from './rollback.ts';
 import { generationOf } from './snapshots.ts';
+import { isDestroyed, markGone, refuseDestroyed } from './tombstones.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
@@ -58,7 +58,7 @@ export function holdForRemoteClone(
 ): OperationAnswer {
   const { transaction, home } = context;
   const { by, generation } = operation;
-  if (transaction.read(DEAD_VOLUME, deadVolumeKey(by)) !== undefined) {
+  if (isDestroyed(transaction, by)) {
     throw new HoldfastError('CONFLICT', 'the clone was given up');
   }
   const base = treeAt(transaction, home, generation);
@@ -84,7 +84,11 @@ export function releaseForRemoteClone(
   { by, generation }: Of<'release-snapshot'>,
 ): OperationAnswer {
   const { transaction, home } = context;
-  if (transaction.read(VOLUME, volumeKey(by)) !== undefined) {
+  const tree = transaction.read(VOLUME, volumeKey(by));
+  if (tree !== undefined) {
+    // Its own clones may have outlived it. They need the other shard's snapshot until its chunks are lent.
+    const isGone = isDestroyed(transaction, presentTree(transaction, by));
+    if (isGone && !waitsForLoan(transaction, by)) return {};
     throw new HoldfastError('EBUSY', 'the clone is still there');
   }
   const base = treeAt(transaction, home, generation);
@@ -92,9 +96,7 @@ export function releaseForRemoteClone(
   if (held?.clones.includes(by) === true) {
     releaseHold(context, { base, baseGeneration: generation, by });
   }
-  if (transaction.read(DEAD_VOLUME, deadVolumeKey(by)) === undefined) {
-    transaction.write(DEAD_VOLUME, deadVolumeKey(by), { empty: true });
-  }
+  if (!isDestroyed(transaction, by)) markGone(transaction, by);
   return {};
 }
 
@@ -102,9 +104,7 @@ export function releaseForRemoteClone(
 export function cloneRemote(context: Context, operation: Of<'clone-remote'>): OperationAnswer {
   const { transaction, volume, nowNs } = context;
   const { name, shard, from, generation, held, quotaBytes, quotaInodes } = operation;
-  if (transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) !== undefined) {
-    throw new HoldfastError('CONFLICT', 'a volume of this number was destroyed');
-  }
+  refuseDestroyed(context);
   if (transaction.read(VOLUME, volumeKey(volume)) !== undefined) return { created: false };
   // The remote base stands for the volume of the snapshot.
   const { usedBytes, usedInodes, nextInode, depth } = held;
@@ -141,6 +141,7 @@ export function cloneRemote(context: Context, operation: Of<'clone-remote'>): Op
     nextInode,
     copied: new Uint8Array(),
     isWhole: false,
+    isLent: false,
   });
   transaction.write(VOLUME, volumeKey(volume), {
     ...fresh,

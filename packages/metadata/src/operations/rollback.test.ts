@@ -1,7 +1,6 @@
 import {
   INTERNAL_SESSION,
   type InodeNumber,
-  LIMITS,
   type Operation,
   ROOT_INODE,
   type View,
@@ -14,6 +13,7 @@ import { filesWithInline, freedChunks, orphansToAnnounce, planReclaim } from '..
 import { treeShownBy } from '../snapshots/trees.ts';
 import { chunkExtent, chunkId, inlineExtent, sessionId, TestShard } from '../test-shard.ts';
 import { view } from '../views.ts';
+import { UNFLATTENED_MAX } from './clones.ts';
 
 const C = 2 as VolumeNumber;
 
@@ -252,7 +252,7 @@ describe('a rollback', () => {
 
   it('goes so deep only, and says so before anything has changed', async () => {
     const shard = new RolledBack();
-    for (let depth = 0; depth < LIMITS.cloneDepthMax; depth++) {
+    for (let depth = 0; depth < UNFLATTENED_MAX.depth; depth++) {
       shard.do({ op: 'create-snapshot', name: `s${depth}` });
       shard.back(`s${depth}`, `k${depth}`);
     }

@@ -23,7 +23,7 @@ import { acknowledgeDisplacement } from '../sessions/single-host.ts';
 import { pinsOf } from '../snapshots/pins.ts';
 import { snapshotOf } from '../snapshots/snapshots.ts';
 import { allTrees, clientOf, treeAt, treesOf } from '../snapshots/trees.ts';
-import { holdSnapshot } from './clones.ts';
+import { FINISH_UPGRADE, holdSnapshot, UNFLATTENED_MAX } from './clones.ts';
 import { refuseLateRollback } from './late-snapshots.ts';
 import { markClosed } from './release.ts';
 import { createSnapshot, generationOf } from './snapshots.ts';
@@ -53,12 +53,7 @@ export function rollbackVolume(
   checkDelegation(context);
   const generation = generationOf(context, { ...operation, name: operation.snapshot });
   const former = treesOf(transaction, home)?.former ?? [];
-  if (former.length >= LIMITS.treesMax) {
-    throw new HoldfastError(
-      'ENOSPC',
-      `a volume has at most ${LIMITS.treesMax} rollbacks with snapshots from before them; remove some of the oldest snapshots`,
-    );
-  }
+  refuseManyTrees(context, former.length);
   const { snapshot } = createSnapshot(context, { op: 'create-snapshot', name: keep });
   const tree = numberOfTree(context);
   const base = treeAt(transaction, home, generation);
@@ -85,6 +80,8 @@ export function rollbackVolume(
     baseVolume: base,
     baseGeneration: generation,
     depth: depth + 1,
+    flattenedTo: '',
+    flattening: 0,
     cloneCount: 0,
     home,
     isClosed: false,
@@ -97,8 +94,7 @@ export function rollbackVolume(
   });
   moveNames(context, tree);
   moveHolds(context, tree);
-  changeVolume(context, { isClosed: true, ...NO_DELEGATIONS });
-  markClosed(context);
+  closeTree(context);
   const last = present.generation - 1;
   transaction.write(TREES, treesKey(home), {
     present: tree,
@@ -109,6 +105,22 @@ export function rollbackVolume(
     rolledBackIn: operation.since === undefined ? 0 : last,
   });
   return { created: true, ...(snapshot !== undefined && { snapshot }) };
+}
+
+/** Each former tree stays for a snapshot of its own. */
+function refuseManyTrees({ transaction }: Context, count: number): void {
+  if (count >= UNFLATTENED_MAX.trees && countersOf(transaction).level < 4) {
+    const limit = `a volume has at most ${UNFLATTENED_MAX.trees} rollbacks with snapshots from before them`;
+    throw new HoldfastError('ENOSPC', `${limit}; ${FINISH_UPGRADE}`);
+  }
+  if (count >= LIMITS.snapshotsMax)
+    throw new HoldfastError('ENOSPC', `a volume has at most ${LIMITS.snapshotsMax} snapshots`);
+}
+
+/** Ends the use of a tree. From now on only its snapshots show it. */
+export function closeTree(context: Context): void {
+  changeVolume(context, { isClosed: true, ...NO_DELEGATIONS });
+  markClosed(context);
 }
 
 /** Allocates a number for a tree that is not a volume. Throws ENOSPC when none is left. */

@@ -4,7 +4,8 @@ import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { checkDelegatedDirectories } from '../delegation/delegated-directories.ts';
 import { checkRemoval, checkRevision } from '../gc/trash.ts';
 import { allTrees } from '../snapshots/trees.ts';
-import { checkDelegation, refuseContent, snapshotsOfUsers } from './volumes.ts';
+import { refuseContent, snapshotsOfUsers } from './destroy.ts';
+import { checkDelegation } from './volumes.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 

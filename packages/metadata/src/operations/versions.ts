@@ -33,7 +33,8 @@ export function reclaimVersion(context: Context, key: Uint8Array): void {
   transaction.remove(DEATH, deathKey(head, death));
   if (rest.length === 0) transaction.remove(VERSIONS, versionsKey(head));
   else transaction.write(VERSIONS, versionsKey(head), { lives: rest });
-  if (head[KIND_AT] === KIND.region) releasePieces(context, REGION.decode(record).pieces.all());
+  if (head[KIND_AT] === KIND.region)
+    releasePieces(context, head, REGION.decode(record).pieces.all());
 }
 
 /**

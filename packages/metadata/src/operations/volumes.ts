@@ -1,42 +1,26 @@
-/** Operations that create and destroy volumes, set their quota, and grant delegations. */
+/** Operations that create volumes, set their quota, and grant delegations. */
 import {
-  BACKUP_SNAPSHOTS,
-  countText,
   HoldfastError,
   INTERNAL_SESSION,
   LIMITS,
   type Operation,
   type OperationAnswer,
-  OUTAGE_SNAPSHOTS,
   ROOT_INODE,
   type SessionId,
 } from '@holdfast/protocol';
 import { type Context, changeVolume, type InVolume, volumeOf } from '../context.ts';
-import {
-  checkDelegatedDirectories,
-  returnDirectories,
-} from '../delegation/delegated-directories.ts';
+import { returnDirectories } from '../delegation/delegated-directories.ts';
 import { delegateDirectories, isVolumeFree } from '../delegation/grants.ts';
 import { skipLostNumbers } from '../delegation/lost-numbers.ts';
-import {
-  deadVolumeKey,
-  ordinalKey,
-  sessionKey,
-  snapshotKey,
-  treesKey,
-  volumeKey,
-} from '../format/keys.ts';
-import { NEW_VOLUME, type ShardVolumeRecord, SNAPSHOT, VOLUME } from '../format/records.ts';
-import { DEAD_VOLUME, SESSION, SESSION_ID, TREES } from '../format/shard-records.ts';
-import { checkRemoval } from '../gc/trash.ts';
+import { ordinalKey, sessionKey, volumeKey } from '../format/keys.ts';
+import { NEW_VOLUME, VOLUME } from '../format/records.ts';
+import { SESSION, SESSION_ID } from '../format/shard-records.ts';
 import { attributesOf, inodeOf, putInode } from '../namespace/inodes.ts';
 import { isOpen } from '../sessions/open-sessions.ts';
 import { mayCache } from '../sessions/single-host.ts';
-import { pinsOf } from '../snapshots/pins.ts';
-import { allTrees } from '../snapshots/trees.ts';
 import { freshInode } from './names.ts';
-import { bury, releaseBase } from './release.ts';
 import { checkReplayed } from './sessions.ts';
+import { refuseDestroyed } from './tombstones.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
@@ -46,9 +30,7 @@ type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
  */
 export function initVolume(context: Context, operation: Of<'init-volume'>): OperationAnswer {
   const { transaction, volume, nowNs } = context;
-  if (transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) !== undefined) {
-    throw new HoldfastError('CONFLICT', 'a volume of this number was destroyed');
-  }
+  refuseDestroyed(context);
   if (transaction.read(VOLUME, volumeKey(volume)) !== undefined) {
     return { attributes: attributesOf(inodeOf(context, ROOT_INODE)), created: false };
   }
@@ -73,67 +55,6 @@ export function setQuota(context: Context, operation: Of<'set-quota'>): Operatio
   if (revision >= volumeOf(context).quotaRevision)
     changeVolume(context, { quotaBytes, quotaInodes, quotaRevision: revision });
   return {};
-}
-
-/**
- * Makes a volume unreachable at once; its records are deleted later in small steps. A retry
- * succeeds without effect. Throws DELEGATED while other sessions have delegations.
- */
-export function destroyVolume(
-  context: Context,
-  { force, revision }: Of<'destroy-volume'>,
-): OperationAnswer {
-  const { transaction, volume, home } = context;
-  if (transaction.read(DEAD_VOLUME, deadVolumeKey(volume)) !== undefined) return {};
-  const trees = allTrees(transaction, home).map((tree) => ({ ...context, volume: tree }));
-  const isOwn = ({ baseVolume }: ShardVolumeRecord): boolean =>
-    trees.some((tree) => tree.volume === baseVolume);
-  const records = trees.map((tree) => volumeOf(tree));
-  const clones = records.reduce((sum, { cloneCount }) => sum + cloneCount, 0);
-  const snapshots = snapshotsOfUsers(trees);
-  const check = (): void => {
-    if (clones > records.filter(isOwn).length) {
-      throw new HoldfastError('EBUSY', 'the volume has clones');
-    }
-    // A holder relies on the volume's existence until it has returned its delegation.
-    checkDelegation(context);
-    checkDelegatedDirectories(context);
-    if (!force) refuseContent(context, snapshots);
-  };
-  if (revision === undefined) check();
-  else checkRemoval(context, revision, check);
-  for (const tree of trees) {
-    const record = volumeOf(tree);
-    bury(tree);
-    if (!isOwn(record)) releaseBase(tree, record);
-  }
-  if (trees.length > 1 || volume !== home) transaction.remove(TREES, treesKey(home));
-  return { snapshots };
-}
-
-/** Throws ENOTEMPTY while the volume has anything to lose. */
-export function refuseContent(context: Context, snapshots: number): void {
-  if (snapshots > 0)
-    throw new HoldfastError(
-      'ENOTEMPTY',
-      `the volume has ${countText(snapshots, 'snapshot')}, which would go along; force it (--force), or remove snapshots first`,
-    );
-  if (inodeOf(context, ROOT_INODE).record.children > 0)
-    throw new HoldfastError(
-      'ENOTEMPTY',
-      'the volume is not empty; add --force to move it to the trash with its files (a volume with trash=none is deleted for good)',
-    );
-}
-
-/** Counts the snapshots in a volume's trees, except those that backups and outages leave. */
-export function snapshotsOfUsers(trees: readonly Context[]): number {
-  return trees.flatMap(({ transaction, volume }) =>
-    pinsOf(transaction, volume).filter((generation) => {
-      const record = transaction.read(SNAPSHOT, snapshotKey(volume, generation));
-      if (record?.removed !== false) return false;
-      return ![BACKUP_SNAPSHOTS, OUTAGE_SNAPSHOTS].some((own) => record.name.startsWith(own));
-    }),
-  ).length;
 }
 
 /** Throws DELEGATED while another session has a delegation of the volume. */

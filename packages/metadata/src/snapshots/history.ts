@@ -46,16 +46,16 @@ function preserve<T extends HeadRecord>(
   const { birth } = present;
   const death = head.death ?? generation;
   if (!isPinned(transaction, head.volume, { birth, death, newestPin })) return generation;
-  keep(transaction, head.key, { birth, death, record: type.encode(present) });
+  keepVersion(transaction, head.key, { birth, death, record: type.encode(present) });
   // The old version keeps its own chunk references, in addition to those of the new head.
   if ((type as unknown) === REGION) {
-    retainChunks(transaction, head.volume, (present as unknown as RegionRecord).pieces.all());
+    retainChunks(transaction, head.key, (present as unknown as RegionRecord).pieces.all());
   }
   return generation;
 }
 
 /** Puts a version into history, into the list of the record's versions, and into the table of deaths. */
-function keep(
+export function keepVersion(
   transaction: Transaction,
   head: Uint8Array,
   version: { readonly birth: number; readonly death: number; readonly record: Uint8Array },

@@ -1,12 +1,13 @@
 /**
  * Computes the space that removing one snapshot would free. Its own versions are those that no
  * other pin sees. They died after it and not after the next pin, which is one range of the table of
- * deaths. A chunk is freed if all its live bytes belong to them. Garbage keeps its live bytes until
+ * deaths. A chunk is freed if all its live bytes belong to them, and no other tree shares it. Garbage keeps its live bytes until
  * it is collected, so the response says whether there is any. The cost is a scan of that range, and
  * memory for the ids of its chunks.
  */
 import type { ChunkId, ViewAnswers } from '@holdfast/protocol';
 import { tallyOf } from '../content/pieces.ts';
+import { isShared } from '../content/shared-chunks.ts';
 import { type Context, volumeOf } from '../context.ts';
 import { headType } from '../format/head-types.ts';
 import {
@@ -97,8 +98,9 @@ async function ownSpace(state: StateSource, context: Context, generation: number
   for (const [chunk, bytes] of chunks) {
     const known = state.get(chunkKey(volume, chunk));
     if (known === undefined) continue;
-    const { liveBytes, length } = CHUNK.decode(known);
-    if (liveBytes === bytes) chunkBytes += length;
+    const { liveBytes, length, loan } = CHUNK.decode(known);
+    if (liveBytes === bytes && !isShared(transaction.fresh(), { chunk, loan }))
+      chunkBytes += length;
   }
   return { chunkBytes, inlineBytes, isSettled: await isTreeSettled(state, context) };
 }

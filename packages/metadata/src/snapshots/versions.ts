@@ -30,7 +30,7 @@ import {
 import type { StateReader } from '../state/state.ts';
 
 /** The generation in which a clone's inherited records count as born. */
-const FIRST_GENERATION = 1;
+export const FIRST_GENERATION = 1;
 
 /** Death of the version that a generation saw; undefined when none of them is it. */
 export function deathSeenBy(

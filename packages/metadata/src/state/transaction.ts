@@ -6,7 +6,7 @@ import { keyText } from '../format/key-text.ts';
 import { isHeadKey, parseKey, snapshotKey, volumeIn, volumeKey } from '../format/keys.ts';
 import type { RecordType } from '../format/record-type.ts';
 import { type HeadRecord, SNAPSHOT, VOLUME } from '../format/records.ts';
-import { takenOver } from '../snapshots/versions.ts';
+import { borrowedRecord, takenOver } from '../snapshots/versions.ts';
 import type { StateReader, StateWriter } from './state.ts';
 
 interface Staged {
@@ -137,6 +137,21 @@ export class Transaction {
     const head = type as unknown as RecordType<HeadRecord>;
     const generation = Number.MAX_SAFE_INTEGER;
     return takenOver(this.#state, head, key, { volume, generation }) as T | undefined;
+  }
+
+  /** The record that clones inherit from a pinned generation. What this transaction has staged does not count. */
+  inheritedFrom<T extends HeadRecord>(
+    type: RecordType<T>,
+    key: Uint8Array,
+    generation: number,
+  ): T | undefined {
+    return borrowedRecord(this.#state, type, key, generation);
+  }
+
+  /** Whether the key has a record of its own, and not only one that it inherits. */
+  isStored(key: Uint8Array): boolean {
+    const staged = this.#staged.get(keyText(key));
+    return staged?.isChanged ? staged.record !== undefined : this.#state.get(key) !== undefined;
   }
 
   /** Whether some records that a clone inherits have yet to be copied from another shard. */

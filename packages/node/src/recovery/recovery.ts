@@ -133,7 +133,7 @@ export class Recovery {
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') throw error;
       if (state !== 'trashed') await registry.execute({ op: 'lose-volume', volume: number });
-      // Nothing could be brought back. One that has clones stays until they are removed.
+      // Nothing could be brought back. Below feature level 4, one that has clones stays.
       else await volumes.deleteTrashed(number).catch(unlessRefusal);
     }
   }

@@ -97,6 +97,8 @@ export interface VolumeOrigin {
   readonly generation: number;
   /** The snapshot's shard, if the clone is in a different one. */
   readonly shard?: ShardId;
+  /** Present once `volume` has been deleted for good: see parentOf. Since feature level 4. */
+  readonly ancestor?: VolumeNumber;
 }
 
 /** A backup of a volume, as users name it. */

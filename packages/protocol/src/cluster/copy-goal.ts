@@ -6,6 +6,8 @@ export interface CopyGoal {
   readonly name: string;
   readonly shard: ShardId;
   readonly copies: number;
+  /** For chunks that any volume of its family may show, if that is more. */
+  readonly sharedCopies?: number;
   /** A revision that changes whenever somebody changes the number. */
   readonly revision: number;
 }

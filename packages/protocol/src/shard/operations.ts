@@ -11,6 +11,7 @@ import type {
 import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from '../ids.ts';
 import type { UseOperation } from '../volumes/single-host.ts';
 import type { TrashOperation } from '../volumes/trash.ts';
+import type { FlattenOperation } from './flatten.ts';
 import type { NoCacheOperation } from './no-cache.ts';
 import type { OwnerOperation } from './owner-operations.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
@@ -98,9 +99,9 @@ export type Operation =
   | { readonly op: 'remove-snapshot'; readonly name: string; readonly generation?: number }
   /**
    * Creates the command's volume as a clone of a snapshot of another volume in this shard, in
-   * constant time. The clone pins the snapshot's generation: removing the snapshot only removes its
-   * name and defers the rest, and destroying its volume is refused with EBUSY. Idempotent. Errors:
-   * ENOENT (as for remove-snapshot), ENOSPC above LIMITS.clonesMax, EINVAL if clones nest too deep.
+   * constant time. The clone pins the snapshot's generation until it is flattened: removing the
+   * snapshot or its volume only removes the name and defers the rest. Idempotent. Errors: ENOENT (as
+   * for remove-snapshot), and OVERLOADED while flattening is far behind.
    */
   | {
       readonly op: 'clone-volume';
@@ -112,12 +113,12 @@ export type Operation =
       readonly quotaInodes: number;
     }
   | RemoteCloneOperation
+  | FlattenOperation
   /**
    * Rolls the volume back to one of its snapshots, in a time independent of its size. The current
    * state is kept as a snapshot named `keep`, and all other snapshots stay. Open handles become
    * stale: see ROLLED_BACK. Idempotent for the same `keep` and time. Errors: ENOENT (as for
-   * remove-snapshot), EEXIST and the others of create-snapshot, ENOSPC above LIMITS.clonesMax or
-   * LIMITS.treesMax, EINVAL if nesting is too deep.
+   * remove-snapshot), EEXIST and the others of create-snapshot, and OVERLOADED as for clone-volume.
    */
   | {
       readonly op: 'rollback-volume';

@@ -10,7 +10,7 @@ export interface HeldSnapshot {
   readonly usedInodes: number;
   /** The snapshot contains no inode with this number or a higher one. */
   readonly nextInode: number;
-  /** How many layers of clones and rollback trees lie beneath the snapshot's records. */
+  /** Below feature level 4: how many bases lie beneath the snapshot's records. */
   readonly depth: number;
 }
 
@@ -18,7 +18,7 @@ export interface HeldSnapshot {
 export type RemoteCloneOperation =
   /**
    * Pins a snapshot of this volume for `by`, a clone in another shard, as a local clone would,
-   * until it is released. A retry gets the same reply (`held`). Errors: ENOENT, ENOSPC and EINVAL
+   * until it is released. A retry gets the same reply (`held`). Errors: ENOENT and OVERLOADED
    * as for clone-volume; CONFLICT once `by` has released it.
    */
   | {
@@ -30,13 +30,12 @@ export type RemoteCloneOperation =
   /**
    * The clone `by` is gone for good: releases the generation of this volume that it pinned (0:
    * none). Idempotent, and succeeds even if the volume does not exist. Refused with EBUSY while
-   * `by` exists in this shard.
+   * `by` exists in this shard, or its clones wait for the loan of the snapshot's chunks.
    */
   | { readonly op: 'release-snapshot'; readonly generation: number; readonly by: VolumeNumber }
   /**
    * Creates the command's volume as a clone of a snapshot that it has pinned in another shard, in
    * constant time. The snapshot's records are copied on demand: see BASE_MISSING. Idempotent.
-   * Refused with EINVAL if clones nest too deep.
    */
   | {
       readonly op: 'clone-remote';

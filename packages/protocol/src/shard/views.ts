@@ -177,7 +177,7 @@ export interface ViewAnswers {
   'stored-bytes': { readonly bytes: number };
   parent: { readonly parent: InodeNumber };
   snapshots: { readonly snapshots: readonly Snapshot[]; readonly end: boolean };
-  /** `depth`: the clones and rollbacks that it rests on. */
+  /** `depth`: the number of its bases. */
   generation: { readonly generation: number; readonly depth: number };
   'snapshot-space': {
     /** Bytes of chunks that only this snapshot uses. */
@@ -198,7 +198,12 @@ export interface ViewAnswers {
   'ended-sessions': { readonly ended: readonly SessionId[] };
   /** `next` is absent at the end. A page may be empty and not the last. */
   chunks: {
-    readonly chunks: readonly { readonly chunk: ChunkId; readonly length: number }[];
+    readonly chunks: readonly {
+      readonly chunk: ChunkId;
+      readonly length: number;
+      /** Any volume of its family may show it too. */
+      readonly isShared?: true;
+    }[];
     readonly next?: ChunkId;
   };
   /** `next` is absent at the end. A range may appear several times. */

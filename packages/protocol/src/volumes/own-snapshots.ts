@@ -14,7 +14,7 @@ export const RESTORE_SNAPSHOTS = 'before-restore-';
 /** The name prefix of the snapshot in which a mirror's resync keeps this cluster's version. */
 export const SPLIT_SNAPSHOTS = 'split-brain-';
 
-/** The name prefixes of the CSI driver: for a VolumeSnapshot, while a volume is cloned, and for the source of a copy. */
+/** The name prefixes of the CSI driver: for a VolumeSnapshot, while a volume is cloned, and in volumes that it has filled by copying. */
 export const CSI_SNAPSHOTS = {
   asked: 'csi-',
   temporary: 'for-clone-',

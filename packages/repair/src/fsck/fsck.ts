@@ -3,6 +3,7 @@ import {
   type CheckedChunks,
   type CheckedVolume,
   type ChunkId,
+  CloneFamilies,
   type ClusterMap,
   codeOf,
   type FsckProgress,
@@ -54,9 +55,10 @@ export async function* fsck(
   request: FsckRequest,
   observer: FsckObserver,
 ): AsyncGenerator<CheckedVolume> {
-  const all = await allVolumes(parts);
-  const wanted = chosen([...all.values()], request.volume);
-  const run = new FsckRun(parts, request, observer, { all, wanted });
+  const all = [...(await allVolumes(parts)).values()];
+  const wanted = chosen(all, request.volume);
+  const families = new CloneFamilies(all);
+  const run = new FsckRun(parts, request, observer, { families, wanted });
   for (const volume of wanted) {
     const checked = await run.check(volume);
     if (checked !== undefined) yield checked;
@@ -84,7 +86,7 @@ function chosen(all: readonly VolumeRecord[], name: string | undefined): VolumeR
 }
 
 interface Scope {
-  readonly all: ReadonlyMap<VolumeNumber, VolumeRecord>;
+  readonly families: CloneFamilies;
   readonly wanted: readonly VolumeRecord[];
 }
 
@@ -121,7 +123,7 @@ class FsckRun {
   /** Undefined for a volume that was deleted meanwhile. */
   async check(volume: VolumeRecord): Promise<CheckedVolume | undefined> {
     const { name, state, lastBackup } = volume;
-    const lineage = this.#lineageOf(volume);
+    const lineage = this.#scope.families.lineageOf(volume).filter(hasContent);
     const result = (damage: VolumeDamage = { damagedFiles: [] }): CheckedVolume => ({
       name,
       isTrashed: state === 'trashed',
@@ -139,12 +141,6 @@ class FsckRun {
       if (!hasContent((await allVolumes(this.#parts)).get(volume.number))) return undefined;
       return { ...result(), failure: `shard ${volume.shard} has no metadata of it` };
     }
-  }
-
-  /** A volume and those that it was cloned from, which own the chunks that it inherited. */
-  #lineageOf(volume: VolumeRecord): VolumeRecord[] {
-    const origin = volume.from && this.#scope.all.get(volume.from.volume);
-    return origin === undefined ? [volume] : [volume, ...this.#lineageOf(origin)];
   }
 
   /** An origin's chunks count for the clone, unless the origin has a result of its own. */

@@ -1,6 +1,7 @@
 /** Finds what the absent chunks of a volume take with them, and the snapshots that lead back. */
 import {
   type ChunkId,
+  CloneFamilies,
   groupMatesOf,
   LIMITS,
   OUTAGE_SNAPSHOTS,
@@ -30,7 +31,7 @@ export async function reachOf(
   const isDamaged = (one: VolumeRecord): Promise<boolean> =>
     unlessGone(showsAny(queryOf(one), queryOf(volume), absent)).then(Boolean);
   const clones: string[] = [];
-  for (const clone of clonesOf(volume, all).filter(isReady))
+  for (const clone of new CloneFamilies(all).descendantsOf(volume.number).filter(isReady))
     if (await isDamaged(clone)) clones.push(clone.name);
   const reach = clones.length > 0 ? { clones } : {};
   if (!isReady(volume)) return reach;
@@ -48,12 +49,6 @@ export async function reachOf(
 
 function isReady({ state }: VolumeRecord): boolean {
   return state === 'ready';
-}
-
-/** Also the clones of clones. */
-function clonesOf({ number }: VolumeRecord, all: readonly VolumeRecord[]): VolumeRecord[] {
-  const clones = all.filter(({ from }) => from?.volume === number);
-  return clones.flatMap((clone) => [clone, ...clonesOf(clone, all)]);
 }
 
 /** The oldest: it is still there because data has been absent since its outage, which later ones lack too. */

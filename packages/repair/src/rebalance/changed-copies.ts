@@ -17,7 +17,8 @@ import { forEachOf, type Log, type OnFailure, type Rounds, type Workers } from '
 import { REPAIR_LIMITS } from '../limits.ts';
 import type { ChunkTransfer } from '../transfer.ts';
 
-type Chunk = Pick<ListedChunk, 'chunk' | 'length'>;
+/** A chunk, and the copies that it should have. */
+type Chunk = Pick<ListedChunk, 'chunk' | 'length'> & { readonly copies: number };
 
 /** What {@link ChangedCopies} works with. */
 export interface ChangedCopiesParts {
@@ -153,12 +154,13 @@ export class ChangedCopies {
     };
     const surplus = new Set<PartitionId>();
     await this.#through(goal, async (chunks) => {
-      await this.#parts.store.wantedCopies.set(
-        chunks.map(({ chunk }) => chunk),
-        copies,
-      );
+      for (const [wanted, some] of Map.groupBy(chunks, (one) => one.copies))
+        await this.#parts.store.wantedCopies.set(
+          some.map(({ chunk }) => chunk),
+          wanted,
+        );
       for (const listed of chunks) {
-        const duty = this.#dutyOf(listed.chunk, copies);
+        const duty = this.#dutyOf(listed);
         if (duty === 'missing') missingBytes += listed.length;
         if (duty !== 'surplus') continue;
         surplusBytes += listed.length;
@@ -170,12 +172,12 @@ export class ChangedCopies {
     if (surplus.size > 0) this.#parts.handOver(surplus);
     if (missingBytes === 0) return;
     await this.#through(goal, async (chunks) => {
-      const missing = chunks.filter(({ chunk }) => this.#dutyOf(chunk, copies) === 'missing');
+      const missing = chunks.filter((one) => this.#dutyOf(one) === 'missing');
       await forEachOf(
         missing,
         REPAIR_LIMITS.batchCount,
         async (listed) => {
-          if (!(await this.#fetch(listed, copies))) return;
+          if (!(await this.#fetch(listed))) return;
           missingBytes = Math.max(0, missingBytes - listed.length);
           note();
         },
@@ -185,7 +187,7 @@ export class ChangedCopies {
   }
 
   /** Whether a chunk that should have so many copies is missing here, or is one too many. */
-  #dutyOf(chunk: ChunkId, copies: number): 'missing' | 'surplus' | undefined {
+  #dutyOf({ chunk, copies }: Chunk): 'missing' | 'surplus' | undefined {
     const { map, self, store } = this.#parts;
     const placement = map()?.partitions[partitionOf(chunk)];
     const place = placement?.replicas.indexOf(self) ?? -1;
@@ -196,7 +198,7 @@ export class ChangedCopies {
     return place >= copies && placement.previous === undefined ? 'surplus' : undefined;
   }
 
-  async #fetch(listed: Chunk, copies: number): Promise<boolean> {
+  async #fetch({ copies, ...listed }: Chunk): Promise<boolean> {
     const { map, self, transfer, store } = this.#parts;
     const placement = map()?.partitions[partitionOf(listed.chunk)];
     const named = [...(placement?.replicas ?? []), ...(placement?.previous ?? [])];
@@ -212,7 +214,14 @@ export class ChangedCopies {
     let after: ChunkId | '' | undefined = '';
     while (after !== undefined && !this.#stop.signal.aborted) {
       const page: ViewAnswers['chunks'] = await this.#parts.chunks(goal, after);
-      await take(page.chunks);
+      const { copies, sharedCopies = copies } = goal;
+      await take(
+        page.chunks.map(({ chunk, length, isShared }) => ({
+          chunk,
+          length,
+          copies: isShared ? sharedCopies : copies,
+        })),
+      );
       after = page.next;
     }
   }

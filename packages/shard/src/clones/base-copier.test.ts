@@ -44,6 +44,7 @@ it('goes on with other clones while the shard of one cannot be reached', async (
     workers: new Workers(),
     state,
     look,
+    runInShard: async (_, volume, operation) => run(base, volume, operation),
     propose: async (page) => run(state, 0, page),
   });
   onTestFinished(() => copier.stop());

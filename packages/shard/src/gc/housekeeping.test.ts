@@ -19,6 +19,7 @@ it('reclaims while the collection of chunks waits for a peer', async () => {
     propose: async (operation) =>
       world.apply(world.command(operation, 0 as VolumeNumber, INTERNAL_SESSION)),
     confirm: () => answer.promise,
+    returnChunks: async () => {},
     deleteChunks: async () => [],
     onRefusal: () => {},
     nowNs: () => 2n ** 62n,
@@ -49,6 +50,7 @@ it('deletes a file of many pieces in short steps, and loses none to a refused on
     },
     onRefusal: () => {},
     confirm: async () => new Set(),
+    returnChunks: async () => {},
     deleteChunks: async () => [],
     nowNs: () => 0n,
     idleMs: 1,
@@ -76,6 +78,7 @@ it('tells once that the shard refuses to reclaim, and keeps trying', async () =>
         : world.apply(world.command(operation, 0 as VolumeNumber, INTERNAL_SESSION)),
     onRefusal: ({ code }) => told.push(code),
     confirm: async () => new Set(),
+    returnChunks: async () => {},
     deleteChunks: async () => [],
     nowNs: () => 0n,
     idleMs: 1,
@@ -102,6 +105,7 @@ it('deletes new chunks without going through those of an absent peer, and these 
       world.apply(world.command(operation, 0 as VolumeNumber, INTERNAL_SESSION)),
     onRefusal: () => {},
     confirm: async (freed) => new Set(freed.map(({ place }) => place)),
+    returnChunks: async () => {},
     deleteChunks: async (chunks) => {
       told.push(...chunks);
       return isAway ? [] : chunks;

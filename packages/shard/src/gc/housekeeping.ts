@@ -8,7 +8,13 @@ import {
   reclaimSteps,
   type StateSource,
 } from '@holdfast/metadata';
-import type { ChunkId, CommandResult, HoldfastError, Operation } from '@holdfast/protocol';
+import type {
+  ChunkId,
+  ChunkLoan,
+  CommandResult,
+  HoldfastError,
+  Operation,
+} from '@holdfast/protocol';
 import type { Rounds, Workers } from '@holdfast/runtime';
 import { refusalOf } from '../refusals.ts';
 
@@ -26,6 +32,8 @@ export interface HousekeepingOptions {
   readonly confirm: (freed: readonly FreedPlace[]) => Promise<ReadonlySet<number>>;
   /** Deletes chunks on all their replicas, and returns those that are gone from every one. */
   readonly deleteChunks: (chunks: readonly ChunkId[]) => Promise<readonly ChunkId[]>;
+  /** Gives borrowed chunks back to their shard. Rejects if that does not answer. */
+  readonly returnChunks: (loan: ChunkLoan, chunks: readonly ChunkId[]) => Promise<unknown>;
   /** Nanoseconds since the epoch. */
   readonly nowNs: () => bigint;
   /**
@@ -143,9 +151,26 @@ export class Housekeeping {
     if (due.length === 0) return false;
     const confirmed = await confirm(due);
     const agreed = due.filter(({ place }) => confirmed.has(place));
-    const gone = new Set(await deleteChunks(agreed.map(({ chunk }) => chunk)));
-    const places = agreed.filter(({ chunk }) => gone.has(chunk)).map(({ place }) => place);
+    const own = agreed.filter(({ loan }) => loan === undefined);
+    const gone = new Set(await deleteChunks(own.map(({ chunk }) => chunk)));
+    const done = [...own.filter(({ chunk }) => gone.has(chunk)), ...(await this.#return(agreed))];
+    const places = done.map(({ place }) => place);
     if (places.length > 0) await propose({ op: 'chunks-collected', places });
     return places.length > 0;
+  }
+
+  /** Resolves to those of the borrowed chunks that their shards have taken back. The others are tried again later. */
+  async #return(freed: readonly FreedChunk[]): Promise<FreedChunk[]> {
+    const byClone = Map.groupBy(freed, ({ loan }) => loan?.by);
+    const calls = byClone.values().map(async (some) => {
+      const loan = some[0]?.loan;
+      if (loan === undefined) return [];
+      const chunks = some.map(({ chunk }) => chunk);
+      return this.#options.returnChunks(loan, chunks).then(
+        () => some,
+        () => [],
+      );
+    });
+    return (await Promise.all(calls)).flat();
   }
 }

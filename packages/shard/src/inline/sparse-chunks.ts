@@ -106,7 +106,7 @@ async function worthCopying(
     const liveBytes = liveBytesOf(state, tree, chunk);
     const share = liveBytes > unpinned ? limits.pinnedShare : sparseShare;
     if (liveBytes > 0 && shown < length * share)
-      found.push({ chunk, length, liveBytes: Math.min(shown, liveBytes) });
+      found.push({ chunk, length, liveBytes: Math.min(shown, liveBytes), share: 1 });
   }
   return found;
 }

@@ -3,7 +3,6 @@ import type { MirrorNote } from '@holdfast/api/calls/mirrors';
 import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
-  LIMITS,
   MIRROR_SNAPSHOTS,
   projectsOf,
   ROLLBACK_SNAPSHOTS,
@@ -101,16 +100,17 @@ async function noteOptions(
 }
 
 /**
- * Throws EINVAL if the copy could not be rolled back to the snapshot. So it stops at a round that can be promoted, and never in
- * the middle of one that cannot be undone.
+ * Below feature level 4 a volume can be rolled back only eight deep. Throws EINVAL if the copy could not go back to the snapshot,
+ * so that it stops at a round that can be promoted, and never in the middle of one that cannot be undone.
  */
 async function checkCanGoBack(work: FetchWork, copy: VolumeRecord, to: Snapshot): Promise<void> {
-  const depth = await work.local.snapshots.depthAt(copy, to.generation, work.signal);
-  if (depth >= LIMITS.cloneDepthMax)
-    throw new HoldfastError(
-      'EINVAL',
-      `the copy of '${copy.name}' rests on ${depth} rollbacks, and takes no more changes, so that it can still be promoted`,
-    );
+  const { local, signal } = work;
+  if (local.cluster.level >= 4 || (await local.snapshots.depthAt(copy, to.generation, signal)) < 8)
+    return;
+  throw new HoldfastError(
+    'EINVAL',
+    `the copy of '${copy.name}' was rolled back eight times, and takes no more changes until you run 'holdfast cluster upgrade --finish' here`,
+  );
 }
 
 /** The newest snapshot that both have, or else how far an earlier whole copy has come. */

@@ -268,7 +268,7 @@ function naming(volume: string): (error: unknown) => never {
 
 type Problem = Pick<MirrorRecord, 'problem' | 'stuckCopy'>;
 
-/** No common snapshot, too many rollbacks upon each other, and too many changed files do not go away with another try. */
+/** No common snapshot and too many changed files do not go away with another try. */
 function problemOf(error: unknown): Problem {
   const problem = describeFailure(error);
   const isForGood = codeOf(error) === 'EINVAL' || codeOf(error) === 'TOO_LARGE';

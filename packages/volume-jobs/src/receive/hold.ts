@@ -110,10 +110,10 @@ export class ReceiveHold {
   }
 
   /**
-   * Shows the volume as it was before a receive. It goes back to the base where it can: going back to the
-   * same snapshot again and again costs no depth. If others may have written to it, the state until now is kept as
+   * Shows the volume as it was before a receive. It goes back to the base where it can, since that snapshot
+   * stays, and the volume then needs no flattening. If others may have written to it, the state until now is kept as
    * a snapshot, with a warning. `own`: the inodes that the receive has written, where they are known.
-   * EINVAL, ENOSPC when it was rolled back too often; CONFLICT while another receive is at work.
+   * CONFLICT while another receive is at work.
    */
   async undo(mark: Snapshot, own?: ReadonlySet<number>): Promise<void> {
     // The lock may have ended with the session. If a later receive has undone this one, the volume is not ours any more.

@@ -198,21 +198,19 @@ describe('the admin API', () => {
         },
       },
     });
-    const { number } = base.body.volume;
-    await call('DELETE', '/v1/volumes/b?force=true');
-    expect(await call('DELETE', `/v1/trash/${number}`)).toMatchObject({
-      status: 409,
-      body: { code: 'EBUSY', message: expect.stringMatching(/has clones.*\(c\)/) },
-    });
-    await call('POST', `/v1/trash/${number}/restore`, {});
     const removed = await call('DELETE', '/v1/volumes/b/snapshots/s');
     expect(removed.body.snapshot).toMatchObject({ name: 's', clones: 1 });
     expect(await make(clone)).toEqual(made);
     expect(await make({ ...clone, name: 'd' })).toMatchObject({ status: 404 });
     expect(await make({ ...clone, from: 'b' })).toMatchObject({ body: { code: 'BAD_REQUEST' } });
     expect((await call('GET', '/v1/volumes')).body.volumes).toHaveLength(3);
-    for (const name of ['c', 'b'])
-      expect(await call('DELETE', `/v1/volumes/${name}?force=true`)).toMatchObject({ status: 200 });
+    const { number } = base.body.volume;
+    await call('DELETE', '/v1/volumes/b?force=true');
+    expect(await call('DELETE', `/v1/trash/${number}`)).toMatchObject({ status: 200 });
+    expect((await call('GET', '/v1/volumes/c')).body.volume.from).toMatchObject({
+      ancestor: number,
+    });
+    expect(await call('DELETE', '/v1/volumes/c?force=true')).toMatchObject({ status: 200 });
   });
 
   it('has removed volumes in the trash, and gives them back', async () => {
