@@ -18,6 +18,7 @@ import { measureFragmented } from './block-volume.ts';
 import { withCluster } from './cluster.ts';
 import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
 import { CURVES } from './growth.ts';
+import { type Build, measureIdle, THIS_BUILD } from './idle.ts';
 import { simulate } from './many-peers/measure.ts';
 import { measureMemory } from './memory.ts';
 import { chosen, WrongUsage } from './names.ts';
@@ -49,6 +50,7 @@ const { values: options } = parseArgs({
     simulate: { type: 'boolean', default: false },
     growth: { type: 'boolean', default: false },
     memory: { type: 'boolean', default: false },
+    idle: { type: 'boolean', default: false },
     fragmented: { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
     beside: { type: 'string' },
@@ -74,6 +76,9 @@ if (options.help) {
     'pnpm bench --memory [--quick]: memory of a whole host under load, and a minute later; HOLDFAST_MEMORY applies',
   );
   console.log(
+    'pnpm bench --idle [--beside WORKING-COPY] [--quick]: processor time, wake-ups and writes of an idle host, with 1 and 500 volumes',
+  );
+  console.log(
     'pnpm bench --shards [--quick]: idle processor time and the work of leaders, with 3 and 9 peers',
   );
   console.log(
@@ -92,6 +97,7 @@ if (options.help) {
   try {
     if (options.tasks) await mainTasks();
     else if (options.memory) console.log(await measureMemory(options.quick));
+    else if (options.idle) await mainIdle();
     else if (options.shards) await mainShards();
     else if (options.simulate) await mainSimulate();
     else if (options.fragmented) console.log(await measureFragmented(options.quick));
@@ -132,6 +138,12 @@ async function mainGrowth(): Promise<void> {
     console.log(`${name}\n\n${await curve(files)}\n`);
 }
 
+async function mainIdle(): Promise<void> {
+  const others = options.beside === undefined ? [] : [await buildIn(options.beside)];
+  const idleMs = options.quick ? 30_000 : 180_000;
+  console.log(await measureIdle({ builds: [THIS_BUILD, ...others], volumes: [1, 500], idleMs }));
+}
+
 async function mainShards(): Promise<void> {
   const rows = [];
   for (const peers of [3, 9]) {
@@ -158,11 +170,11 @@ async function mainTasks(): Promise<void> {
 }
 
 async function mainCpu(): Promise<void> {
-  const startOther = options.beside === undefined ? undefined : await starterIn(options.beside);
+  const other = options.beside === undefined ? undefined : await buildIn(options.beside);
   const [passes = [], beside] = await withCluster(3, (cluster) =>
-    startOther === undefined
+    other === undefined
       ? measureCpu([cluster])
-      : withCluster(3, (other) => measureCpu([cluster, other]), startOther),
+      : withCluster(3, (second) => measureCpu([cluster, second]), other.startLocalCluster),
   );
   const rows = rowsOf(passes);
   for (const { operation, total, ms, perSecond, firstPassTotal } of rows) {
@@ -178,15 +190,15 @@ async function mainCpu(): Promise<void> {
   }
 }
 
-/** What starts a cluster with the code of another working copy. */
-async function starterIn(tree: string): Promise<typeof startLocalCluster> {
+/** What starts the programs of another working copy. */
+async function buildIn(tree: string): Promise<Build> {
   const path = resolve(tree, 'test/demo/local-cluster.ts');
   if (!existsSync(path) || !existsSync(join(tree, 'node_modules')))
     throw new WrongUsage(
       `--beside needs a working copy in which 'npm run setup' has run, not '${tree}'`,
     );
-  const other = (await import(path)) as { startLocalCluster: typeof startLocalCluster };
-  return other.startLocalCluster;
+  const hosts = resolve(tree, 'test/cluster/host-process.ts');
+  return { ...(await import(path)), ...(await import(hosts)) } as Build;
 }
 
 async function main(): Promise<void> {

@@ -4,9 +4,10 @@ import { readFileSync, statfsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { childrenOf, spawnHost } from '../cluster/host-process.ts';
+import { spawnHost } from '../cluster/host-process.ts';
 import { until } from '../demo/local-cluster.ts';
 import { withCluster } from './cluster.ts';
+import { PART_NAMES, partsBelow } from './host-parts.ts';
 
 const MIB = 2 ** 20;
 const LOAD_MS = { quick: 30_000, full: 120_000 };
@@ -15,17 +16,7 @@ const SAMPLE_MS = 500;
 /** Larger than all caches together. */
 const FILE_MIB = 1_024;
 
-/** The parts of a host, each by a word of its command line. The first that fits counts. */
-const PARTS = {
-  keeper: 'keeper.sh',
-  mount: '\0--mountpoint\0',
-  driver: '\0volume-driver\0',
-  backups: '\0worker\0',
-  dashboard: '\0serve\0',
-  supervisor: '\0run\0',
-  peer: '\0node\0',
-};
-const COLUMNS = [...Object.keys(PARTS), 'journals', 'program'];
+const COLUMNS = [...PART_NAMES, 'journals', 'program'];
 
 /** MiB by column. */
 type Sample = ReadonlyMap<string, number>;
@@ -94,24 +85,22 @@ async function load(directory: string, loadMs: number): Promise<void> {
 /** What each process has to itself, the journals on tmpfs, and once the files that they all map: Node.js and its libraries. */
 function sampleOf(root: number): Sample {
   const sample = new Map([['journals', journalsOf(root)]]);
-  const visit = (pid: number): void => {
-    const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
-    const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  for (const { part, pid } of partsBelow(root)) {
+    const status = statusOf(pid);
     const mib = (field: string): number =>
       Number(status.match(`${field}:\\s*(\\d+)`)?.[1] ?? 0) / 1024;
-    const [part = 'keeper'] = Object.entries(PARTS).find(([, word]) => line.includes(word)) ?? [];
     sample.set(part, (sample.get(part) ?? 0) + mib('RssAnon'));
     if (part === 'supervisor') sample.set('program', mib('RssFile'));
-    for (const child of childrenOf(pid)) {
-      try {
-        visit(child);
-      } catch {
-        // It has ended meanwhile.
-      }
-    }
-  };
-  visit(root);
+  }
   return sample;
+}
+
+function statusOf(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/status`, 'utf8');
+  } catch {
+    return ''; // it has ended meanwhile
+  }
 }
 
 function journalsOf(pid: number): number {
