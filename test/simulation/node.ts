@@ -26,6 +26,8 @@ export interface Ground {
   settings: Settings;
   /** In a world whose disks can lose a flushed write. */
   readonly lostWrites?: LostWrites | undefined;
+  /** Whether a replica may let its group idle. One that may not does not know idle heartbeats, like a build of feature level 3. */
+  readonly mayIdle?: ((id: ReplicaId) => boolean) | undefined;
   /** Called just before a node steps a message. */
   readonly beforeStep?: (node: SimNode, message: Message) => void;
 }
@@ -55,6 +57,8 @@ export class SimNode {
   #life = 0;
   #ticksSince = 0;
   #ticks = 0;
+  /** The tick for which the timer of a node that may idle is set. */
+  #plannedTick = 0;
   #isTurnSet = false;
   #isFlushing = false;
   /** A received snapshot's state, by its index. */
@@ -91,13 +95,20 @@ export class SimNode {
       random: this.#random.unit,
       limits: settings.limits,
       leaseReads: settings.leaseReads,
+      mayIdle: () => this.#mayIdle,
     });
     this.isStateLost = isStateLost;
     if (isStateLost) this.group.loseState();
     this.#ticksSince = clock.now;
     this.#ticks = 0;
-    this.#later(this.#random.unit() * this.#tickUnits, () => this.#tickLoop());
+    this.#plannedTick = 0;
+    if (this.#mayIdle) this.#planTick();
+    else this.#later(this.#random.unit() * this.#tickUnits, () => this.#tickLoop());
     this.#setTurn();
+  }
+
+  get #mayIdle(): boolean {
+    return this.#ground.mayIdle?.(this.id) === true;
   }
 
   /** Of the replica whose disk loses writes. */
@@ -194,7 +205,9 @@ export class SimNode {
     }
     this.#deliverTicks();
     run();
-    if (this.isUp) this.#setTurn();
+    if (!this.isUp) return;
+    this.#setTurn();
+    if (this.#mayIdle) this.#planTick();
   }
 
   #deliverTicks(): void {
@@ -202,12 +215,26 @@ export class SimNode {
     for (; this.#ticks < due; this.#ticks += 1) this.group.tick();
   }
 
+  /** Sleeps through the ticks in which nothing is due, as the driver does. */
+  #planTick(): void {
+    const tick = this.#ticks + this.group.ticksUntilDue();
+    if (tick === this.#plannedTick) return;
+    this.#plannedTick = tick;
+    // One unit later, since the sum is rounded.
+    const units = this.#ticksSince + tick * this.#tickUnits + 1 - this.#ground.clock.now;
+    this.#later(units, () => {
+      if (tick === this.#plannedTick) this.do(() => this.#ground.observer.count('timer'));
+    });
+  }
+
   #tickLoop(): void {
     this.do(() => {});
     this.#later(this.#tickUnits, () => this.#tickLoop());
   }
 
-  receive({ message, state }: Packet): void {
+  receive({ message: sent, state }: Packet): void {
+    const isUnknown = sent.kind === 'heartbeat' && sent.isIdle === true && !this.#mayIdle;
+    const message = isUnknown ? { ...sent, isIdle: false } : sent;
     this.do(() => {
       this.#ground.observer.trace(this.id, 'step', message.from, message.term);
       if (message.kind === 'installSnapshot') {
@@ -326,6 +353,7 @@ export class SimNode {
 
   #send(message: Message): void {
     const { network, observer } = this.#ground;
+    if (message.kind === 'heartbeat' && message.isIdle) observer.count('idle heartbeat');
     if (message.kind !== 'installSnapshot') network.send({ message });
     else if (this.isStateLost || this.state.index < message.snapshot.index)
       this.#report(message.to, false);

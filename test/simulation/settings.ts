@@ -112,6 +112,18 @@ function drawNetwork(random: Random): NetworkFaults {
   };
 }
 
+/** The same world with so few clients and faults that its group idles in between. */
+export function seldomUsed(settings: Settings): Settings {
+  const factors: Partial<Record<SimulatedAction, number>> = {
+    propose: 25,
+    read: 6,
+    restart: 1,
+    mend: 1,
+  };
+  const slowed = ACTIONS.map((one) => [one, settings.every[one] * (factors[one] ?? 3)]);
+  return { ...settings, every: Object.fromEntries(slowed) };
+}
+
 /** The same world with disks and processes that keep pace. */
 export function calmed(settings: Settings): Settings {
   const { every } = settings;
@@ -120,6 +132,6 @@ export function calmed(settings: Settings): Settings {
     flushMean: Math.min(settings.flushMean, 10),
     slowFlushProbability: 0,
     applyMean: 0,
-    every: { ...every, propose: Math.max(every.propose, 2 * TICK) },
+    every: { ...every, propose: Math.min(Math.max(every.propose, 2 * TICK), 10 * TICK) },
   };
 }

@@ -59,6 +59,13 @@ describe('groups of replicas under faults', () => {
     },
   );
 
+  it.each([1, 101, 201])('keep every promise when they idle, 100 seeds from %i', (first) => {
+    let withIdling = 0;
+    for (let seed = first; seed < first + 100; seed += 1)
+      if (simulate(seed, { fault: 'idle' }).counts['idle heartbeat']) withIdling += 1;
+    expect(withIdling).toBeGreaterThan(50);
+  });
+
   it('do the same again for the same seed, to the last event', () => {
     for (let seed = 1; seed <= 20; seed += 1) expect(simulate(seed)).toEqual(simulate(seed));
   });

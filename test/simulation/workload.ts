@@ -125,7 +125,9 @@ export class SimulatedClients {
   #readAt(node: SimNode): void {
     const { observer } = this.#ground;
     const context = observer.reads.ask();
-    const answer = node.group.readIndex(context);
+    const answer = node.group.readIndex(context, {
+      canWait: this.#ground.mayIdle !== undefined && context % 2 === 0,
+    });
     observer.trace(node.id, answer === 'accepted' ? 'asks' : answer.code, context);
   }
 

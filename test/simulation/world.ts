@@ -7,7 +7,7 @@ import { CALM_NETWORK, Network } from './network.ts';
 import { firstMembership, type Ground, SimNode } from './node.ts';
 import { Observer } from './observer.ts';
 import { Random } from './random.ts';
-import { calmed, drawSettings } from './settings.ts';
+import { calmed, drawSettings, seldomUsed } from './settings.ts';
 import { isQuorumWithout, SimulatedClients } from './workload.ts';
 import { slipWrongMessage } from './wrong-messages.ts';
 
@@ -18,8 +18,8 @@ const HEALED_TICKS = 200;
 /** How long it may take to work off what is left. A backlog of entries that travel one by one is slow. */
 const SETTLE_TICKS_MAX = 3000;
 
-/** Faults beyond Raft's own model. A world has at most one of them, and only when asked. */
-export const EXTRA_FAULTS = ['wrong-messages', 'lost-writes'] as const;
+/** Faults beyond Raft's own model, and groups that idle. A world has at most one of them, and only when asked. */
+export const EXTRA_FAULTS = ['wrong-messages', 'lost-writes', 'idle'] as const;
 
 /** Options of {@link simulate}. */
 export interface WorldOptions {
@@ -72,7 +72,8 @@ class World {
 
   constructor(seed: number, { fault, print }: WorldOptions) {
     this.#random = new Random(seed);
-    const settings = drawSettings(this.#random.fork());
+    const drawn = drawSettings(this.#random.fork());
+    const settings = fault === 'idle' ? seldomUsed(drawn) : drawn;
     this.#observer = new Observer<SimNode>(this.#clock, print);
     this.#nodes = this.#observer.nodes;
     const network = new Network(this.#clock, this.#random.fork(), (packet) =>
@@ -90,6 +91,8 @@ class World {
       observer: this.#observer,
       settings,
       lostWrites,
+      // In every other world, a third of the replicas run an earlier build.
+      ...(fault === 'idle' && { mayIdle: (id) => seed % 2 === 0 || (id + seed) % 3 !== 0 }),
       ...(fault === 'wrong-messages' && { beforeStep: this.#wrongMessages(new Random(~seed)) }),
     };
     const membership = firstMembership(settings.voters);

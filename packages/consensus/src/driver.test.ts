@@ -3,12 +3,15 @@ import { join } from 'node:path';
 import { HoldfastError, type PeerNumber, type ShardId } from '@holdfast/protocol';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FollowerLag } from './follower-lag.ts';
+import type { GroupMessage } from './raft-codec.ts';
+import { PeerLink } from './raft-link.ts';
 import { ShardReplica } from './replica.ts';
 import { NO_SPACE_RETRY_MS, StateSender } from './state-transfer/sender.ts';
 import { StateSpool } from './state-transfer/spool.ts';
 import { ConsensusCluster, type TestClusterOptions, type TestPeer } from './testing/cluster.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 import { TallyMachine } from './testing/tally-machine.ts';
+import { GrpcRaftTransport } from './transport.ts';
 
 const ONE = 1 as ShardId;
 const TWO = 2 as ShardId;
@@ -431,4 +434,23 @@ it('a peer that installs a state sends none, as it might for a job of the time w
   await on.startPeer(away, 'join');
   expect(await refused).toMatchObject({ code: 'NOT_LEADER' });
   await allShow(on, 30);
+});
+
+it('sends one frame a beat between two idle peers, however many shards they have', async () => {
+  const shards = [1, 2, 3, 4, 5, 6] as ShardId[];
+  const on = await start(3, { shards });
+  for (const shard of shards) await propose(on, 'a', shard);
+  const sent = vi.spyOn(GrpcRaftTransport.prototype, 'send');
+  const isIdle = ({ message }: GroupMessage) => message.kind === 'heartbeat' && message.isIdle;
+  const idle = () => sent.mock.calls.map(([one]) => one).filter(isIdle);
+  await on.until(() => new Set(idle().map(({ group }) => group)).size === shards.length);
+  sent.mockClear();
+  const frames = vi.spyOn(PeerLink.prototype, 'heard');
+  const beats = 5;
+  await on.until(() => idle().length >= beats * 2 * shards.length);
+  // Six a beat, and as many for the ends of the count. Busy shards take some fifty.
+  expect(frames.mock.calls.length).toBeLessThanOrEqual(2 * 6 * beats);
+  const [first] = shards as [ShardId];
+  await on.kill((await on.leader(first)).number);
+  await propose(on, 'b', first);
 });

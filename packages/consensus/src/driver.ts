@@ -23,25 +23,9 @@ import type {
 } from './shard-host.ts';
 import { StateSender } from './state-transfer/sender.ts';
 import { StateSpool } from './state-transfer/spool.ts';
+import { Ticker } from './ticker.ts';
 import type { Wal } from './wal.ts';
 import { corrupt } from './wal-recovery.ts';
-
-/** Time as the driver sees it. */
-export interface Clock {
-  /** Milliseconds on a clock that never goes back. */
-  now(): number;
-  /** Calls again and again; the answer ends it. */
-  every(ms: number, call: () => void): () => void;
-}
-
-/** The machine's clock. */
-const SYSTEM_CLOCK: Clock = {
-  now: () => performance.now(),
-  every(ms, call) {
-    const timer = setInterval(call, ms);
-    return () => clearInterval(timer);
-  },
-};
 
 /** What is counted; see metrics.ts. */
 export interface ConsensusObserver {
@@ -60,7 +44,6 @@ export interface DriverOptions {
   readonly spoolDirectory: string;
   /** What must stop the process: nothing is sent or written any more. Called once. */
   readonly onFatal: (error: unknown) => void;
-  readonly clock?: Clock;
   /** Uniform in [0, 1): spreads elections. */
   readonly random?: () => number;
   /** A shard is being handed over, because the disk here is an election timeout behind those of a majority. */
@@ -75,11 +58,13 @@ export interface DriverOptions {
   readonly onRefused?: (shard: ShardId, from: PeerNumber, reason: string) => void;
   /** A replica has stopped applying before the entry with this index: see ShardHost.halted. */
   readonly onHalted?: (shard: ShardId, index: number) => void;
-  /** The timer of the ticks has fired, however late. */
-  readonly onTick?: () => void;
+  /** See TickerOptions.onTimer. */
+  readonly onTimer?: (sleptMs: number) => void;
+  /** Whether groups may send fewer messages while they have nothing to do: see GroupOptions.mayIdle. Always. */
+  readonly mayIdle?: () => boolean;
   /** Milliseconds of one tick. 100. */
   readonly tickMs?: number;
-  /** Ticks between heartbeats, which are most of what an idle peer does. 2. */
+  /** Ticks between heartbeats of a group that is not idle. 2. */
   readonly heartbeatTicks?: number;
   /** Ticks without a leader before an election, up to twice that. 10. */
   readonly electionTicks?: number;
@@ -107,8 +92,6 @@ const DEFAULT_COMPACTION: CompactionLimits = {
   tailBytes: 16 * 1024 * 1024,
   silentMs: 20_000,
 };
-/** Ticks made up for at once when the process was held up: more would only bring on elections. */
-const LATE_TICKS_MAX = 2;
 /** Milliseconds between two calls of `onRefused` for one shard and sender. */
 const REFUSED_EVERY_MS = 60_000;
 const NO_OBSERVER: ConsensusObserver = {
@@ -128,29 +111,29 @@ export class ConsensusDriver implements ShardHost {
   readonly #replicas = new Map<ShardId, ShardReplica>();
   readonly #awake = new Set<ShardReplica>();
   readonly #listeners = new Set<(change: LeaderChange) => void>();
+  readonly #changeListeners = new Set<(shard: ShardId) => void>();
+  /** When each peer's last message arrived. */
+  readonly #heardAt = new Map<PeerNumber, number>();
   readonly #spool: StateSpool;
   readonly #sender: StateSender;
   /** Groups for which a state is coming in. */
   readonly #incoming = new Set<ShardId>();
   /** When `onRefused` was last called, by shard and sender. */
   readonly #refusedAt = new Map<string, number>();
-  readonly #stopTicks: () => void;
-  #lastTick: number;
-  /** Ticks that the groups were given. */
-  #ticks = 0;
+  readonly #ticker: Ticker;
   #isScheduled = false;
   #isStopped = false;
 
   constructor(options: DriverOptions) {
     this.#options = {
-      clock: SYSTEM_CLOCK,
       random: Math.random,
       onSlowDisk: () => {},
       forgotten: () => undefined,
       onState: () => {},
       onRefused: () => {},
       onHalted: () => {},
-      onTick: () => {},
+      onTimer: () => {},
+      mayIdle: () => true,
       tickMs: 100,
       heartbeatTicks: 2,
       electionTicks: 10,
@@ -164,33 +147,37 @@ export class ConsensusDriver implements ShardHost {
       ...options,
       compaction: { ...DEFAULT_COMPACTION, ...options.compaction },
     };
-    const { clock, tickMs, transport, spoolDirectory } = this.#options;
+    const { tickMs, leaseReads, onTimer, transport, spoolDirectory } = this.#options;
     this.#spool = new StateSpool(spoolDirectory);
     this.#sender = new StateSender(transport, (replica) => this.#wake(replica));
-    this.#lastTick = clock.now();
-    this.#stopTicks = clock.every(tickMs, () => this.#tick());
+    this.#ticker = new Ticker({
+      tickMs,
+      // A lease must see all the time that has passed; an election timeout rather not.
+      makesUpAll: leaseReads,
+      tick: () => this.#tick(),
+      onTimer: (sleptMs) => {
+        onTimer(sleptMs);
+        this.#turn();
+      },
+    });
     transport.start({
-      messages: (_from, messages) => this.#receive(messages),
+      messages: (from, messages) => this.#receive(from, messages),
       unreachable: (peer) => this.#unreachable(peer),
       takeState: (begin, stream) => this.#takeState(begin, stream),
     });
   }
 
   #tick(): void {
-    const { clock, tickMs, leaseReads, onTick } = this.#options;
-    onTick();
-    const due = Math.floor((clock.now() - this.#lastTick) / tickMs);
-    this.#lastTick += due * tickMs;
-    // A lease must see all the time that has passed; an election timeout rather not.
-    const ticks = leaseReads ? due : Math.min(due, LATE_TICKS_MAX);
-    this.#ticks += ticks;
-    this.#guard(() => {
-      for (const replica of this.#replicas.values()) {
-        for (let i = 0; i < ticks; i += 1) replica.tick();
-        this.#awake.add(replica);
-      }
-    });
-    this.#turn();
+    for (const replica of this.#replicas.values()) {
+      replica.tick();
+      this.#awake.add(replica);
+    }
+  }
+
+  #ticksUntilDue(): number {
+    let ticks = this.#options.electionTicks;
+    for (const { group } of this.#replicas.values()) ticks = Math.min(ticks, group.ticksUntilDue());
+    return ticks;
   }
 
   #wake(replica: ShardReplica): void {
@@ -207,9 +194,11 @@ export class ConsensusDriver implements ShardHost {
   #turn(): void {
     if (this.#isStopped) return;
     this.#guard(() => {
+      this.#ticker.catchUp();
       const awake = [...this.#awake];
       this.#awake.clear();
       for (const replica of awake) replica.turn();
+      this.#ticker.wakeWithin(this.#ticksUntilDue());
     });
   }
 
@@ -225,14 +214,16 @@ export class ConsensusDriver implements ShardHost {
   #fatal(error: unknown): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
-    this.#stopTicks();
+    this.#ticker.stop();
     for (const replica of this.#replicas.values()) void replica.close();
     this.#options.onFatal(error);
   }
 
-  #receive(messages: readonly GroupMessage[]): void {
+  #receive(from: PeerNumber, messages: readonly GroupMessage[]): void {
     if (this.#isStopped) return;
+    this.#heardAt.set(from, performance.now());
     this.#guard(() => {
+      this.#ticker.catchUp();
       for (const { group, message } of messages) {
         const replica = this.#replicas.get(group as ShardId);
         // States come in a stream of their own, never in a frame.
@@ -245,11 +236,11 @@ export class ConsensusDriver implements ShardHost {
   }
 
   #refused(shard: ShardId, from: PeerNumber, reason: string): void {
-    const { clock, observer, onRefused } = this.#options;
+    const { observer, onRefused } = this.#options;
     observer.refused(shard);
     const key = `${shard} ${from}`;
-    if (clock.now() - (this.#refusedAt.get(key) ?? -Infinity) < REFUSED_EVERY_MS) return;
-    this.#refusedAt.set(key, clock.now());
+    if (performance.now() - (this.#refusedAt.get(key) ?? -Infinity) < REFUSED_EVERY_MS) return;
+    this.#refusedAt.set(key, performance.now());
     onRefused(shard, from, reason);
   }
 
@@ -280,6 +271,7 @@ export class ConsensusDriver implements ShardHost {
     // The sender need not wait for it. When it fails the spool stays: then it tells, at the next start,
     // that the state is ahead of the log.
     installed
+      .then(() => this.#changed(shard))
       .then(() => this.#spool.remove(shard))
       .catch(() => {})
       .finally(() => this.#incoming.delete(shard));
@@ -345,7 +337,7 @@ export class ConsensusDriver implements ShardHost {
 
   #replica(shard: ShardId, machine: StateMachine, log: GroupLog): ShardReplica {
     const { self, wal, electionTicks, leaseReads, random, compaction } = this.#options;
-    const { proposalsMax, waitMs, clock, transport, observer, isLeaving } = this.#options;
+    const { proposalsMax, waitMs, transport, observer, isLeaving } = this.#options;
     const replica: ShardReplica = new ShardReplica({
       shard,
       self,
@@ -355,17 +347,19 @@ export class ConsensusDriver implements ShardHost {
       forgotten: this.#options.forgotten(shard),
       electionTicks,
       heartbeatTicks: this.#options.heartbeatTicks,
-      firstTick: this.#ticks,
+      firstTick: this.#ticker.count,
+      mayIdle: this.#options.mayIdle,
       leaseReads,
       random,
       compaction,
       proposalsMax,
       waitMs,
-      now: () => clock.now(),
+      now: () => performance.now(),
       send: (message) => transport.send({ group: shard, message }),
       sendState: (message) => this.#sender.send(replica, message),
       onLeader: (change) => {
         for (const listener of this.#listeners) listener(change);
+        this.#changed(shard);
       },
       isLeaving,
       isReluctant: this.#options.isReluctant,
@@ -375,7 +369,10 @@ export class ConsensusDriver implements ShardHost {
       onRefused: (from, reason) => this.#refused(shard, from, reason),
       wake: () => this.#wake(replica),
       onFatal: (error) => this.#fatal(error),
-      onApplied: (entries, seconds) => observer.applied(shard, entries, seconds),
+      onApplied: (entries, seconds) => {
+        observer.applied(shard, entries, seconds);
+        this.#changed(shard);
+      },
     });
     return replica;
   }
@@ -405,8 +402,9 @@ export class ConsensusDriver implements ShardHost {
 
   async readBarrier(shard: ShardId, o: ShardCallOptions = {}): Promise<void> {
     const began = performance.now();
-    await this.#find(shard).readBarrier(o.signal);
-    this.#options.observer.readBarrier(shard, (performance.now() - began) / 1000);
+    await this.#find(shard).readBarrier(o);
+    if (o.canWait !== true)
+      this.#options.observer.readBarrier(shard, (performance.now() - began) / 1000);
   }
 
   leaderOf(shard: ShardId): PeerNumber | 0 {
@@ -446,23 +444,39 @@ export class ConsensusDriver implements ShardHost {
     o: ShardCallOptions = {},
   ): Promise<void> {
     const replica = this.#find(shard);
-    const { clock, waitMs } = this.#options;
-    const deadline = clock.now() + waitMs;
-    const isOver = () => o.signal?.aborted === true || clock.now() > deadline;
+    const { waitMs } = this.#options;
+    const deadline = performance.now() + waitMs;
+    const isOver = () => o.signal?.aborted === true || performance.now() > deadline;
     await new MembershipChange(replica, () => this.#wake(replica), isOver).run(members);
   }
 
   async transfer(shard: ShardId, to: PeerNumber): Promise<void> {
     const replica = this.#find(shard);
-    const { clock, tickMs, electionTicks } = this.#options;
-    const deadline = clock.now() + 2 * tickMs * electionTicks;
-    const isOver = () => clock.now() > deadline;
+    // The transfer is given up after some ticks, which count from now.
+    this.#turn();
+    const { tickMs, electionTicks } = this.#options;
+    const deadline = performance.now() + 2 * tickMs * electionTicks;
+    const isOver = () => performance.now() > deadline;
     await new MembershipChange(replica, () => this.#wake(replica), isOver).transfer(to);
   }
 
   onLeader(listener: (change: LeaderChange) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  onChange(listener: (shard: ShardId) => void): () => void {
+    this.#changeListeners.add(listener);
+    return () => this.#changeListeners.delete(listener);
+  }
+
+  #changed(shard: ShardId): void {
+    for (const listener of this.#changeListeners) listener(shard);
+  }
+
+  /** When a message of any shard last came from the peer, by performance.now. */
+  heardAt(peer: PeerNumber): number | undefined {
+    return this.#heardAt.get(peer);
   }
 
   /** A group's old entries hold up the log: see WalOptions.onPinned. */
@@ -473,7 +487,7 @@ export class ConsensusDriver implements ShardHost {
   /** Stops all groups. The log is the caller's to close, the transport too. */
   async close(): Promise<void> {
     this.#isStopped = true;
-    this.#stopTicks();
+    this.#ticker.stop();
     this.#sender.close();
     await Promise.all([...this.#replicas.values()].map((replica) => replica.close()));
     this.#replicas.clear();

@@ -118,6 +118,7 @@ function writeBody(writer: ProtobufWriter, message: Message): void {
       writer.uint(1, message.index);
       return;
     case 'heartbeat':
+      writer.bool(7, message.isIdle === true);
       writer.uint(6, message.asksFrom ?? 0);
       writer.uint(5, message.confirmed?.term ?? 0);
       writer.uint(4, message.confirmed?.index ?? 0);
@@ -220,6 +221,7 @@ function readBody(kind: MessageKind, envelope: Envelope, body: Uint8Array): Mess
         ...(at(3) > 0 && { keepFrom: at(3) }),
         ...(at(4) > 0 && { confirmed: { index: at(4), term: at(5) } }),
         ...(at(6) > 0 && { asksFrom: at(6) }),
+        ...(at(7) !== 0 && { isIdle: true }),
       };
     case 'heartbeatReply':
       return {

@@ -1,6 +1,6 @@
 import type { PeerNumber } from '@holdfast/protocol';
 import type { Message } from '@holdfast/raft';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { decodeFrame, type GroupMessage } from './raft-codec.ts';
 import { type LinkStream, PeerLink } from './raft-link.ts';
 
@@ -40,6 +40,7 @@ function linkOf(self = 1, peer = 2) {
       dialed.push(new HeldStream());
       return dialed.at(-1)!;
     },
+    hangUp: () => {},
     onUnreachable: () => {
       events.unreachable += 1;
     },
@@ -226,5 +227,35 @@ describe('link to a peer', () => {
     await turn();
     expect(accepted.frames).toEqual([[heartbeat(2)]]);
     link.close();
+  });
+});
+
+describe('a link whose peer is silent', () => {
+  /** Sends a heartbeat after each pause, and tells whether the stream was broken off. */
+  async function isCancelledAfter(pausesMs: readonly number[], isAnswered: boolean) {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { link } = linkOf();
+    const stream = new HeldStream();
+    link.accepted(stream);
+    for (const [round, ms] of pausesMs.entries()) {
+      vi.advanceTimersByTime(ms);
+      link.send(heartbeat(round));
+      await Promise.resolve();
+      if (isAnswered) link.heard();
+    }
+    const { isCancelled } = stream;
+    link.close();
+    return isCancelled;
+  }
+  const beats = (count: number): number[] => Array.from({ length: count }, () => 500);
+
+  it.each([
+    ['for five seconds is broken off', beats(11), false, true],
+    ['for a moment is kept', beats(10), false, false],
+    ['only between its answers is kept', beats(100), true, false],
+    ['since nothing was asked is kept', [0, 3_600_000, 500], false, false],
+  ])('%s', async (_name, pausesMs, isAnswered, isCancelled) => {
+    expect(await isCancelledAfter(pausesMs, isAnswered)).toBe(isCancelled);
   });
 });

@@ -10,6 +10,13 @@ const FRAME_BYTES_MAX = 1024 * 1024;
 /** Milliseconds before a broken connection is tried again: first, and at most. */
 const RECONNECT_MS_MIN = 50;
 const RECONNECT_MS_MAX = 2000;
+/**
+ * Milliseconds for which messages may go unanswered before the connection counts as dead. After a partition, TCP would try
+ * again only up to two minutes later.
+ */
+const UNANSWERED_MS_MAX = 5000;
+/** Milliseconds without a message of ours that begin this count anew: the last one needed no answer, or this process stood still. */
+const PAUSE_MS = 2500;
 
 /** One open stream to the peer, of either side's making. */
 export interface LinkStream {
@@ -27,6 +34,8 @@ export interface PeerLinkOptions {
   readonly peer: PeerNumber;
   /** Opens a stream, or undefined when no address is known; it reports to `opened` and `closed`. */
   readonly dial: () => LinkStream | undefined;
+  /** Closes the connection on which `dial` opens its streams. */
+  readonly hangUp: () => void;
   readonly onUnreachable: () => void;
 }
 
@@ -41,10 +50,14 @@ export class PeerLink {
   #urgent: GroupMessage[] = [];
   #appends: GroupMessage[] = [];
   #appendBytes = 0;
+  /** Whether the peer has answered since the last failure. */
+  #isConnected = false;
   #isWriting = false;
   #isScheduled = false;
   #backOffMs = RECONNECT_MS_MIN;
   #retry: NodeJS.Timeout | undefined;
+  /** When the first and the last message were sent since the peer was last heard on an open stream. */
+  #unanswered: { readonly firstMs: number; lastMs: number } | undefined;
   #isClosed = false;
 
   constructor(options: PeerLinkOptions) {
@@ -58,6 +71,7 @@ export class PeerLink {
       this.#urgent.length + this.#appends.length >= QUEUED_MESSAGES_MAX ||
       this.#appendBytes + bytes > QUEUED_BYTES_MAX;
     if (this.#isClosed) return;
+    this.#watchForSilence();
     if (isFull || this.#retry !== undefined) {
       this.#options.onUnreachable();
       return;
@@ -68,6 +82,26 @@ export class PeerLink {
       this.#appendBytes += bytes;
     } else this.#urgent.push(message);
     this.#schedule();
+  }
+
+  /** A frame has arrived. */
+  heard(): void {
+    this.#unanswered = undefined;
+  }
+
+  #watchForSilence(): void {
+    // Connecting has limits of its own.
+    if (this.#active === undefined || !this.#isConnected) return;
+    const nowMs = performance.now();
+    if (this.#unanswered === undefined || nowMs - this.#unanswered.lastMs > PAUSE_MS)
+      this.#unanswered = { firstMs: nowMs, lastMs: nowMs };
+    this.#unanswered.lastMs = nowMs;
+    if (nowMs - this.#unanswered.firstMs < UNANSWERED_MS_MAX) return;
+    for (const stream of this.#streams.keys()) {
+      this.closed(stream);
+      stream.cancel();
+    }
+    this.#options.hangUp();
   }
 
   /** One frame for all that is sent in this turn of the event loop. */
@@ -147,6 +181,8 @@ export class PeerLink {
 
   /** The peer has answered: the next failure is a new one. */
   alive(): void {
+    this.#isConnected = true;
+    this.heard();
     this.#backOffMs = RECONNECT_MS_MIN;
     clearTimeout(this.#retry);
     this.#retry = undefined;
@@ -164,6 +200,7 @@ export class PeerLink {
 
   /** Nothing gets through now: what waits is stale soon, and Raft must know. */
   #fail(): void {
+    this.#isConnected = false;
     this.#urgent = [];
     this.#appends = [];
     this.#appendBytes = 0;

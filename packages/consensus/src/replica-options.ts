@@ -17,6 +17,8 @@ export interface ReplicaOptions {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   readonly firstTick: number;
+  /** See DriverOptions.mayIdle. */
+  readonly mayIdle: () => boolean;
   readonly leaseReads: boolean;
   readonly random: () => number;
   readonly compaction: CompactionLimits;

@@ -35,6 +35,8 @@ export class ShardReplica {
   readonly #diskLag: DiskLag;
   readonly #followerLag: FollowerLag;
   readonly #pace = new ApplyPace(() => this.#backlogBytes);
+  /** Whether all reads of this turn can wait for the next heartbeat. */
+  #readsCanWait = false;
   #isVerified = false;
   #ticks = 0;
   /** What a leader said last. The group's own commit index goes no further than its log. */
@@ -70,6 +72,7 @@ export class ShardReplica {
       electionTicks,
       heartbeatTicks: options.heartbeatTicks,
       firstTick: options.firstTick,
+      mayIdle: options.mayIdle,
       random,
       isReluctant: options.isReluctant,
       leaseReads,
@@ -224,9 +227,10 @@ export class ShardReplica {
   }
 
   /** See ShardHost.readBarrier. */
-  readBarrier(signal: AbortSignal | undefined): Promise<void> {
+  readBarrier({ signal, canWait = false }: ShardCallOptions): Promise<void> {
     if (this.#isClosed) return Promise.reject(shuttingDown());
     const caller: Waiter<void> = waiter(signal);
+    this.#readsCanWait = canWait && (this.#readsCanWait || !this.#reads.isGathering);
     this.#reads.add(caller);
     this.#options.wake();
     return caller.promise;
@@ -320,7 +324,7 @@ export class ShardReplica {
 
   #beginRead(): void {
     const context = this.#reads.begin(this.#options.now() + this.#options.waitMs);
-    const answer = this.group.readIndex(context);
+    const answer = this.group.readIndex(context, { canWait: this.#readsCanWait });
     if (answer !== 'accepted') this.#reads.drop(context, this.#refusal(answer.code));
   }
 

@@ -75,6 +75,8 @@ export interface ShardCallOptions {
   readonly signal?: AbortSignal;
   /** Of a proposal: it needs space for good, and is refused before those are that make some. */
   readonly takesSpace?: boolean;
+  /** Of a read: it waits for the next regular heartbeat, half a second at most, and so costs no messages of its own. */
+  readonly canWait?: boolean;
 }
 
 /** The Raft groups of this process. */
@@ -144,4 +146,6 @@ export interface ShardHost {
   transfer(shard: ShardId, to: PeerNumber): Promise<void>;
   /** Listens for changes of leadership; the answer ends it. */
   onLeader(listener: (change: LeaderChange) => void): () => void;
+  /** Calls the listener when a shard's state or leader has changed here: very often, so it only sets a mark. The answer ends it. */
+  onChange(listener: (shard: ShardId) => void): () => void;
 }

@@ -45,11 +45,14 @@ const CHANNEL_OPTIONS: ClientOptions = {
   'grpc.ssl_target_name_override': 'holdfast',
   'grpc.max_receive_message_length': 4 * LIMITS.frameBytesMax,
   'grpc.max_send_message_length': 4 * LIMITS.frameBytesMax,
-  'grpc.keepalive_time_ms': 2000,
+  // For a connection that carries nothing. PeerLink watches the others.
+  'grpc.keepalive_time_ms': 15_000,
   'grpc.keepalive_timeout_ms': 3000,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 2000,
 };
+
+const STATE_CHANNEL_OPTIONS: ClientOptions = { ...CHANNEL_OPTIONS, 'grpc.keepalive_time_ms': 2000 };
 
 /** Metadata key of {@link RaftAdmission.credentials}. */
 const CREDENTIALS_KEY = 'holdfast-generations-bin';
@@ -178,6 +181,7 @@ export class GrpcRaftTransport implements RaftTransport {
         self: this.#options.self,
         peer,
         dial: () => this.#dial(peer),
+        hangUp: () => this.#hangUp(peer),
         onUnreachable: () => this.#receiver?.unreachable(peer),
       });
       this.#links.set(peer, link);
@@ -207,7 +211,12 @@ export class GrpcRaftTransport implements RaftTransport {
     return stream;
   }
 
-  #connect(peer: PeerNumber, address: string): Dialed {
+  #hangUp(peer: PeerNumber): void {
+    this.#channels.get(peer)?.channel.close();
+    this.#channels.delete(peer);
+  }
+
+  #connect(peer: PeerNumber, address: string, options = CHANNEL_OPTIONS): Dialed {
     const { ca, key, cert } = this.#options.tls();
     const [caBytes, keyBytes, certBytes] = [ca, key, cert].map((pem) => Buffer.from(pem));
     let shown: ShownCertificate | undefined;
@@ -218,7 +227,7 @@ export class GrpcRaftTransport implements RaftTransport {
       },
     });
     const isRevoked = () => shown !== undefined && this.#isRevoked(peer, shown);
-    return { address, channel: new PeerChannel(address, tls, CHANNEL_OPTIONS), isRevoked };
+    return { address, channel: new PeerChannel(address, tls, options), isRevoked };
   }
 
   #wrongPeer(peer: PeerNumber, address: string, shown: ShownCertificate): Error | undefined {
@@ -262,6 +271,7 @@ export class GrpcRaftTransport implements RaftTransport {
     const link = this.#linkTo(peer);
     const close = () => link.closed(stream);
     call.on('data', (bytes: Buffer) => {
+      link.heard();
       if (isRevoked() || this.#isBarred) cancel();
       else this.#deliver(peer, bytes, cancel);
     });
@@ -298,7 +308,7 @@ export class GrpcRaftTransport implements RaftTransport {
     if (address === undefined) {
       throw new HoldfastError('UNREACHABLE', `the address of peer ${peer} is not known`);
     }
-    const { channel } = this.#connect(peer, address);
+    const { channel } = this.#connect(peer, address, STATE_CHANNEL_OPTIONS);
     try {
       await sendParts(channel.client, this.#metadata(), stateParts(begin, stream), signal);
     } finally {

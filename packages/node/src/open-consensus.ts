@@ -13,7 +13,13 @@ import { ask } from '@holdfast/control/health/peer-answer';
 import { DATA_NAMES } from '@holdfast/data-directory/names';
 import { diskReserve } from '@holdfast/durable';
 import type { LoadMeter } from '@holdfast/history/reports/load-meter';
-import type { ClusterMap, PeerNumber, ShardId } from '@holdfast/protocol';
+import {
+  type ClusterMap,
+  IDLE_LEVEL,
+  levelOf,
+  type PeerNumber,
+  type ShardId,
+} from '@holdfast/protocol';
 import type { Peers, RpcServer } from '@holdfast/rpc';
 import type { Log } from '@holdfast/runtime';
 import {
@@ -103,7 +109,8 @@ export async function openConsensus(parts: ConsensusParts): Promise<Consensus> {
     onFatal,
     observer: consensusMetrics,
     forgotten: (shard) => generations.forgotten(shard),
-    onTick: () => leadership.stalls.tick(),
+    onTimer: (sleptMs) => leadership.stalls.tick(sleptMs),
+    mayIdle: () => levelOf(map.current) >= IDLE_LEVEL,
     onSlowDisk: (shard, to) => leadership.leavesSlowDisk(shard, to),
     onState: (shard, from) => log.info({ event: 'shard.receives-state', shard, from }),
     onHalted: (shard, index) => log.error({ event: 'shard.halted', shard, index, message: HALTED }),

@@ -29,8 +29,12 @@ import { HoldfastError } from './errors/errors.ts';
  *    A repository's saved settings have only its own secrets, unless it is named to hold all.
  *    A volume notes its last backup in several repositories, and peers look whether those are still there.
  *    Mounts report how full block volumes are and write them back for snapshots, and drivers report refused database servers.
+ *    Idle shards send fewer heartbeats, and Raft's messages count as signs of life.
  */
 export const FEATURE_LEVEL: number = 4;
+
+/** The feature level from which peers send fewer heartbeats while they are idle. */
+export const IDLE_LEVEL = 4;
 
 /** The feature level of a cluster, by its map. It is 1 while there is no map. */
 export function levelOf(map: { readonly level?: number } | undefined): number {

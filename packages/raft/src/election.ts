@@ -14,8 +14,7 @@ const FLUSH_PATIENCE = 4;
  * the others get as long as we took.
  */
 export function countElectionTick(replica: Replica): void {
-  const { durable, term, vote, leader, settings } = replica;
-  const isFlushing = leader === 0 && (durable.term !== term || durable.vote !== vote);
+  const { isFlushingVote: isFlushing, settings } = replica;
   const lowest = -FLUSH_PATIENCE * settings.electionTicks;
   replica.electionElapsed = Math.max(lowest, replica.electionElapsed + (isFlushing ? -1 : 1));
 }
@@ -129,13 +128,11 @@ function recordVote(replica: Replica, { from, granted }: VoteReply | PreVoteRepl
  * clients should look elsewhere (thesis section 6.2).
  */
 export function checkQuorum(replica: Replica): void {
-  const { progress } = replica;
-  const isPresent = (id: number) => id === replica.id || progress.get(id)?.isActive === true;
-  if (quorumVote(replica.memberships.latest, isPresent) !== 'won') {
+  if (!replica.hasHeardQuorum) {
     replica.becomeFollower(replica.term, 0);
     return;
   }
-  for (const follower of progress.values()) follower.isActive = false;
+  for (const follower of replica.progress.values()) follower.isActive = false;
 }
 
 /** The leader hands over as soon as the target has everything (thesis section 3.10). */

@@ -9,6 +9,13 @@ import {
   startPreVote,
 } from './election.ts';
 import {
+  isIdleLeader,
+  isOnBeat,
+  putsOffQuorumCheck,
+  sendHeldReply,
+  ticksUntilDue,
+} from './idle.ts';
+import {
   faultOf,
   type Membership,
   type MembershipTarget,
@@ -86,6 +93,7 @@ export class RaftGroup {
       return;
     }
     replica.leaderElapsed += 1;
+    if (isOnBeat(replica)) sendHeldReply(replica);
     countElectionTick(replica);
     if (replica.electionElapsed < replica.patience) return;
     // Also one that cannot be elected: it would name a dead leader for good.
@@ -95,6 +103,14 @@ export class RaftGroup {
     this.campaign();
   }
 
+  /**
+   * In how many ticks something may be due, 1 or more. The driver can sleep until then and deliver them together. It delivers
+   * those that have passed before it steps a message, and asks again after each input.
+   */
+  ticksUntilDue(): number {
+    return ticksUntilDue(this.#replica);
+  }
+
   #tickLeader(): void {
     const replica = this.#replica;
     const { electionTicks, heartbeatTicks } = replica.settings;
@@ -102,12 +118,13 @@ export class RaftGroup {
       replica.transfer.ticks += 1;
       if (replica.transfer.ticks >= electionTicks) replica.transfer = undefined;
     }
-    if (replica.electionElapsed >= electionTicks) {
+    const isIdle = isIdleLeader(replica);
+    if (replica.electionElapsed >= electionTicks && !(isIdle && putsOffQuorumCheck(replica))) {
       replica.electionElapsed = 0;
       checkQuorum(replica);
       if (replica.role !== 'leader') return;
     }
-    if (replica.now % heartbeatTicks === 0) sendHeartbeats(replica);
+    if (isIdle ? isOnBeat(replica) : replica.now % heartbeatTicks === 0) sendHeartbeats(replica);
   }
 
   /**
@@ -200,9 +217,9 @@ export class RaftGroup {
 
   /**
    * Asks for a linearizable read. `context` comes back in `readStates` with the index that must be
-   * applied before the answer, or in `readsDropped`.
+   * applied before the answer, or in `readsDropped`. With `canWait` it is confirmed by the next heartbeat that is sent anyway.
    */
-  readIndex(context: number): 'accepted' | NotLeader | Overloaded {
+  readIndex(context: number, { canWait = false } = {}): 'accepted' | NotLeader | Overloaded {
     const replica = this.#replica;
     const { role, leader, reads, settings } = replica;
     if (role !== 'leader' || replica.isStateLost) return { code: 'not-leader', leader };
@@ -211,7 +228,7 @@ export class RaftGroup {
       return 'accepted';
     }
     if (reads.count >= settings.limits.readsMax) return { code: 'overloaded' };
-    reads.wait(context);
+    reads.wait(context, canWait);
     return 'accepted';
   }
 

@@ -69,6 +69,8 @@ export interface Heartbeat extends Envelope {
   readonly confirmed?: LogPlace;
   /** The first index of the sender's log, when it asks what is committed at the receiver: see only-voter.ts. */
   readonly asksFrom?: LogIndex;
+  /** Nobody waits for the answer, so it goes with the receiver's next beat: see idle.ts. */
+  readonly isIdle?: boolean;
 }
 
 /** The last entry that a replica knows to be committed. */

@@ -68,6 +68,8 @@ export interface GroupOptions {
   readonly electionTicks?: number | undefined;
   /** Ticks between heartbeats; default 1. */
   readonly heartbeatTicks?: number | undefined;
+  /** Whether the group may send fewer messages while it has nothing to do: see idle.ts. Default: never. */
+  readonly mayIdle?: (() => boolean) | undefined;
   /** Ticks that the driver has counted so far; default 0. Groups with the same count send their heartbeats in the same tick. */
   readonly firstTick?: number | undefined;
   /** Uniform in [0, 1). The group has no random source of its own. */
@@ -89,6 +91,8 @@ export interface GroupOptions {
 export interface GroupSettings {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
+  /** Ticks between the heartbeats of an idle group: two fit into the shortest election timeout. */
+  readonly idleTicks: number;
   readonly leaseTicks: number;
   readonly leaseReads: boolean;
   readonly limits: GroupLimits;
@@ -113,5 +117,7 @@ export function settingsOf(options: GroupOptions): GroupSettings {
     assert(Number.isSafeInteger(value) && value > 0, `limit ${name} must be positive`, { value });
   }
   const leaseTicks = leaseTicksOf(electionTicks);
-  return { electionTicks, heartbeatTicks, leaseTicks, leaseReads: options.leaseReads, limits };
+  const idleTicks = Math.max(heartbeatTicks, Math.floor(electionTicks / 2));
+  const { leaseReads } = options;
+  return { electionTicks, heartbeatTicks, idleTicks, leaseTicks, leaseReads, limits };
 }

@@ -25,6 +25,8 @@ interface RoundReads {
 export class ReadRounds {
   /** Came after the last round was sent. */
   #waiting: WaitingRead[] = [];
+  /** One of those cannot wait for the next regular heartbeat. */
+  #isHurried = false;
   /** On a round that is not confirmed yet, oldest first. */
   #riding: RoundReads[] = [];
   #ridingCount = 0;
@@ -49,15 +51,21 @@ export class ReadRounds {
 
   /** Reads wait and no round is on its way that would tell them to wait a little longer. */
   get wantsRound(): boolean {
-    return this.#waiting.length > 0 && this.#riding.length === 0;
+    return this.#isHurried && this.#riding.length === 0;
+  }
+
+  /** Whether a read waits for the answers to a round, or for a round of its own. */
+  get isPressing(): boolean {
+    return this.#isHurried || this.#riding.length > 0;
   }
 
   get hasOutput(): boolean {
     return this.#states.length > 0 || this.#dropped.length > 0;
   }
 
-  /** A read to be confirmed by the next round. */
-  wait(context: number): void {
+  /** A read to be confirmed by the next round. With `canWait`, none is sent for its sake. */
+  wait(context: number, canWait = false): void {
+    this.#isHurried ||= !canWait;
     this.#waiting.push({ context });
   }
 
@@ -77,6 +85,7 @@ export class ReadRounds {
       this.#riding.push({ round: this.#round, index: commit, reads: this.#waiting });
       this.#ridingCount += this.#waiting.length;
       this.#waiting = [];
+      this.#isHurried = false;
     }
     return this.#round;
   }
@@ -104,6 +113,7 @@ export class ReadRounds {
     const dropped = [...this.#riding.flatMap(({ reads }) => reads), ...this.#waiting];
     this.#dropped.push(...dropped.map(({ context }) => context));
     this.#waiting = [];
+    this.#isHurried = false;
     this.#riding = [];
     this.#ridingCount = 0;
     this.#sentTicks = [];

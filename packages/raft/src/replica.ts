@@ -11,6 +11,7 @@ import type { Message, Outgoing } from './messages.ts';
 import type { LogIndex, ReplicaId, Term } from './numbers.ts';
 import { type GroupOptions, type GroupSettings, settingsOf } from './options.ts';
 import type { Progress } from './progress.ts';
+import { quorumVote } from './quorum.ts';
 import { ReadRounds } from './read-index.ts';
 import type { Role } from './ready.ts';
 import type { Entry, HardState, SnapshotMeta } from './storage.ts';
@@ -34,6 +35,7 @@ export class Replica {
   readonly log: RaftLog;
   readonly lostTail: LostTail;
   readonly memberships: MembershipHistory;
+  readonly mayIdle: () => boolean;
   readonly #random: () => number;
   readonly #isReluctant: () => boolean;
 
@@ -69,6 +71,8 @@ export class Replica {
 
   /** Follower: what is committed is to be applied now; see group.ts. */
   isApplyDue = true;
+  /** Follower: the answer to the last heartbeat, if that was idle. */
+  heldReply: Outgoing | undefined;
 
   /** Answers to the campaign under way. */
   votes = new Map<ReplicaId, boolean>();
@@ -77,6 +81,8 @@ export class Replica {
 
   /** Leader only: every other member. */
   progress = new Map<ReplicaId, Progress>();
+  /** Leader: the tick in which it last appended an entry. */
+  appendedAt = 0;
   readonly reads = new ReadRounds();
   transfer: LeaderTransfer | undefined;
   /** A target was told to campaign in this term: that word may arrive at any time, so no lease any more. */
@@ -95,6 +101,7 @@ export class Replica {
     this.settings = settingsOf(options);
     this.#random = options.random;
     this.#isReluctant = options.isReluctant ?? (() => false);
+    this.mayIdle = options.mayIdle ?? (() => false);
     checkRecovered(options);
     this.durable = { term: hardState?.term ?? 0, vote: hardState?.vote ?? 0 };
     ({ term: this.term, vote: this.vote } = this.durable);
@@ -133,6 +140,18 @@ export class Replica {
   /** True while an election must not be helped: a leader may count on our silence for its lease. */
   get isBoundToLeader(): boolean {
     return this.role === 'leader' || this.leaderElapsed < this.settings.electionTicks;
+  }
+
+  /** Leader: whether a quorum has answered since the last check. */
+  get hasHeardQuorum(): boolean {
+    const isPresent = (id: ReplicaId) => id === this.id || this.progress.get(id)?.isActive === true;
+    return quorumVote(this.memberships.latest, isPresent) === 'won';
+  }
+
+  /** Whether it takes part in an election, and its term or vote is not on its disk yet. */
+  get isFlushingVote(): boolean {
+    const { durable, term, vote, leader } = this;
+    return leader === 0 && (durable.term !== term || durable.vote !== vote);
   }
 
   /** By the membership in force. */
@@ -220,6 +239,7 @@ export class Replica {
     this.isSelfVotePending = false;
     this.progress = new Map();
     this.transfer = undefined;
+    this.heldReply = undefined;
     this.uncommitted = [];
     this.uncommittedBytes = 0;
     this.#drawTimeout();

@@ -1,5 +1,6 @@
 /** Sends entries from the leader to its followers, and decides what is committed. */
 import { assert } from './assert.ts';
+import { hasAll, isIdleLeader } from './idle.ts';
 import {
   encodeMembership,
   isJoint,
@@ -44,6 +45,7 @@ export function appendOwn(replica: Replica, kind: Entry['kind'], data: Uint8Arra
   assert(replica.role === 'leader', 'only a leader appends of its own');
   const entry = { index: replica.log.lastIndex + 1, term: replica.term, kind, data };
   replica.log.append(entry);
+  replica.appendedAt = replica.now;
   const bytes = entryBytes(entry);
   replica.uncommitted.push({ index: entry.index, bytes });
   replica.uncommittedBytes += bytes;
@@ -136,13 +138,16 @@ function sendState(replica: Replica, progress: Progress): void {
 export function sendHeartbeats(replica: Replica): void {
   const { log, reads } = replica;
   const round = reads.begin(replica.now, hasCommittedInTerm(replica) ? log.commit : undefined);
+  const isIdle = isIdleLeader(replica);
   for (const progress of replica.progress.values()) {
     const commit = Math.min(log.commit, progress.match);
     const term = log.term(progress.match);
     const confirmed = { index: progress.match, term: typeof term === 'number' ? term : 0 };
     const counted = progress.match > 0 && { confirmed };
     const question = progress.isAsked && { asksFrom: log.firstIndex };
-    replica.send({ kind: 'heartbeat', to: progress.id, commit, round, ...counted, ...question });
+    const pace = isIdle && hasAll(replica, progress) && { isIdle };
+    const to = progress.id;
+    replica.send({ kind: 'heartbeat', to, commit, round, ...counted, ...question, ...pace });
   }
   confirmRounds(replica);
 }
@@ -286,7 +291,12 @@ export function handleHeartbeat(replica: Replica, message: Heartbeat): void {
   const { round } = message;
   const needsState = replica.isStateLost;
   const loss = hasLostTail && { hasLostTail };
-  replica.send({ kind: 'heartbeatReply', to: message.from, round, needsState, ...loss });
+  const reply = { kind: 'heartbeatReply', to: message.from, round, needsState, ...loss } as const;
+  const canWait = message.isIdle === true && !needsState && !hasLostTail;
+  replica.heldReply = canWait ? reply : undefined;
+  // The next one is further off. On average, a dead leader is still noticed no later than that of a busy group.
+  if (canWait) replica.electionElapsed = -1;
+  else replica.send(reply);
 }
 
 export function handleInstallSnapshot(replica: Replica, message: InstallSnapshot): void {

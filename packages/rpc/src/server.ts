@@ -101,7 +101,8 @@ export class RpcServer {
     this.server = new Server({
       'grpc.max_receive_message_length': 2 * LIMITS.frameBytesMax,
       'grpc.max_send_message_length': 2 * LIMITS.frameBytesMax,
-      'grpc.keepalive_time_ms': 2_000,
+      // Only to clear up after hosts that are gone: whoever waits for an answer watches its connection itself.
+      'grpc.keepalive_time_ms': 15_000,
       'grpc.keepalive_timeout_ms': 3_000,
     });
     this.#joining = new Server({

@@ -32,12 +32,12 @@ export class StallDetector {
     this.#times = times;
   }
 
-  /** To be called ten times a second. */
-  tick(): void {
+  /** To be called ten times a second. `sleptMs`: by how much the caller has put this call off on purpose. */
+  tick(sleptMs = 0): void {
     const times = this.#times();
     const last = this.#last ?? times;
     this.#last = times;
-    const ms = times.nowMs - last.nowMs - (times.processorMs - last.processorMs);
+    const ms = times.nowMs - last.nowMs - sleptMs - (times.processorMs - last.processorMs);
     this.#stops = this.#stops.filter(({ endMs }) => times.nowMs - endMs < WINDOW_MS);
     if (ms < STOP_MS) return;
     this.#stops.push({ endMs: times.nowMs, ms });
