@@ -1,6 +1,8 @@
 export { BoundedWait } from './bounded-wait.ts';
 export { BulkGate } from './bulk-gate.ts';
+export { coalescedMs } from './coalesced.ts';
 export { Deadlines } from './deadlines.ts';
+export { directoryActivity } from './directory-activity.ts';
 export { followLeader, type LeaderSearch } from './follow-leader.ts';
 export { forEachOf, mapInParallel } from './in-parallel.ts';
 export { keepTrying } from './keep-trying.ts';
@@ -9,7 +11,7 @@ export { logFormat } from './log-format.ts';
 export { logOutput } from './log-output.ts';
 export { pause, withDeadline } from './pause.ts';
 export { RateLimiter } from './rate-limiter.ts';
-export { Rounds } from './rounds.ts';
+export { type Activity, Rounds, type WakeSource } from './rounds.ts';
 export { Semaphore } from './semaphore.ts';
 export { sharingRuns } from './shared-runs.ts';
 export { SilentPeers } from './silent-peers.ts';

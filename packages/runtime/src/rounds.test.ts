@@ -25,7 +25,7 @@ describe('rounds', () => {
   });
 
   it('follow each other, after the pause that the last one asked for', async () => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
     onTestFinished(() => void vi.useRealTimers());
     world = roundsOf(1_000);
     world.rounds.start();
@@ -74,5 +74,62 @@ describe('rounds', () => {
     first.end();
     const second = await world.begins(2);
     expect([first.signal.aborted, second.signal.aborted]).toEqual([true, false]);
+  });
+});
+
+describe('rounds that rest', () => {
+  /** Rounds that ask for two seconds, with the seconds at which they began. */
+  function resting(isWatched = true) {
+    vi.useFakeTimers();
+    const [seconds, listeners] = [[] as number[], new Set<() => void>()];
+    const onChange = (listener: () => void) => {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    };
+    const rounds = new Rounds(async () => {
+      seconds.push(performance.now() / 1000);
+      return 2_000;
+    }).restUnless({ onChange, isWatched: () => isWatched });
+    onTestFinished(() => rounds.stop().finally(() => vi.useRealTimers()));
+    rounds.start();
+    const change = (): void => {
+      for (const listener of listeners) listener();
+    };
+    return { rounds, seconds, listeners, change };
+  }
+
+  it('slow down to one a minute while nothing changes, on whole seconds', async () => {
+    const { seconds } = resting();
+    await vi.advanceTimersByTimeAsync(3_600_000);
+    expect(seconds.slice(0, 5)).toEqual([0, 2, 4, 6, 8]);
+    expect(seconds.at(-1)! - seconds.at(-2)!).toBe(60);
+    expect(seconds.every(Number.isInteger)).toBe(true);
+  });
+
+  it('take up their pace at a change, and run no faster for many changes', async () => {
+    const { seconds, change } = resting();
+    await vi.advanceTimersByTimeAsync(3_600_000);
+    await vi.advanceTimersToNextTimerAsync();
+    await vi.advanceTimersByTimeAsync(10_000);
+    const [fromS, before] = [performance.now() / 1000, seconds.length];
+    for (let ms = 0; ms < 9_000; ms += 10) {
+      change();
+      await vi.advanceTimersByTimeAsync(10);
+    }
+    expect(seconds.slice(before).map((one) => one - fromS)).toEqual([0, 2, 4, 6, 8]);
+  });
+
+  it('keep their pace while changes may go untold', async () => {
+    const { seconds } = resting(false);
+    await vi.advanceTimersByTimeAsync(599_000);
+    expect(seconds).toHaveLength(300);
+  });
+
+  it('listen only while they are started', async () => {
+    const { rounds, listeners } = resting();
+    rounds.start();
+    expect(listeners.size).toBe(1);
+    await rounds.stop();
+    expect(listeners.size).toBe(0);
   });
 });

@@ -1,7 +1,7 @@
 /** Runs the background work of a process, and knows which of it keeps failing. */
 import { codeOf, describeFailure, HoldfastError } from '@holdfast/protocol';
 import type { Log } from './log.ts';
-import { Rounds } from './rounds.ts';
+import { type Activity, Rounds } from './rounds.ts';
 
 /**
  * One round of a worker. Resolves to the milliseconds until the next. It may reject; or it passes
@@ -9,6 +9,9 @@ import { Rounds } from './rounds.ts';
  */
 export type WorkerRound = (signal: AbortSignal, failed: OnFailure) => Promise<number>;
 export type OnFailure = (error: unknown) => void;
+
+/** What the workers of a peer can wait for: a change of the registry, of a shard here, or of any shard. */
+type Topic = 'registry' | 'local-shards' | 'all-shards';
 
 /** A worker whose rounds keep failing. */
 export interface FailingWorker {
@@ -43,6 +46,7 @@ export class Workers {
   readonly #log: Pick<Log, 'debug' | 'info' | 'warn'> | undefined;
   readonly #nowMs: () => number;
   readonly #failures = new Map<string, number>();
+  #topics: Readonly<Record<Topic, Activity>> | undefined;
   readonly #streaks = new Map<Rounds, Streak>();
 
   /** `nowMs`: milliseconds of a clock that never goes back. */
@@ -51,8 +55,21 @@ export class Workers {
     this.#nowMs = nowMs;
   }
 
-  /** Makes a worker, which the caller starts and stops. `retryMs`: the first pause after a round that rejects. */
-  add(name: string, retryMs: number, round: WorkerRound): Rounds {
+  /** Says where changes are told. Call it before any worker that waits for them is made. */
+  follow(topics: Readonly<Record<Topic, Activity>>): void {
+    this.#topics = topics;
+  }
+
+  /** Without {@link follow} it is never watched, so nobody rests. */
+  activity(topic: Topic): Activity {
+    return this.#topics?.[topic] ?? { onChange: () => () => {}, isWatched: () => false };
+  }
+
+  /**
+   * Makes a worker, which the caller starts and stops. `retryMs`: the first pause after a round that rejects.
+   * With `needs`, it rests while nothing changes there: see `Rounds.restUnless`.
+   */
+  add(name: string, retryMs: number, round: WorkerRound, needs?: Topic | Activity): Rounds {
     this.#failures.getOrInsert(name, 0);
     const worker: Rounds = new Rounds(async (signal) => {
       const errors: unknown[] = [];
@@ -63,10 +80,12 @@ export class Workers {
       if (signal.aborted) return 0;
       if (this.#streaks.get(worker)?.signal !== signal) this.#streaks.delete(worker);
       if (errors.length === 0) this.#succeeded(worker);
+      else worker.keepPace();
       const factor = errors.length === 0 ? 1 : this.#failed(worker, name, errors[0], signal);
       return pauseMs ?? retryMs * factor;
     });
-    return worker;
+    if (needs === undefined) return worker;
+    return worker.restUnless(typeof needs === 'string' ? this.activity(needs) : needs);
   }
 
   /** Failed rounds since the process began, for whatever cause, by the name of their worker. */
