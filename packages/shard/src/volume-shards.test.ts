@@ -243,7 +243,8 @@ describe('volume shards', () => {
     on.shards.get(peer)?.register({ handle } as never);
     const closing: (() => void)[] = [];
     const onClose = (listener: () => void): void => void closing.push(listener);
-    const connection = { isOpen: true, wasEndedThere: false, onClose, notify: () => {} };
+    const calls = { onClose, notify: () => {}, watchClosely: () => {} };
+    const connection = { isOpen: true, wasEndedThere: false, ...calls };
     const header = { shard: SHARD, session: mount.id, hasSuccessor: true };
     const request = { header, connection, peer: { role: 'node' } };
     await handlers.get('meta.keepalive')?.(request);

@@ -489,6 +489,8 @@ export class VolumeShards {
   #bound(connection: WireRequest['connection']): void {
     if (this.#connections.has(connection)) return;
     this.#connections.add(connection);
+    // A reset that comes after a long silence may be that of a host which has booted again.
+    connection.watchClosely();
     connection.onClose(() => this.#left(connection));
   }
 

@@ -21,6 +21,7 @@ import { WIRE_LIMITS } from './limits.ts';
 import { Outbox } from './outbox.ts';
 import { readInPlace } from './read-in-place.ts';
 import { Cancellation, type RequestOn, ServedRequest } from './served-request.ts';
+import { SilenceWatch } from './silence-watch.ts';
 
 /** One call as the serving side sees it. */
 export type WireRequest<Header = unknown> = RequestOn<WireConnection, Header>;
@@ -74,11 +75,10 @@ export class WireConnection {
   readonly #serving = new Map<number, Cancellation>();
   readonly #arriving = new Map<number, Arriving>();
   readonly #closeListeners: (() => void)[] = [];
-  readonly #heartbeat: NodeJS.Timeout;
+  readonly #silence: SilenceWatch;
   #nextId = 0;
   #heldBytes = 0;
-  #heardAt = performance.now();
-  #beatAt = performance.now();
+  #isAlwaysAwaited = false;
   #isClosing = false;
   #wasEndedThere = false;
   #failure: HoldfastError | undefined;
@@ -103,8 +103,13 @@ export class WireConnection {
       this.#wasEndedThere ||= this.isOpen;
       this.#fail('UNREACHABLE', 'the connection ended');
     });
-    this.#heartbeat = setInterval(() => this.#beat(), WIRE_LIMITS.pingAfterMs / 2);
-    this.#heartbeat.unref();
+    this.#silence = new SilenceWatch({
+      restMs: WIRE_LIMITS.restMs[options.serve === undefined ? 'calling' : 'serving'],
+      isAwaited: () => this.#isAlwaysAwaited || this.busy + this.#arriving.size > 0,
+      isPaused: () => this.#socket.isPaused(),
+      send: (frame) => void this.#outbox.send(FRAME[frame], 0, EMPTY),
+      onDead: () => this.#fail('UNREACHABLE', 'the peer is silent'),
+    });
   }
 
   get isOpen(): boolean {
@@ -139,6 +144,12 @@ export class WireConnection {
   onClose(listener: () => void): void {
     if (this.#failure === undefined) this.#closeListeners.push(listener);
     else listener();
+  }
+
+  /** From now on, silence ends the connection within seconds also while no call is under way. */
+  watchClosely(): void {
+    this.#isAlwaysAwaited = true;
+    this.#silence.awaited();
   }
 
   /** Sends a one-way message; lost when the connection ends. */
@@ -179,6 +190,7 @@ export class WireConnection {
       signal?.addEventListener('abort', onAbort, { once: true });
       this.#calls.set(id, { method, deadlineMs, signal, tag, onAbort, resolve, reject });
       this.#deadlines.add(id, deadlineMs);
+      this.#silence.awaited();
       void this.#outbox.send(FRAME.request, id, payload, parts, options.checksums);
     });
   }
@@ -250,7 +262,7 @@ export class WireConnection {
   /** Takes bytes that were read from the socket. */
   received(part: Buffer): void {
     if (!this.isOpen) return;
-    this.#heardAt = performance.now();
+    this.#silence.heard();
     try {
       this.#reader.push(part);
     } catch (error) {
@@ -282,6 +294,7 @@ export class WireConnection {
   }
 
   #message(head: FrameHead, payload: Buffer): void {
+    this.#silence.awaited();
     if (head.bodyBytes === 0) {
       this.#complete(head, payload, { body: EMPTY, checksums: [] });
       return;
@@ -408,25 +421,10 @@ export class WireConnection {
     if (mayRead && this.#socket.isPaused()) this.#socket.resume();
   }
 
-  #beat(): void {
-    const now = performance.now();
-    const isLate = now - this.#beatAt > WIRE_LIMITS.pingAfterMs;
-    this.#beatAt = now;
-    if (this.#socket.isPaused() || isLate) {
-      // Silent by our own doing: reading is stopped, or this process could not run. Show that we live.
-      this.#heardAt = now;
-      void this.#outbox.send(FRAME.pong, 0, EMPTY);
-      return;
-    }
-    const silentMs = now - this.#heardAt;
-    if (silentMs > WIRE_LIMITS.deadAfterMs) this.#fail('UNREACHABLE', 'the peer is silent');
-    else if (silentMs > WIRE_LIMITS.pingAfterMs) void this.#outbox.send(FRAME.ping, 0, EMPTY);
-  }
-
   #fail(code: 'UNREACHABLE' | 'CORRUPT' | 'OTHER_VERSION', message: string, cause?: unknown): void {
     if (this.#failure !== undefined) return;
     this.#failure = new HoldfastError(code, message, cause === undefined ? {} : { cause });
-    clearInterval(this.#heartbeat);
+    this.#silence.stop();
     this.#outbox.close();
     for (const id of this.#calls.keys()) this.#finish(id)?.reject(this.#failure);
     this.#deadlines.close();

@@ -24,9 +24,13 @@ export const WIRE_LIMITS = {
   handshakeMsMax: 10_000,
   /** Bytes handed to the socket and not yet sent; beyond it segments wait. */
   unsentBytesMax: 2 * 2 ** 20,
-  /** Milliseconds of silence after which a heartbeat is asked for, and after which the peer is dead. */
-  pingAfterMs: 1_500,
+  /** Milliseconds of silence after which an end that waits sends a ping, and after which the other end is dead. */
+  pingAfterMs: 1_200,
   deadAfterMs: 4_200,
+  /** Milliseconds that a ping has in any case: the silence may have begun long before anybody waited. */
+  pongWithinMs: 2_000,
+  /** Milliseconds of silence after which the calling end pings though it waits for nothing, and the serving end. */
+  restMs: { calling: 20_000, serving: 30_000 },
   /** Milliseconds for requests under way when an end closes. */
   drainMs: 5_000,
 } as const;
