@@ -69,9 +69,11 @@ export const CHUNK_STORE_LIMITS = {
   scrubPeriodMs: 7 * 24 * 3_600_000,
   /** Bytes per second that are read for that at least: small stores are through earlier. */
   scrubBytesPerSecond: 2 ** 20,
+  /** The share of the period in which that is done, unless it would have to read faster than compaction moves. */
+  scrubShare: 1 / 4,
   /** Bytes after which it is noted how far it came. */
   scrubNoteBytes: 64 * 2 ** 20,
-  /** Milliseconds from a start to the first round, and between two. */
+  /** Milliseconds from a start to the first round, and between two at least. */
   scrubRestMs: 600_000,
   /** Chunks remembered as damaged; more are found again when they are read. */
   damagedMax: 10_000,

@@ -23,7 +23,8 @@ export interface ScrubParts {
 
 /**
  * Reads all that is stored, slowly, and checks it: what nobody asks for rots unseen otherwise. The index is
- * compared with what was written into it first. Goes on after a restart where it was.
+ * compared with what was written into it first. Goes on after a restart where it was. It leaves the disk
+ * alone for most of the period, so that one with only cold data can sleep.
  */
 export class Scrub {
   readonly #parts: ScrubParts;
@@ -32,8 +33,11 @@ export class Scrub {
   constructor(parts: ScrubParts) {
     this.#parts = parts;
     this.#rounds = parts.workers.add('scrub', CHUNK_STORE_LIMITS.scrubRestMs, async (signal) => {
+      const [beganMs, isWhole] = [performance.now(), parts.index.scrubbed === ''];
       await this.round(signal);
-      return CHUNK_STORE_LIMITS.scrubRestMs;
+      const leftMs = beganMs + parts.periodMs - performance.now();
+      // A round that went on after a restart has read only a part.
+      return Math.max(CHUNK_STORE_LIMITS.scrubRestMs, isWhole ? leftMs : 0);
     });
   }
 
@@ -47,7 +51,7 @@ export class Scrub {
     await this.#rounds.stop();
   }
 
-  /** Goes on after the last chunk that was read, up to the end, as slowly as the period allows. */
+  /** Goes on after the last chunk that was read, up to the end. */
   async round(signal: AbortSignal): Promise<void> {
     const { index, reader, onDamage, onRead } = this.#parts;
     await index.verifyTables();
@@ -75,6 +79,8 @@ export class Scrub {
 
   #bytesPerSecond(): number {
     const { space, periodMs } = this.#parts;
-    return Math.max(CHUNK_STORE_LIMITS.scrubBytesPerSecond, (space.liveBytes * 1000) / periodMs);
+    const { scrubBytesPerSecond, scrubShare, moveBytesPerSecond } = CHUNK_STORE_LIMITS;
+    const needed = (space.liveBytes * 1000) / periodMs;
+    return Math.max(scrubBytesPerSecond, needed, Math.min(moveBytesPerSecond, needed / scrubShare));
   }
 }

@@ -12,7 +12,7 @@ import {
   LIMITS,
   type PartitionId,
 } from '@holdfast/protocol';
-import { Workers } from '@holdfast/runtime';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import { ChunkIndex, type ChunkPlace } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { CopyCheck } from './copy-check.ts';
@@ -87,7 +87,7 @@ export class ChunkStore {
   readonly #freed: FreedChunks;
   readonly #scrub: Scrub;
   readonly #noteDamage: NoteDamage;
-  readonly #looking: NodeJS.Timeout;
+  readonly #looking: Rounds;
   readonly #nowMs: () => number;
   /** Writes under way, so that a repeated one waits for the first. */
   readonly #writing = new Map<ChunkId, Promise<void>>();
@@ -148,10 +148,11 @@ export class ChunkStore {
     });
     this.#scrub = this.#scrubber(parts, workers);
     index.onDamage = (error) => options.onIndexDamage?.(error);
-    this.#looking = setInterval(() => {
-      void this.#freeSpace.forgetLapsed(); // never rejects
-    }, CHUNK_STORE_LIMITS.compactionLookMs);
-    this.#looking.unref();
+    const { compactionLookMs } = CHUNK_STORE_LIMITS;
+    this.#looking = workers.add('reservations', compactionLookMs, () =>
+      this.#freeSpace.forgetLapsed().then(() => compactionLookMs),
+    );
+    this.#looking.start(compactionLookMs);
   }
 
   #compactor({ files, index, space, options }: Parts, workers: Workers): Compaction {
@@ -532,7 +533,7 @@ export class ChunkStore {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#looking);
+    void this.#looking.stop();
     await this.#scrub.close();
     await this.#compaction.close();
     await this.#writer.settled();

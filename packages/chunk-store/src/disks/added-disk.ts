@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describeFailure, HoldfastError, isWithheld } from '@holdfast/protocol';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import { isNoSpace } from '../segment-writer.ts';
 import type { ChunkStore } from '../store.ts';
 import type { Disk, DiskProblem } from './disk.ts';
@@ -24,6 +25,7 @@ export interface AddedDiskParts {
   /** Told at once when the disk has gone out, has come back, or is out for another reason. */
   readonly onChange: (disk: AddedDisk) => void;
   readonly limits: ProbeLimits;
+  readonly workers?: Workers | undefined;
 }
 
 interface Operation {
@@ -41,12 +43,11 @@ export class AddedDisk implements Disk {
   readonly known: Promise<void>;
   readonly #parts: AddedDiskParts;
   readonly #markKnown: () => void;
-  readonly #timer: NodeJS.Timeout;
+  readonly #probes: Rounds;
   /** The oldest first. */
   readonly #operations = new Set<Operation>();
   #store: ChunkStore | undefined;
   #problem: DiskProblem | undefined = { state: 'missing', message: 'it is being opened' };
-  #isProbing = false;
   /** The store is being opened or closed. */
   #changing: Promise<void> | undefined;
   #isClosed = false;
@@ -57,8 +58,13 @@ export class AddedDisk implements Disk {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.known = promise;
     this.#markKnown = resolve;
-    this.#timer = setInterval(() => void this.#look(), parts.limits.probeMs).unref();
-    void this.#look();
+    const { limits, workers = new Workers() } = parts;
+    const probe = (): Promise<number> => this.#look().then(() => limits.probeMs);
+    // A disk in order that nobody uses is probed less and less often. `run` ends that.
+    const isUnused = (): boolean => this.#problem === undefined && this.#operations.size === 0;
+    const use = { onChange: () => () => {}, isWatched: isUnused };
+    this.#probes = workers.add('disk-probes', limits.probeMs, probe, use);
+    this.#probes.start();
   }
 
   get path(): string {
@@ -82,6 +88,7 @@ export class AddedDisk implements Disk {
     const store = this.#store;
     if (store === undefined || this.#problem?.state === 'hanging')
       return Promise.reject(this.#refusal());
+    this.#probes.keepPace();
     return new Promise((resolve, reject) => {
       const waiting = { beganMs: performance.now(), reject };
       this.#operations.add(waiting);
@@ -94,15 +101,13 @@ export class AddedDisk implements Disk {
   /** Does not wait for a disk that hangs. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    clearInterval(this.#timer);
+    void this.#probes.stop();
     const closed = (this.#changing ?? Promise.resolve()).then(() => this.#closeStore());
     if (this.#problem?.state !== 'hanging') await closed;
   }
 
   /** Never rejects. */
   async #look(): Promise<void> {
-    if (this.#isProbing) return;
-    this.#isProbing = true;
     const { hangMs } = this.#parts.limits;
     const message = `it has not answered for ${hangMs / 1000} seconds`;
     const deadline = setTimeout(() => this.#become({ state: 'hanging', message }), hangMs).unref();
@@ -115,7 +120,6 @@ export class AddedDisk implements Disk {
         this.#follow({ state, message: describeFailure(error) });
     } finally {
       clearTimeout(deadline);
-      this.#isProbing = false;
     }
   }
 

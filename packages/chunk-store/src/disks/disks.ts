@@ -243,6 +243,7 @@ export class Disks {
     const disk = new AddedDisk(record, {
       open: (current, onFailure) => this.#openStore(current, onFailure),
       limits: { ...DISK_LIMITS, ...this.#options.probes },
+      workers: this.#options.workers,
       onChange: () => {
         this.#count(disk, disk.problem === undefined);
         this.#options.onDiskChange?.(reportOf(disk));
