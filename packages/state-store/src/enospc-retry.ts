@@ -17,10 +17,14 @@ export const WRITE_BACK_FREE_BYTES = 2 ** 30;
 /** Milliseconds between checks while the disk is full. */
 const RETRY_MS = 500;
 
+/** Each heartbeat of a session asks for ample space. The answer holds for as long as a fast disk would take to fill. */
+const AMPLE = { filledBytesPerMs: 4 * 2 ** 20, msMax: 10_000 };
+
 /** Keeps state from being written to a disk that is full; it waits in memory and in the Raft log. */
 export class EnospcRetry {
   readonly #path: string;
   readonly #closed = new AbortController();
+  #ampleUntilMs = 0;
 
   /** `path` is any path on the disk. */
   constructor(path: string) {
@@ -34,8 +38,12 @@ export class EnospcRetry {
 
   /** Whether there is enough free space for write-back. False if it cannot be determined. */
   async isAmple(): Promise<boolean> {
+    const nowMs = performance.now();
+    if (nowMs < this.#ampleUntilMs) return true;
     const disk = await diskReserve(this.#path).catch(() => undefined);
-    return disk !== undefined && disk.freeBytes - disk.forChunks >= WRITE_BACK_FREE_BYTES;
+    const spareBytes = disk ? disk.freeBytes - disk.forChunks - WRITE_BACK_FREE_BYTES : -1;
+    this.#ampleUntilMs = nowMs + Math.min(AMPLE.msMax, spareBytes / AMPLE.filledBytesPerMs);
+    return spareBytes >= 0;
   }
 
   /** Resolves when there is free space. Throws ENOSPC if there is none and `close` was called. */
