@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { VolumeFences } from '@holdfast/fuse-mount/fences';
-import type { Log } from '@holdfast/runtime';
+import { type Log, Workers } from '@holdfast/runtime';
 import type { UsesInCluster } from './cluster-uses.ts';
 import { type AttachingHost, HostVolume, type WantedUse } from './host-volume.ts';
 import { ImageUpkeep, type MountedImage } from './image/upkeep.ts';
@@ -29,6 +29,8 @@ export interface AttachmentsOptions {
   /** Only for Docker, whose containers are one use with a count. Nobody else changes the counts from then on. */
   readonly engine?: CountedEngine;
   readonly log: Log;
+  /** Those of the process, if it has others. */
+  readonly workers?: Workers;
 }
 
 /**
@@ -41,6 +43,7 @@ export class Attachments {
   /** Docker's calls run in it, by volume, so that no reconciliation comes between their steps. */
   readonly queue = new KeyedQueue();
   readonly reconciliation: Reconciliation;
+  readonly workers: Workers;
   readonly #options: AttachmentsOptions;
   readonly #host: AttachingHost;
   /** While this object watches. */
@@ -48,6 +51,7 @@ export class Attachments {
 
   constructor(options: AttachmentsOptions) {
     this.#options = options;
+    this.workers = options.workers ?? new Workers(options.log);
     this.mountRoot = new MountRoot(options.mountRoot, join(options.directory, 'images'));
     this.#host = {
       ...options,
@@ -56,7 +60,7 @@ export class Attachments {
       fences: new VolumeFences(options.mountRoot),
       guardServers: (name) => this.guardServers(name),
     };
-    this.reconciliation = new Reconciliation(this.#host, this.queue, options.engine);
+    this.reconciliation = new Reconciliation(this.#host, this.queue, options.engine, this.workers);
   }
 
   /** The uses of all users of this host, of one volume or of all. */
@@ -213,16 +217,27 @@ export class Attachments {
    */
   watch(containers?: OwnContainers): { close(): Promise<void> } {
     const { directory, user, log, cluster, engine } = this.#options;
-    for (const name of this.#host.records.names()) void this.#volume(name).thaw(); // never throws
-    const watch = new AttachmentWatch(this.#host, containers, engine?.mounts);
+    const [{ records }, { workers }] = [this.#host, this];
+    for (const name of records.names()) void this.#volume(name).thaw(); // never throws
+    const watch = new AttachmentWatch(this.#host, workers, containers, engine?.mounts);
     const upkeep = new ImageUpkeep({
       ...this.#options,
+      workers,
+      uses: records.activity,
+      hasImages: () => records.names().some((name) => records.read(name)?.volume?.isBlock === true),
       poll: (report, signal) => cluster.pollImages(report, signal),
       images: () => this.images(),
       locked: (name, work) => this.locked(name, work),
     });
     const note = join(directory, 'gates', user);
-    this.#guard = new ServerGuard({ root: this.mountRoot, note, log, images: () => this.images() });
+    this.#guard = new ServerGuard({
+      root: this.mountRoot,
+      note,
+      log,
+      workers,
+      images: () => this.images(),
+      isAnyShared: () => this.#isAnyShared(),
+    });
     this.reconciliation.request();
     const parts = [upkeep, watch, this.#guard, this.reconciliation];
     return {
@@ -230,6 +245,14 @@ export class Attachments {
         await Promise.all(parts.map((part) => part.close()));
       },
     };
+  }
+
+  /** Whether some volume may have several containers on this host. Only Docker's are counted, so any other use may be several. */
+  #isAnyShared(): boolean {
+    const mounts = this.#options.engine?.mounts;
+    return this.uses().some(
+      ({ user, volume }) => user !== this.#options.user || (mounts?.count(volume) ?? 2) > 1,
+    );
   }
 
   #volume(name: string): HostVolume {

@@ -1,6 +1,6 @@
 /** Corrects this host's uses, and the cluster's record of them, after a call was missed or has failed. */
 import { HoldfastError, type VolumeRecord } from '@holdfast/protocol';
-import { withDeadline } from '@holdfast/runtime';
+import { type Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import { volumesInMountNamespaces } from './container-mounts.ts';
 import { type AttachingHost, HostVolume } from './host-volume.ts';
 import type { KeyedQueue } from './keyed-queue.ts';
@@ -44,28 +44,35 @@ export class Reconciliation {
   /** And those that somebody used then. */
   #usedBefore: ReadonlySet<string> = new Set();
   #hasClusterAnswered = false;
-  #timer: NodeJS.Timeout | undefined;
-  /** When it fires, on the clock of `performance`. */
-  #dueAtMs = Number.POSITIVE_INFINITY;
-  #pass: Promise<void> | undefined;
+  readonly #passes: Rounds;
+  #isStarted = false;
 
   /** `queue` is the one in which the engine's calls run. */
-  constructor(host: AttachingHost, queue: KeyedQueue, engine: CountedEngine | undefined) {
+  constructor(
+    host: AttachingHost,
+    queue: KeyedQueue,
+    engine: CountedEngine | undefined,
+    workers: Workers,
+  ) {
     this.#host = host;
     this.#queue = queue;
     this.#engine = engine;
+    this.#passes = workers.add('reconcile', UNSETTLED_MS, async () =>
+      (await this.runOnce()) ? SETTLED_MS : this.#retryMs(),
+    );
   }
 
   /** Asks for a pass soon: something has happened. More follow from then on. */
   request(): void {
-    this.#schedule(SOON_MS);
+    if (this.#isStarted) this.#passes.wakeIn(SOON_MS);
+    else if (!this.#closed.signal.aborted) this.#passes.start(SOON_MS);
+    this.#isStarted = true;
   }
 
   /** Ends the passes; resolves when the one under way has ended. */
   async close(): Promise<void> {
     this.#closed.abort();
-    clearTimeout(this.#timer);
-    await this.#pass;
+    await this.#passes.stop();
   }
 
   /** One pass. True when nothing is left to settle. Never throws: what cannot be asked stays as it is. */
@@ -90,22 +97,6 @@ export class Reconciliation {
       else log.warn({ event: 'reconcile.failed', reason: String(error) });
       return false;
     }
-  }
-
-  /** The sooner of two appointments stays: requests that keep coming must not put the pass off. */
-  #schedule(afterMs: number): void {
-    const atMs = performance.now() + afterMs;
-    if (this.#closed.signal.aborted || atMs >= this.#dueAtMs) return;
-    clearTimeout(this.#timer);
-    this.#dueAtMs = atMs;
-    this.#timer = setTimeout(() => {
-      this.#dueAtMs = Number.POSITIVE_INFINITY;
-      // A pass can be slow when nobody answers; two at a time would judge "idle twice" too soon.
-      this.#pass = (this.#pass ?? Promise.resolve())
-        .then(() => this.runOnce())
-        .then((isSettled) => this.#schedule(isSettled ? SETTLED_MS : this.#retryMs()));
-    }, afterMs);
-    this.#timer.unref();
   }
 
   /** After a boot, other hosts may wait for what this one had. There are no suspects then, whose two passes must lie apart. */

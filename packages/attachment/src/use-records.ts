@@ -13,7 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import { tryExclusiveLock } from '@holdfast/linux/locks';
 import { checkVolumeName, HoldfastError, newerFormat, type VolumeNumber } from '@holdfast/protocol';
-import { BoundedWait } from '@holdfast/runtime';
+import { type Activity, BoundedWait, directoryActivity } from '@holdfast/runtime';
 import { z } from 'zod';
 
 const VERSION = 1;
@@ -76,6 +76,11 @@ export class UseRecords {
 
   constructor(directory: string) {
     this.#directory = directory;
+  }
+
+  /** Tells when a record is written or removed, by any process. */
+  get activity(): Activity {
+    return directoryActivity(join(this.#directory, 'uses'));
   }
 
   /** The volumes that have a record. */

@@ -4,15 +4,16 @@
  */
 import { lstatSync } from 'node:fs';
 import type { MountEntry, VolumeNumber } from '@holdfast/protocol';
-import { Rounds, withDeadline } from '@holdfast/runtime';
+import { type Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import { namesOfFenced } from './fenced-volumes.ts';
 import { type AttachingHost, HostVolume } from './host-volume.ts';
 import type { MountCountsView } from './mount-counts.ts';
 import { mountAt, mountTable } from './mount-table.ts';
 import type { LocalUse } from './use-records.ts';
 
-/** Milliseconds between two looks for fences. */
+/** Milliseconds between two looks for fences while there is one, or the kernel does not tell of new ones; and else. */
 const FENCES_MS = 250;
+const NO_FENCES_MS = 5_000;
 /** Between two looks at the attached volumes, and after work that has failed. */
 const AGAIN_MS = 2_000;
 /** For an answer of the cluster. */
@@ -38,29 +39,32 @@ export class AttachmentWatch {
   readonly #failures = new Map<string, { reason: string; againAtMs: number }>();
   readonly #rounds: readonly Rounds[];
 
-  constructor(host: AttachingHost, containers?: OwnContainers, mounts?: MountCountsView) {
+  constructor(
+    host: AttachingHost,
+    workers: Workers,
+    containers?: OwnContainers,
+    mounts?: MountCountsView,
+  ) {
     this.#host = host;
     this.#containers = containers;
     this.#mounts = mounts;
-    this.#rounds = [
-      this.#every(FENCES_MS, 'fences', () => this.#checkFences()),
-      this.#every(AGAIN_MS, 'volumes', () => this.#checkVolumes()),
-    ];
+    const { activity } = host.fences;
+    const fences = workers.add('fences', FENCES_MS, async () => {
+      const isAny = this.#checkFences();
+      return isAny || !activity.isWatched() ? FENCES_MS : NO_FENCES_MS;
+    });
+    const volumes = workers.add('attached-volumes', AGAIN_MS, async () => {
+      this.#checkVolumes();
+      return AGAIN_MS;
+    });
+    this.#rounds = [fences.wakeOn(activity.onChange), volumes];
+    for (const rounds of this.#rounds) rounds.start();
   }
 
   /** Work under way is not waited for: it may wait for a quorum, and the next watch goes on with it. */
   async close(): Promise<void> {
     this.#closed.abort();
     await Promise.all(this.#rounds.map((rounds) => rounds.stop()));
-  }
-
-  #every(ms: number, what: string, look: () => void): Rounds {
-    const rounds = new Rounds(async () => {
-      this.#begin(what, 'attachments.unknown', {}, async () => look());
-      return ms;
-    });
-    rounds.start();
-    return rounds;
   }
 
   /** Begins work unless it is under way or has just failed. A failure is logged once. */
@@ -78,9 +82,12 @@ export class AttachmentWatch {
       .finally(() => this.#working.delete(key));
   }
 
-  #checkFences(): void {
-    for (const number of this.#host.fences.volumes())
+  /** Returns whether there are any. */
+  #checkFences(): boolean {
+    const fenced = this.#host.fences.volumes();
+    for (const number of fenced)
       this.#begin(`fence ${number}`, 'fence.kept', {}, () => this.#clearFence(number));
+    return fenced.length > 0;
   }
 
   /** Ends this user's programs. The last user to do so lifts the fence. */

@@ -60,8 +60,11 @@ export class KnownBucket {
 
   private constructor(parts: KnownBucketParts) {
     this.#parts = parts;
-    this.#rounds = parts.workers.add('bucket-settings', LOOK_MS, (_, failed) =>
-      this.#round(failed),
+    this.#rounds = parts.workers.add(
+      'bucket-settings',
+      LOOK_MS,
+      (_, failed) => this.#round(failed),
+      'registry',
     );
   }
 
@@ -157,6 +160,7 @@ export class KnownBucket {
     const slow = Promise.withResolvers<never>();
     const timer = setTimeout(() => {
       this.#probeAtMs = 0;
+      this.#rounds.keepPace();
       if (this.#failure !== undefined)
         slow.reject(new HoldfastError('BUCKET_FAILED', this.#failure));
     }, SLOW_MS);
@@ -176,6 +180,7 @@ export class KnownBucket {
     if (codeOf(error) !== 'BUCKET_FAILED' || stopping.aborted) return;
     if (this.#failure === undefined) log.warn({ event: 'bucket.failed', error });
     this.#failure = describeFailure(error);
+    this.#rounds.keepPace();
   }
 
   /** Resolves when {@link current} is what the registry said after the call. Throws its outages, and the disk's errors. */

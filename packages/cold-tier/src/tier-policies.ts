@@ -66,7 +66,7 @@ export class TierPolicies {
 
   constructor(parts: TierPoliciesParts) {
     this.#parts = parts;
-    this.#rounds = parts.workers.add('tier-policies', LOOK_MS, this.#round.bind(this));
+    this.#rounds = parts.workers.add('tier-policies', LOOK_MS, this.#round.bind(this), 'registry');
   }
 
   start(): void {

@@ -9,7 +9,7 @@ import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
 import { levelOf } from '@holdfast/protocol';
-import { type Log, Workers } from '@holdfast/runtime';
+import type { Log } from '@holdfast/runtime';
 import { watchCopies } from './controller/abandoned-copies.ts';
 import { ClusterVolumes } from './controller/cluster-volumes.ts';
 import { controllerAnswers } from './controller/controller.ts';
@@ -63,7 +63,7 @@ export async function startCsiDriver(options: CsiDriverOptions): Promise<() => P
   ] as const;
   const closers = [await serve(socketPath, services, log)];
   const watch = attachments.watch();
-  const workers = new Workers(log);
+  const { workers } = attachments;
   const route = routeOfClient(client.cluster);
   const measure = async () => ({
     containers: podsOf(attachments),

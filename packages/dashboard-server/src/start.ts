@@ -14,7 +14,7 @@ import { readSettings } from '@holdfast/node/identity';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { savedBytes } from '@holdfast/protocol/saved-text';
 import { allAddressesFor, DASHBOARD_PORT_OFFSET, joinAddress, listenFailure } from '@holdfast/rpc';
-import { Rounds } from '@holdfast/runtime';
+import { Workers } from '@holdfast/runtime';
 import { claimSocket } from '@holdfast/runtime/claim-socket';
 import { UnauthenticatedConnections } from '@holdfast/wire';
 import fastify from 'fastify';
@@ -57,8 +57,12 @@ export async function startDashboard(options: DashboardOptions): Promise<Listeni
   const { host, port, origin } = await placeOf(options);
   const secret = sessionSecret(dataDirectory);
   const peer = new PeerSocket(dataDirectory);
+  const workers = new Workers(log);
   const liveFor = (role: DashboardSession['role']): LiveState =>
-    new LiveState((path, signal) => peer.adminFor(anyCaller(role))(`GET ${path}`, {}, { signal }));
+    new LiveState(
+      (path, signal) => peer.adminFor(anyCaller(role))(`GET ${path}`, {}, { signal }),
+      workers,
+    );
   const parts: DashboardParts = {
     signIns: await SignIns.open(dataDirectory, secret, log),
     peer,
@@ -68,6 +72,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Listeni
     work: new ClusterWork(dataDirectory),
     fill,
     log,
+    workers,
   };
   let tls = options.http ? undefined : await readCertificate(options);
   const api = browserServer(tls, parts);
@@ -81,9 +86,9 @@ export async function startDashboard(options: DashboardOptions): Promise<Listeni
     await api.close();
     throw error;
   });
-  const renewals = new Rounds(async () => {
+  const renewals = workers.add('certificate', RENEWAL_LOOK_MS, async () => {
     try {
-      const found = tls && (await readCertificate(options));
+      const found = tls && (await readCertificate(options, tls));
       if (found === undefined || tls?.cert.equals(found.cert)) return RENEWAL_LOOK_MS;
       (api.server as HttpsServer).setSecureContext(found);
       tls = found;
@@ -117,13 +122,16 @@ async function placeOf({ dataDirectory, bind, http }: DashboardOptions) {
   return { host: own ?? config.bind ?? allAddressesFor(address), port, origin };
 }
 
-async function readCertificate({ dataDirectory, cert, key }: DashboardOptions) {
+async function readCertificate(
+  { dataDirectory, cert, key }: DashboardOptions,
+  inUse?: { cert: Buffer },
+) {
   const own = (file: 'cert' | 'key'): string => identityPath(dataDirectory, file);
   const paths = { cert: cert ?? own('cert'), key: key ?? cert ?? own('key') };
   const read = (path: string) => savedBytes(createReadStream(path), path);
   try {
     const tls = { cert: await read(paths.cert), key: await read(paths.key) };
-    createSecureContext(tls);
+    if (inUse?.cert.equals(tls.cert) !== true) createSecureContext(tls);
     return tls;
   } catch (cause) {
     throw new HoldfastError(

@@ -22,7 +22,7 @@ import {
   sharedMemoryText,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type Log, logFormat, logOutput, withDeadline } from '@holdfast/runtime';
+import { type Log, logFormat, logOutput, Workers, withDeadline } from '@holdfast/runtime';
 import pino from 'pino';
 import { withBlockVolumes } from './block-volumes/block-volumes.ts';
 import { answeringImageCommands } from './block-volumes/image-commands.ts';
@@ -74,6 +74,7 @@ const FIRST_ANSWER_MS_MAX = 2_000;
 const DAMAGED = "what was not synced is lost, and open files are stale; test this host's memory";
 
 const log = pino(logFormat('mount', 'info'), logOutput(process.stderr));
+const workers = new Workers(log);
 
 const runningServers = new RunningServers();
 
@@ -167,7 +168,7 @@ async function run(options: DaemonOptions): Promise<number> {
   if (!isSuccessor) await refuseOldBuild(client);
   watchCertificate(client, options);
   const blocks = blockVolumesOf(options, client, () => server);
-  const reports = startReports(client, mountpoint, log, blocks.watch);
+  const reports = startReports(client, mountpoint, { log, workers }, blocks.watch);
   const metrics = new MountMetrics(() => ({
     openFiles: server.openFiles,
     inFlight: server.inFlight,
@@ -213,7 +214,7 @@ function blockVolumesOf(
   server: () => MountServer,
 ) {
   const images = new KnownImages(join(stateDirectory, STATE_FILE.images));
-  startFlushing({ mountpoint, images, client });
+  startFlushing({ mountpoint, images, client, workers });
   const watch = new ImageWatch({ mountpoint, images, server, client });
   return { images, watch, reserve: new ImageReserve() };
 }

@@ -1,7 +1,7 @@
 /** Posts events to the cluster's webhook. Its URL is a secret: no error and no log line has more of it than the origin. */
 
 import { HoldfastError } from '@holdfast/protocol';
-import { pause, Rounds } from '@holdfast/runtime';
+import { pause, type Rounds, Workers } from '@holdfast/runtime';
 import { sendHttp } from '@holdfast/runtime/http';
 import type { ReportedEvent } from './events/event.ts';
 
@@ -85,17 +85,20 @@ export interface WebhookSenderOptions {
   readonly onFailure: (error: Error) => void;
   /** Milliseconds until the first retry, and between two messages. Default 2,000. */
   readonly backoffMs?: number;
+  readonly workers?: Workers;
 }
 
 /** Sends events in their order, all that wait in one message, and tries again for a day. They are lost when the process ends. */
 export class WebhookSender {
   readonly #options: WebhookSenderOptions;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   #waiting: ReportedEvent[] = [];
   #failures = 0;
 
   constructor(options: WebhookSenderOptions) {
     this.#options = options;
+    const { workers = new Workers() } = options;
+    this.#rounds = workers.add('webhook', BACKOFF_MS, this.#round.bind(this));
   }
 
   start(): void {

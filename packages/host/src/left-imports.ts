@@ -1,6 +1,7 @@
 /** Copies local Docker volumes of this host again when the process that was copying them has died. */
 import type { ClusterClient } from '@holdfast/client';
 import type { VolumeRecord } from '@holdfast/protocol';
+import type { Workers } from '@holdfast/runtime';
 import type { FillProcesses } from './fill-processes.ts';
 
 /** Milliseconds between two looks. */
@@ -13,15 +14,15 @@ const LOOK_MS = 30_000;
 export function watchLeftImports(
   { volumes, cluster }: Pick<ClusterClient, 'volumes' | 'cluster'>,
   fills: Pick<FillProcesses, 'start'>,
+  workers: Workers,
 ): () => void {
-  const look = async (): Promise<void> => {
-    // In an outage, the next look tries again.
-    const all = await volumes.list().catch(() => []);
+  const rounds = workers.add('left-imports', LOOK_MS, async (signal) => {
+    const all = await volumes.list(signal);
     for (const volume of all) if (isLeft(volume, cluster.identity.name)) fills.start(volume.name);
-  };
-  void look();
-  const timer = setInterval(() => void look(), LOOK_MS);
-  return () => clearInterval(timer);
+    return LOOK_MS;
+  });
+  rounds.start();
+  return () => void rounds.stop();
 }
 
 function isLeft({ restore }: VolumeRecord, host: string): boolean {

@@ -34,6 +34,19 @@ export class PartHealth {
     this.#probe = { atMs: nowMs, problem: undefined };
   }
 
+  /** A probe begins. A part that answered the last one counts as having answered at `sinceMs`, however long it was not asked. */
+  asked(sinceMs: number): void {
+    if (this.#answeredMs === this.#probe.atMs)
+      this.#answeredMs = Math.max(this.#answeredMs, sinceMs);
+  }
+
+  /** Whether it has answered the last probe, and not ended lately. */
+  get isCalm(): boolean {
+    return (
+      this.#answeredMs === this.#probe.atMs && this.#probe.atMs - this.#ends.lastMs >= STEADY_MS
+    );
+  }
+
   /** A probe has ended. `problem` is undefined when the part works. */
   probed(problem: string | undefined, nowMs: number): void {
     this.#probe = { atMs: nowMs, problem };

@@ -1,6 +1,6 @@
 /** Notices that a host has joined again while `holdfast run` is up. Its parts read their identity only when they start. */
 import type { ClientIdentity } from '@holdfast/client';
-import { Rounds } from '@holdfast/runtime';
+import { Workers } from '@holdfast/runtime';
 
 /** Milliseconds between two looks. The old certificate is revoked at the join, and programs wait from then on. */
 const LOOK_MS = 1_000;
@@ -16,13 +16,20 @@ export interface RejoinWatchOptions {
   /** Has the parts read their identity again. */
   readonly reload: () => void;
   readonly report: (event: string, fields: Record<string, unknown>) => void;
+  readonly workers?: Workers;
 }
 
 /**
  * Reloads once for each join of the same cluster under the same name. Any other join is only reported: open files and
  * unsent changes belong to the old cluster and name. Keeps no process alive.
  */
-export function watchRejoin({ member, read, reload, report }: RejoinWatchOptions): void {
+export function watchRejoin({
+  member,
+  read,
+  reload,
+  report,
+  workers = new Workers(),
+}: RejoinWatchOptions): void {
   let seen = member;
   async function look(): Promise<void> {
     // The peer says what is wrong with the directory.
@@ -38,5 +45,5 @@ export function watchRejoin({ member, read, reload, report }: RejoinWatchOptions
       report('host.restart-needed', { message });
     }
   }
-  new Rounds(() => look().then(() => LOOK_MS)).start();
+  workers.add('rejoin-watch', LOOK_MS, () => look().then(() => LOOK_MS)).start();
 }

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { logOutput, Rounds } from '@holdfast/runtime';
+import { logOutput, type Rounds, Workers } from '@holdfast/runtime';
 import { isAtWork } from './at-work.ts';
 import { PartHealth } from './part-health.ts';
 import { readPartLog } from './part-log.ts';
@@ -16,11 +16,12 @@ const RESTART_MS_MAX = 10_000;
 const STABLE_MS = 30_000;
 /** Milliseconds that a part gets to end by itself before it is killed. */
 const STOP_MS_MAX = 20_000;
-/** Milliseconds between two probes of a part, and for its answer. */
+/** Milliseconds between two probes of a part that is up, of one that is not or has just ended, and for the answer. */
+const CALM_PROBE_MS = 5_000;
 const PROBE_EVERY_MS = 1_000;
 const PROBE_MS_MAX = 5_000;
 /** Milliseconds between two questions whether a part is needed yet. */
-const NEEDED_EVERY_MS = 2_000;
+const NEEDED_EVERY_MS = 5_000;
 
 /** One supervised process. */
 export interface Part {
@@ -53,6 +54,7 @@ type Report = (event: string, fields: Record<string, unknown>) => void;
 interface Supervised {
   readonly part: Part;
   readonly health: PartHealth;
+  probes?: Rounds;
   child: ChildProcess | undefined;
   ended: Promise<void>;
 }
@@ -62,12 +64,13 @@ export class Supervisor {
   readonly #report: Report;
   readonly #running: Supervised[] = [];
   readonly #stop = new AbortController();
-  readonly #probes: Rounds[] = [];
+  readonly #workers: Workers;
   readonly #output = logOutput(process.stderr);
   /** The last report that was sent, as JSON. */
   #published = '';
 
-  constructor(report: Report) {
+  constructor(report: Report, workers = new Workers()) {
+    this.#workers = workers;
     this.#report = report;
   }
 
@@ -77,20 +80,20 @@ export class Supervisor {
     const entry: Supervised = { part, health, child: undefined, ended: Promise.resolve() };
     this.#running.push(entry);
     entry.ended = this.#keep(entry);
-    if (part.probe !== undefined) this.#watch(health, part.probe);
+    if (part.probe !== undefined) this.#watch(entry, part.probe);
   }
 
-  #watch(health: PartHealth, probe: PartProbe): void {
-    const rounds = new Rounds(async () => {
-      const signal = AbortSignal.timeout(PROBE_MS_MAX);
-      const problem = await probe(signal).catch(String);
+  #watch(entry: Supervised, probe: PartProbe): void {
+    const { health } = entry;
+    entry.probes = this.#workers.add('part-probes', PROBE_EVERY_MS, async () => {
+      health.asked(performance.now() - PROBE_EVERY_MS);
+      const problem = await probe(AbortSignal.timeout(PROBE_MS_MAX)).catch(String);
       health.probed(problem, performance.now());
       this.#publish();
-      return PROBE_EVERY_MS;
+      return health.isCalm ? CALM_PROBE_MS : PROBE_EVERY_MS;
     });
-    this.#probes.push(rounds);
     this.#publish();
-    rounds.start();
+    entry.probes.start();
   }
 
   /** Sends the report if it has changed. A peer that misses it has ended, and its successor is sent one. */
@@ -134,6 +137,7 @@ export class Supervisor {
       if (this.#stop.signal.aborted) return;
       if (performance.now() - started > STABLE_MS) pauseMs = RESTART_MS_MIN;
       entry.health.ended(`it ended with ${how}`, performance.now());
+      entry.probes?.wake(PROBE_EVERY_MS);
       this.#report('part.ended', { part: entry.part.name, how, restartMs: pauseMs });
       await this.#pause(pauseMs);
       pauseMs = Math.min(pauseMs * 2, RESTART_MS_MAX);
@@ -172,12 +176,14 @@ export class Supervisor {
   }
 
   /** The log of a part passes through this process, which learns its last error there, and gives plain text the common format. */
-  #forwardLog({ part, health }: Supervised, stderr: Socket): void {
+  #forwardLog(supervised: Supervised, stderr: Socket): void {
+    const { part, health } = supervised;
     // Processes that the part leaves behind must not keep this one from ending.
     stderr.unref();
     readPartLog(stderr, {
       onEntry: (entry, line) => {
         health.logged(entry, performance.now());
+        if (!health.isCalm) supervised.probes?.wake(PROBE_EVERY_MS);
         this.#output.write(`${line}\n`);
       },
       onText: (message) => {
@@ -225,7 +231,7 @@ export class Supervisor {
       if (!isOverdue) await this.#endOrphans(part, hurry.signal);
       clearTimeout(hurrying);
     }
-    await Promise.all(this.#probes.map((rounds) => rounds.stop()));
+    await Promise.all(this.#running.map(async ({ probes }) => probes?.stop()));
     process.off('SIGTERM', passOver);
   }
 

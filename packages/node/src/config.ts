@@ -84,7 +84,7 @@ const KEYS = {
   seeds: SEEDS.describe('where to look for peers when the known addresses do not answer'),
   capacity: size().describe('bytes that chunks may take; 0: all of the disk'),
   'repair-interval': duration(1_000, 3_600_000).describe(
-    'time between comparisons of chunks with other peers',
+    'time between comparisons of chunks with other peers; up to 1m while idle',
   ),
   'repair-rate': size().describe('bytes per second that repair copies at most; 0: no limit'),
   'orphan-age': duration(1_000, 30 * 86_400_000).describe(

@@ -15,11 +15,12 @@ import { type AddedShardParts, openAddedShard } from './leaders/added-shard.ts';
 import type { Leadership } from './leaders/leadership.ts';
 import type { ShardGroups } from './leaders/shard-groups.ts';
 
-/** Milliseconds between rounds. */
+/** Milliseconds between rounds while something happens, and while nothing does. */
 const ROUND_MS = 500;
-/** Rounds between looks at who leads what, and at unfinished volumes. */
-const SPREAD_ROUNDS = 20;
-const VOLUME_ROUNDS = 10;
+const REST_MS = 10_000;
+/** Milliseconds between looks at who leads what, and at unfinished volumes. A rest may end a second early. */
+const SPREAD_MS = 9_000;
+const VOLUMES_MS = 5_000;
 
 /** What {@link Controller} works with. */
 export interface ControllerOptions extends AddedShardParts {
@@ -46,15 +47,19 @@ export class Controller {
   #settled: ClusterMap | undefined;
   /** The term in which this peer led in the last round. Another may have led between two rounds. */
   #ledTerm: number | undefined;
+  #spreadAtMs = performance.now();
+  #finishedAtMs = performance.now();
 
   constructor(options: ControllerOptions) {
     this.#options = options;
-    let round = 0;
     // No backoff: each round also judges the peers.
-    this.#rounds = options.workers.add('controller', ROUND_MS, async (_, failed) => {
-      await this.#round(++round).catch(failed);
-      return ROUND_MS;
-    });
+    this.#rounds = options.workers
+      .add('controller', ROUND_MS, async (_, failed) => {
+        const restMs = await this.#round().catch(failed);
+        return Math.max(ROUND_MS, restMs ?? 0);
+      })
+      .wakeOn(options.workers.activity('local-shards').onChange, ROUND_MS)
+      .wakeOn((wake) => options.leadership.reach.onChange(wake));
   }
 
   start(): void {
@@ -67,14 +72,18 @@ export class Controller {
     this.#options.log[isPassing ? 'debug' : 'error']({ event: 'controller.round.failed', error });
   }
 
-  async #round(round: number): Promise<void> {
+  /** Resolves to the milliseconds for which nothing is due, unless a shard or the map changes. */
+  async #round(): Promise<number> {
     const { registry, raft, groups, leadership, liveness } = this.#options;
     await groups.reconcile();
     // Not waited for: one of them may be silent.
     void leadership.askFollowers(performance.now());
     await leadership.leaveUnreachablePeer();
     await leadership.leaveFullDisk();
-    if (round % SPREAD_ROUNDS === 0) await leadership.spread();
+    if (performance.now() - this.#spreadAtMs >= SPREAD_MS) {
+      this.#spreadAtMs = performance.now();
+      await leadership.spread();
+    }
     const { isLeader } = registry;
     const term = isLeader ? raft.status(SYSTEM_SHARD)?.term : undefined;
     if (isLeader && term !== this.#ledTerm) {
@@ -82,11 +91,16 @@ export class Controller {
       this.#options.log.info({ event: 'controller.leading' });
     }
     this.#ledTerm = term;
-    if (isLeader) await this.#decide(round);
-    else liveness.watch(this.#options.map.current?.peers ?? []);
+    const { map } = this.#options;
+    if (isLeader) await this.#decide();
+    else liveness.watch(map.current?.peers ?? []);
+    if (!groups.isSettled || !leadership.isCalm || this.#opening !== undefined) return 0;
+    if (!isLeader) return Math.min(REST_MS, this.#spreadAtMs + REST_MS - performance.now());
+    if (map.current !== this.#settled) return 0;
+    return Math.min(VOLUMES_MS, liveness.msUntilVerdict(map.current?.peers ?? []));
   }
 
-  async #decide(round: number): Promise<void> {
+  async #decide(): Promise<void> {
     const { registry, liveness, volumes } = this.#options;
     const { map } = registry.applied();
     if (map === undefined) return;
@@ -102,13 +116,14 @@ export class Controller {
         .finally(() => {
           this.#opening = undefined;
         });
-    if (round % VOLUME_ROUNDS === 0)
-      this.#finishing ??= volumes
-        .rollForward(registry.applied().volumes)
-        .catch((error: unknown) => this.#note(error))
-        .finally(() => {
-          this.#finishing = undefined;
-        });
+    if (performance.now() - this.#finishedAtMs < VOLUMES_MS) return;
+    this.#finishedAtMs = performance.now();
+    this.#finishing ??= volumes
+      .rollForward(registry.applied().volumes)
+      .catch((error: unknown) => this.#note(error))
+      .finally(() => {
+        this.#finishing = undefined;
+      });
   }
 
   /** A round makes at most as many changes as there are shards, so that peers are judged in between. */

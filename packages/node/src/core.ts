@@ -56,6 +56,7 @@ import type { PeerIdentityFiles, PeerSettings } from './membership/identity.ts';
 import { IdentityKeeper } from './membership/identity-keeper.ts';
 import { Incarnation } from './membership/incarnation.ts';
 import { type Consensus, openConsensus } from './open-consensus.ts';
+import { followActivity } from './peer-activity.ts';
 import type { Teardown } from './teardown.ts';
 
 /** What {@link buildCore} starts from. */
@@ -130,6 +131,7 @@ export async function buildCore(input: CoreInput): Promise<Core> {
   const ofNetwork = { rpc, peers, book, map, incarnation, generations };
   const consensus = await openConsensus({ ...ofProcess, ...ofNetwork });
   const { raft, wal } = consensus;
+  followActivity(input.workers, raft, map);
   const stateGuard = new StateGuard({ self, raft, map: () => map.current, metrics, log });
   const system = new SystemReplica({ dataDirectory: config.dataDirectory, stateGuard, map, wal });
   const systemShard = (): SystemShard | undefined => system.current;
@@ -223,23 +225,25 @@ async function openNetwork(input: CoreInput): Promise<Network> {
 
 /** Looks through the metadata on this peer's disk, and compares it with that of others, until the peer stops. */
 function watchState(
-  { identity, teardown, stopping }: CoreInput,
+  { identity, teardown, workers }: CoreInput,
   core: Pick<Core, 'rpc' | 'peers' | 'raft' | 'stateGuard' | 'systemShard'>,
   shards: VolumeShards,
 ): void {
   const { rpc, peers, raft, stateGuard, systemShard } = core;
-  stateGuard.start(() => [async () => systemShard()?.inspect(), ...shards.inspections()]);
+  stateGuard.start(workers, () => [async () => systemShard()?.inspect(), ...shards.inspections()]);
   teardown.add('state guard', () => stateGuard.close());
   const digests = (): DigestsAnswer => shards.digests();
   rpc.handle(RPC.digests, ['node'], nothing, () => Promise.resolve(digests()));
-  void compareStates({
+  const comparison = compareStates({
     self: identity.number,
     raft,
     peers,
     digests,
     onOutvoted: (shard, index) => shards.outvoted(shard, index),
-    signal: stopping,
+    workers,
   });
+  // Not waited for: a silent peer has seconds to answer.
+  teardown.add('state comparison', () => void comparison.stop());
 }
 
 function statusOf(

@@ -213,12 +213,13 @@ function noCluster(dataDirectory: string): HoldfastError {
   );
 }
 
-function newLiveness({ config, rpc, map, registry }: Core): Liveness {
+function newLiveness({ config, rpc, map, registry, raft }: Core): Liveness {
   return new Liveness({
     downAfterMs: config.downAfterMs,
     outAfterMs: config.outAfterMs,
     now: () => performance.now(),
     isClockInDoubt: () => rpc.isClockInDoubt,
+    raftHeardAt: (peer) => raft.heardAt(peer),
     peer: (number) => map.peer(number),
     execute: (change) => registry.execute(change),
   });
@@ -230,7 +231,7 @@ async function serve(
   hostParts: ConditionSource['hostParts'],
 ): Promise<HeartbeatSender> {
   const { self, config, map, book, peers, registry, rpc, wire, log, workers, teardown } = core;
-  const { raft, groups, leadership, volumes, freezes, stopping } = core;
+  const { raft, groups, leadership, volumes, freezes } = core;
   const liveness = newLiveness(core);
   const chunks = await openChunks(core);
   const { store, repair, orphans, copies, tierPolicies, bucketWork } = chunks;
@@ -265,7 +266,7 @@ async function serve(
   const discovery: Discovery = beginDiscovery(core);
   teardown.start({ heartbeat });
   guard.start(heartbeat);
-  void watchOwnReach({ self, map, peers, log, stopping }, leadership.reach);
+  teardown.start({ reach: watchOwnReach({ self, map, peers, log, workers }, leadership.reach) });
   const { runInShard, queryShard } = core;
   const ofShards = { raft, groups, leadership, runInShard, queryShard };
   const controller = new Controller({
@@ -374,7 +375,7 @@ async function openShards({ groups, wal, map, identity, self }: Core): Promise<v
 }
 
 function newHeartbeat(
-  { self, config, identity, settings, registry, peers, map, book, log }: Core,
+  { self, config, identity, settings, registry, peers, map, book, log, raft, workers }: Core,
   o: { readonly liveness: Liveness; readonly discovery: () => Discovery; readonly store: DiskSet },
 ): HeartbeatSender {
   const { name: _, ...sign } = factsOf(identity.name, settings, identity.incarnation);
@@ -385,6 +386,8 @@ function newHeartbeat(
     peers,
     map,
     log,
+    workers,
+    followedTerm: () => followedTerm(raft),
     downAfterMs: config.downAfterMs,
     facts: () => ({
       ...sign,
@@ -397,6 +400,12 @@ function newHeartbeat(
     },
     search: () => searchPeers(config.seeds, o.discovery(), finder),
   });
+}
+
+function followedTerm(raft: Core['raft']): number | undefined {
+  const status = raft.status(SYSTEM_SHARD);
+  const hasAll = status?.applied === status?.lastIndex && raft.mayLead(SYSTEM_SHARD);
+  return hasAll && status?.role === 'follower' && status.leader !== 0 ? status.term : undefined;
 }
 
 async function listenWire(core: Core): Promise<void> {

@@ -19,6 +19,7 @@ export function beginDiscovery(core: Core): Discovery {
   const options = {
     self,
     log,
+    workers: core.workers,
     clusterId: identity.clusterId,
     tls: () => identity.tls,
     isRevoked: (serial: string) => map.isRevoked(serial),
@@ -53,8 +54,12 @@ export function beginDiscovery(core: Core): Discovery {
   };
   meet();
   map.onChange(meet);
-  const timer = setInterval(meet, MEET_MS);
-  core.teardown.add('discovery timer', () => clearInterval(timer));
+  const meetings = core.workers.add('discovery', MEET_MS, async () => {
+    meet();
+    return MEET_MS;
+  });
+  meetings.start(MEET_MS);
+  core.teardown.add('discovery meetings', () => meetings.stop());
   return discovery;
 }
 

@@ -84,7 +84,12 @@ export class Repair {
     this.#limits = { ...REPAIR_DEFAULTS, ...options.limits };
     const { store, call, log, self, map, review, bulk = new BulkGate() } = options;
     const limits = this.#limits;
-    this.#rounds = options.workers.add('repair', limits.intervalMs, this.#pacedRound.bind(this));
+    this.#rounds = options.workers.add(
+      'repair',
+      limits.intervalMs,
+      this.#pacedRound.bind(this),
+      'all-shards',
+    );
     const { signal } = this.#stop;
     const metrics = new RepairMetrics(options.registry, () => this.status());
     const peers = new PeerDigests(call);

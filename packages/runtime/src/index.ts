@@ -11,7 +11,7 @@ export { logFormat } from './log-format.ts';
 export { logOutput } from './log-output.ts';
 export { pause, withDeadline } from './pause.ts';
 export { RateLimiter } from './rate-limiter.ts';
-export { type Activity, Rounds, type WakeSource } from './rounds.ts';
+export type { Activity, Rounds, WakeSource } from './rounds.ts';
 export { Semaphore } from './semaphore.ts';
 export { sharingRuns } from './shared-runs.ts';
 export { SilentPeers } from './silent-peers.ts';

@@ -13,7 +13,7 @@ import {
   ROOT_VOLUME,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { forEachOf, Rounds } from '@holdfast/runtime';
+import { forEachOf, type OnFailure, type Rounds, Workers } from '@holdfast/runtime';
 import { withoutGaps } from './intent-log/gaps.ts';
 import { expireSilent, type TakeIntents, takenFrom } from './intent-log/replay.ts';
 import { refusalOf } from './refusals.ts';
@@ -30,7 +30,7 @@ export interface IncarnationSource {
 
 /** What {@link ShardRecovery} works with. */
 export interface ShardRecoveryOptions
-  extends Pick<VolumeServiceOptions, 'raft' | 'takeIntents' | 'onSyncedLost'> {
+  extends Pick<VolumeServiceOptions, 'raft' | 'takeIntents' | 'onSyncedLost' | 'workers'> {
   readonly incarnation?: IncarnationSource;
 }
 
@@ -46,7 +46,7 @@ const SESSIONS_MAX = 16;
 export class ShardRecovery {
   readonly #shard: VolumeShard;
   readonly #options: ShardRecoveryOptions;
-  readonly #rounds = new Rounds((signal) => this.#round(signal));
+  readonly #rounds: Rounds;
   /** The highest incarnation that the state was seen to have entered. */
   #entered = 0;
   #leadership = 0;
@@ -56,6 +56,8 @@ export class ShardRecovery {
   constructor(shard: VolumeShard, options: ShardRecoveryOptions) {
     this.#shard = shard;
     this.#options = options;
+    const { workers = new Workers() } = options;
+    this.#rounds = workers.add('shard-recovery', RETRY_MS, this.#round.bind(this));
   }
 
   get #wanted(): number {
@@ -93,12 +95,13 @@ export class ShardRecovery {
     else void this.#rounds.stop();
   }
 
-  async #round(signal: AbortSignal): Promise<number> {
+  async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
     try {
       await this.#enter(signal);
       if (!signal.aborted) void this.#rounds.stop();
     } catch (error) {
       this.#failure = error;
+      failed(error);
     }
     return RETRY_MS;
   }

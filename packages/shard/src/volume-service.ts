@@ -36,7 +36,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { Workers } from '@holdfast/runtime';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import type { PauseRequest } from './calls/shard-calls.ts';
 import { BaseCopier } from './clones/base-copier.ts';
 import { toldAsOutage } from './clones/base-outage.ts';
@@ -122,7 +122,7 @@ export class VolumeService {
   readonly #now: () => number;
   readonly #nowNs: () => bigint;
   readonly #stopListening: () => void;
-  #sweeping: NodeJS.Timeout | undefined;
+  readonly #sweeps: Rounds;
   #leadership = 0;
   #beginning: Promise<void> = Promise.resolve();
 
@@ -160,6 +160,7 @@ export class VolumeService {
     this.#callbacks = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
     const { workers = new Workers() } = options;
+    this.#sweeps = workers.add('session-leases', SWEEP_MS, async () => this.#sweep());
     this.#housekeeping = new Housekeeping({
       state,
       workers,
@@ -261,18 +262,20 @@ export class VolumeService {
     }
     if (leadership !== this.#leadership) return;
     this.leases.lead();
-    this.#sweeping = setInterval(() => {
-      this.leases.sweep();
-      this.blocked.sweep();
-    }, SWEEP_MS);
-    this.#sweeping.unref();
+    this.#sweeps.start(SWEEP_MS);
     this.#housekeeping.start();
     this.#inlineMover?.start();
     this.#copier.start();
   }
 
+  #sweep(): number {
+    const restMs = this.leases.sweep();
+    this.blocked.sweep();
+    return restMs;
+  }
+
   #stopLeading(): void {
-    clearInterval(this.#sweeping);
+    void this.#sweeps.stop();
     this.leases.resign();
     this.#recalls.release();
     this.#pauses.forget();
@@ -590,9 +593,10 @@ export class VolumeService {
     o: SessionHeartbeat,
   ): Promise<{ leaseMs: number; intentPeers: readonly number[] }> {
     // A leader that was deposed during a stall must not renew a lease that its successor has ended.
-    await this.#options.raft.readBarrier(this.#id);
+    const [arrivedAt, canWait] = [this.#now(), this.leases.isRoutine(session, channel, o)];
+    await this.#options.raft.readBarrier(this.#id, { canWait });
     await this.#beginning;
-    await this.leases.heard(session, channel, o);
+    await this.leases.heard(session, channel, o, arrivedAt);
     this.blocked.heard(session);
     const intentPeers = intentLogsOf(this.#shard.state, session).peers;
     return { leaseMs: this.#options.leaseMs ?? LIMITS.sessionLeaseMs, intentPeers };

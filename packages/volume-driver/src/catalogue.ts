@@ -2,7 +2,7 @@
 
 import { StateFile } from '@holdfast/durable/state-file';
 import { HoldfastError } from '@holdfast/protocol';
-import { interruptible, Rounds } from '@holdfast/runtime';
+import { interruptible, type Rounds, Workers } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { VolumeBackend, VolumeInfo } from './backend.ts';
 import type { DriverLog } from './log.ts';
@@ -45,10 +45,7 @@ export class Catalogue {
   readonly #known: Map<string, VolumeInfo>;
   readonly #log: DriverLog;
   readonly #quorum: QuorumWatch;
-  readonly #rounds = new Rounds(async (stopped) => {
-    await this.#look(stopped);
-    return this.#isAway ? LOOK_AGAIN_MS : REFRESH_MS;
-  });
+  readonly #rounds: Rounds;
   /** The cluster did not answer the last time: known volumes are answered at once. */
   #isAway = false;
 
@@ -58,7 +55,12 @@ export class Catalogue {
     quorum: QuorumWatch,
     paths: readonly string[],
     log: DriverLog,
+    workers = new Workers(),
   ) {
+    this.#rounds = workers.add('volume-list', LOOK_AGAIN_MS, async (stopped) => {
+      await this.#look(stopped);
+      return this.#isAway ? LOOK_AGAIN_MS : REFRESH_MS;
+    });
     this.#quorum = quorum;
     this.#log = log;
     this.#backend = backend;

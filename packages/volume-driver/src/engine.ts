@@ -1,10 +1,10 @@
 /** Asks the Docker Engine for its containers, and makes the driver known to it. */
 import { createInterface } from 'node:readline';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { EngineView } from '@holdfast/attachment';
 import type { HookContainer } from '@holdfast/attachment/hooks/containers';
 import type { ContainerUse } from '@holdfast/history/reports/report';
 import { HoldfastError } from '@holdfast/protocol';
+import type { Workers } from '@holdfast/runtime';
 import { z } from 'zod';
 import type { EngineApi } from './engine-api.ts';
 import type { DriverLog } from './log.ts';
@@ -178,27 +178,26 @@ export class EngineClient {
  * the other. Needed because an engine without a volume of this driver does not look for it by itself,
  * and its Swarm then places no task that wants one on this host. An engine answers when it has started its containers.
  */
-export async function introduceToEngines(
+export function introduceToEngines(
   engine: EngineClient,
-  log: DriverLog,
-  signal: AbortSignal,
+  { log, workers }: { readonly log: DriverLog; readonly workers: Workers },
+  until: AbortSignal,
   { onIntroduced, onGone }: { readonly onIntroduced: () => void; readonly onGone: () => void },
 ): Promise<void> {
-  let waitMs = RETRY_MS;
-  while (!signal.aborted) {
+  const round = async (signal: AbortSignal): Promise<number> => {
     try {
       await engine.discoverDrivers();
       log.info({ event: 'engine.introduced' });
       onIntroduced();
-      waitMs = RETRY_MS;
       await engine.untilGone(signal).finally(() => {
         if (!signal.aborted) onGone();
       });
+      return RETRY_MS;
     } catch (error) {
       // An engine is started by others and may never come: retried for ever, at a bounded pace.
       log.debug({ event: 'engine.absent', reason: String(error) });
+      return RETRY_MS_MAX;
     }
-    await delay(waitMs, undefined, { signal }).catch(() => {});
-    waitMs = Math.min(2 * waitMs, RETRY_MS_MAX);
-  }
+  };
+  return workers.add('engine-watch', RETRY_MS, round).runUntil(until);
 }

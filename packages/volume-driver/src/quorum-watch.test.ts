@@ -7,7 +7,7 @@ const never = (): Promise<never> => new Promise(() => {});
 const nobody = () => Promise.reject(new HoldfastError('UNREACHABLE', 'no peer answers'));
 
 function watch(missingPeers: VolumeBackend['missingPeers'], startingMs: number): QuorumWatch {
-  const quorum = new QuorumWatch({ missingPeers }, startingMs);
+  const quorum = new QuorumWatch({ missingPeers }, { startingMs });
   quorum.start();
   onTestFinished(() => quorum.close());
   return quorum;

@@ -1,6 +1,6 @@
 /** Knows whether the cluster has a quorum before Docker asks, so that Docker need not wait until that is found out. */
 import { HoldfastError } from '@holdfast/protocol';
-import { pause, Rounds, withDeadline } from '@holdfast/runtime';
+import { pause, type Rounds, Workers, withDeadline } from '@holdfast/runtime';
 import type { VolumeBackend } from './backend.ts';
 
 /** Milliseconds between two looks at the peers: while there is a quorum, and while there is none. */
@@ -37,9 +37,12 @@ export class QuorumWatch {
   #misses = 0;
   #isStarting = false;
 
-  constructor(backend: Pick<VolumeBackend, 'missingPeers'>, startingMs = STARTING_MS) {
+  constructor(
+    backend: Pick<VolumeBackend, 'missingPeers'>,
+    { startingMs = STARTING_MS, workers = new Workers() } = {},
+  ) {
     const startedAtMs = performance.now() + startingMs;
-    this.#rounds = new Rounds(async () => {
+    this.#rounds = workers.add('quorum-watch', LOOK_AGAIN_MS, async () => {
       try {
         // Hosts that were there a moment ago may only be busy.
         this.#missing = await backend.missingPeers(this.#misses === 0);

@@ -42,6 +42,8 @@ export interface VolumeDriverOptions {
   /** Folder for the counts of Mounts and a copy of those volumes; default `stateDirectory`. It must exist, and may be in memory. */
   readonly runtimeDirectory?: string;
   readonly log: DriverLog;
+  /** Those of the process, if it has others. */
+  readonly workers?: Workers;
   /** Default /mnt/cluster. */
   readonly mountRoot?: string;
   /** Default /run/docker/plugins/holdfast.sock; its base name is the driver's name in Docker. */
@@ -83,7 +85,7 @@ export async function startVolumeDriver(
   await claimSocket(socketPath);
   const name = basename(socketPath, '.sock');
   const local = engineSocket === '' ? undefined : localEngine(engineSocket, name, options.log);
-  const { server, attachments, names, projects, watches } = assemble(options, local);
+  const { server, attachments, names, projects, watches, workers } = assemble(options, local);
   await listen(server, socketPath);
   if (options.notesDirectory !== undefined)
     leaveAbsenceNote(options.notesDirectory, name, options.log);
@@ -92,7 +94,7 @@ export async function startVolumeDriver(
   const introduction =
     local === undefined
       ? undefined
-      : introduceToEngines(local.engine, options.log, stop.signal, {
+      : introduceToEngines(local.engine, { log: options.log, workers }, stop.signal, {
           onIntroduced() {
             local.givenUp.request();
             names?.engineChanged();
@@ -144,6 +146,7 @@ interface Assembly {
   readonly attachments: Attachments;
   readonly names: VolumeNames | undefined;
   readonly projects: ProjectNotes | undefined;
+  readonly workers: Workers;
   readonly watches: readonly { start(): void; close(): Promise<void> }[];
 }
 
@@ -152,11 +155,12 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const outbox = new EventOutbox();
   const log = notingEvents(options.log, outbox, host);
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  const quorum = new QuorumWatch(backend);
+  const { workers = new Workers(log) } = options;
+  const quorum = new QuorumWatch(backend, { workers });
   const copies = [...new Set([runtimeDirectory, stateDirectory])].map((directory) =>
     join(directory, CATALOGUE_FILE),
   );
-  const catalogue = new Catalogue(backend, quorum, copies, log);
+  const catalogue = new Catalogue(backend, quorum, copies, log, workers);
   const attachments = new Attachments({
     cluster: backend,
     host,
@@ -168,11 +172,11 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
       view: local && (() => local.engine.view()),
     },
     log,
+    workers,
   });
   const { mountRoot, mounts } = attachments;
   const { patienceMs = PATIENCE_MS } = options;
   const populating = new Populating({ backend, mountRoot, engine: local?.engine, host, log });
-  const workers = new Workers(log);
   const projects = local && new ProjectNotes({ ...local, engine: local.api, backend, workers });
   const driver = new VolumeDriver({
     backend,
@@ -215,7 +219,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     ...reporters,
     ...hookAgentsOf(options, { local, attachments, workers }),
   ];
-  return { server, attachments, names, projects, watches };
+  return { server, attachments, names, projects, watches, workers };
 }
 
 function hookAgentsOf(
@@ -246,9 +250,8 @@ function reporterOf(
     attachments,
     names,
     workers,
-  }: Pick<Assembly, 'attachments' | 'names'> & {
+  }: Pick<Assembly, 'attachments' | 'names' | 'workers'> & {
     readonly local: LocalEngine | undefined;
-    readonly workers: Workers;
   },
 ): Reporter {
   const uses = local && new ContainerUses(local.engine, attachments.mounts);

@@ -8,7 +8,7 @@ import {
   type ImageReport,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type Log, Rounds } from '@holdfast/runtime';
+import type { Activity, Log, Rounds, Workers } from '@holdfast/runtime';
 import { canGrowMounted, geometryOf, growMounted, hasRoomToGrow } from './grow.ts';
 import { HeldFreeze } from './held-freeze.ts';
 import { imagePath } from './image.ts';
@@ -16,8 +16,9 @@ import { liftLimits } from './lift-limits.ts';
 import { nodeOfLoopDevice, useOfLoopDevice } from './loop-device.ts';
 import { measureImage, TRIM_STEP_BYTES, TrimTrigger, trimStep } from './trim.ts';
 
-/** Milliseconds until the next look while no image is mounted, or after a failure. */
+/** Milliseconds until the next look after a failure or a change of the host's uses; and while no block volume is attached. */
 const AGAIN_MS = 500;
+const NO_IMAGES_MS = 1_000;
 /** For an answer of the leader, which may wait 4 s for news. */
 const ANSWER_MS = 6_000;
 /** Between two looks at what the images take. It is longer than ext4 takes to commit. */
@@ -38,8 +39,13 @@ interface UpkeepParts {
   readonly host: string;
   readonly mountRoot: string;
   readonly log: Log;
+  readonly workers: Workers;
+  /** Of the volumes that the host uses. */
+  readonly uses: Activity;
   readonly poll: (report: ImageReport, signal: AbortSignal) => Promise<ImageNews>;
   readonly images: () => MountedImage[];
+  /** Whether a block volume is attached, though its image may not be in order yet. */
+  readonly hasImages: () => boolean;
   /** Runs work while no process of this host does other work on the volume. */
   readonly locked: (name: string, work: () => Promise<void>) => Promise<void>;
 }
@@ -71,7 +77,13 @@ export class ImageUpkeep {
 
   constructor(parts: UpkeepParts) {
     this.#parts = parts;
-    this.#rounds = [new Rounds(() => this.#poll()), new Rounds(() => this.#trimAll())];
+    const { workers, uses } = parts;
+    this.#rounds = [
+      workers
+        .add('image-requests', AGAIN_MS, () => this.#poll(), uses)
+        .wakeOn(uses.onChange, AGAIN_MS),
+      workers.add('image-trim', TRIM_MS, () => this.#trimAll()),
+    ];
     for (const rounds of this.#rounds) rounds.start();
   }
 
@@ -93,7 +105,7 @@ export class ImageUpkeep {
     const news = this.#news.signal;
     try {
       const images = this.#parts.images();
-      if (images.length === 0) return this.#rest();
+      if (images.length === 0) return this.#rest(this.#parts.hasImages() ? AGAIN_MS : NO_IMAGES_MS);
       const met = this.#requests.filter(({ id, volume }) =>
         this.#freezes.get(volume)?.held.hasMet(id),
       );
@@ -112,13 +124,13 @@ export class ImageUpkeep {
     } catch {
       if (news.aborted) return 0;
       // Without the leader, nobody would say when to thaw.
-      return this.#rest();
+      return this.#rest(AGAIN_MS);
     }
   }
 
-  #rest(): number {
+  #rest(ms: number): number {
     this.#follow([], []);
-    return AGAIN_MS;
+    return ms;
   }
 
   /** Freezes what is requested, and thaws all else. */

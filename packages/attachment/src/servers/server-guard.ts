@@ -1,6 +1,6 @@
 /** Keeps a second database server of this host off the files of a first. See docs/decisions/0051-one-server.md. */
 import { dirname, join } from 'node:path';
-import { type Log, pause, Rounds } from '@holdfast/runtime';
+import { type Log, pause, type Rounds, type Workers } from '@holdfast/runtime';
 import { containerOf, processIds } from '../container-mounts.ts';
 import { dataDirectoriesOf } from '../data-directories.ts';
 import type { MountRoot } from '../mount-root.ts';
@@ -30,6 +30,8 @@ const LOOK_MS = 2_000;
 const POLL_MS = 250;
 /** The latter after a volume has got a further container, and for how long: replicas may then start on an empty volume. */
 const ALERT = { intervalMs: 50, lastsMs: 30_000 } as const;
+/** Both while no volume has several containers. `prepare` comes before a second one, unless that has a bind mount. */
+const CALM = { lookMs: 10_000, pollMs: 1_000 } as const;
 
 /** Milliseconds for which a refusal is told of, if the first server runs so long. */
 const REFUSAL_MS = 86_400_000;
@@ -48,6 +50,9 @@ export interface ServerGuardParts {
   /** The file that names the keeper of this user's gate. */
   readonly note: string;
   readonly log: Log;
+  readonly workers: Workers;
+  /** Whether some volume may have several containers. */
+  isAnyShared(): boolean;
   /** The block volumes that are mounted. */
   images(): readonly { readonly volume: string; readonly device: string }[];
 }
@@ -62,7 +67,7 @@ export class ServerGuard {
   readonly #keeper: GateKeeper;
   readonly #owners = new DirectoryOwners();
   readonly #closed = new AbortController();
-  readonly #rounds = new Rounds(async () => this.#round());
+  readonly #rounds: Rounds;
   /** Marks that are set or under way, by the server that they were set for and the name. */
   #marks = new Map<string, Promise<void>>();
   /** The processes that the last look found in a directory of another container. */
@@ -70,7 +75,9 @@ export class ServerGuard {
   #gate: OpenGate | undefined;
   /** The processes at the last two regular looks, the earlier first. A new one may not have become a server yet. */
   #seen: readonly [Set<number>, Set<number>] = [new Set(), new Set()];
-  #lookAtMs = 0;
+  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  /** What `isAnyShared` said at the last regular look. */
+  #isShared = true;
   #alertUntilMs = 0;
   /** Volumes in which a look is searching for a new data directory. */
   readonly #searched = new Set<string>();
@@ -80,6 +87,7 @@ export class ServerGuard {
 
   constructor(parts: ServerGuardParts) {
     this.#parts = parts;
+    this.#rounds = parts.workers.add('server-guard', POLL_MS, async () => this.#round());
     this.#keeper = new GateKeeper(parts.note);
     try {
       const gate = this.#keeper.adopt();
@@ -206,11 +214,13 @@ export class ServerGuard {
   #round(): number {
     try {
       const pids = processIds().map(Number);
-      const isDue = performance.now() >= this.#lookAtMs;
+      const isDue = performance.now() - this.#lookedAtMs >= (this.#isCalm ? CALM.lookMs : LOOK_MS);
       if (isDue) {
-        this.#lookAtMs = performance.now() + LOOK_MS;
+        this.#lookedAtMs = performance.now();
         this.#seen = [this.#seen[1], new Set(pids)];
+        this.#isShared = true; // also if that cannot be told
         this.#keep();
+        this.#isShared = this.#parts.isAnyShared();
       }
       const young = serverProcesses(pids.filter((pid) => !this.#seen[0].has(pid)));
       this.#followSetUps(young);
@@ -218,7 +228,13 @@ export class ServerGuard {
     } catch (error) {
       this.#failed(error);
     }
-    return performance.now() < this.#alertUntilMs ? ALERT.intervalMs : POLL_MS;
+    if (performance.now() < this.#alertUntilMs) return ALERT.intervalMs;
+    return this.#isCalm ? CALM.pollMs : POLL_MS;
+  }
+
+  get #isCalm(): boolean {
+    const isAlert = performance.now() < this.#alertUntilMs || this.#intruders.size > 0;
+    return !this.#isShared && !isAlert;
   }
 
   /** The servers of initdb are too short-lived to be found for sure, so its directory is searched for in its volumes. */

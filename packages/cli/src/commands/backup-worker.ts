@@ -2,6 +2,7 @@ import { setPriority } from 'node:os';
 import { ClusterClient } from '@holdfast/client';
 import { requireMember } from '@holdfast/host/data-directory';
 import { endSoon, stopReason } from '@holdfast/host/stop-signal';
+import { Workers } from '@holdfast/runtime';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { runsForLong } from '../memory.ts';
@@ -46,17 +47,18 @@ export function addWorker(backup: Command): void {
         log.info({ event, ...fields });
       const ended = new AbortController();
       const untilEnded = AbortSignal.any([signal, ended.signal]);
-      const saving = keepSettings(client, log, untilEnded);
+      const workers = new Workers(log);
+      const saving = keepSettings(client, { log, workers }, untilEnded);
       const mirroring = keepMirrors({
         client,
         dataDirectory,
-        log,
+        workers,
         report,
         membership: MEMBERSHIP,
         signal: untilEnded,
       });
       try {
-        await new BackupWorker({ client, dataDirectory, jobsMax, report, signal }).run();
+        await new BackupWorker({ client, dataDirectory, jobsMax, report, signal, workers }).run();
       } finally {
         ended.abort();
         await Promise.all([mirroring, saving]);

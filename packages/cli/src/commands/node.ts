@@ -25,7 +25,7 @@ const FLAGS = {
   '--out-after <duration>': 'time down after which its data is copied elsewhere (default: 10m)',
   '--capacity <size>': 'bytes that chunks may take (default: all of the disk)',
   '--repair-interval <duration>':
-    'time between comparisons of chunks with other peers (default: 10s)',
+    'time between comparisons of chunks with other peers (default: 10s; up to 1m while idle)',
   '--repair-rate <size>':
     'bytes per second that repair copies at most (default: 100M; 0: no limit)',
   '--orphan-age <duration>':
@@ -65,9 +65,12 @@ export function addNode(program: Command): void {
       ...(typeof options['config'] === 'string' ? { file: options['config'] } : {}),
     });
     const mounts = new UnsupervisedMounts(dataDirectory);
-    mounts.watch();
     const hostParts = () => [...mounts.down, ...supervised()];
-    await runPeer(() => startPeer(config, { hostParts }));
+    await runPeer(async () => {
+      const peer = await startPeer(config, { hostParts });
+      peer.core.teardown.add('unsupervised mounts', mounts.watch(peer.core.workers));
+      return peer;
+    });
   });
   node
     .command('ls')

@@ -18,6 +18,7 @@ import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { lastingEngineSocket } from '@holdfast/install/container/engine-socket';
 import { HoldfastError } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { createLog } from '@holdfast/runtime/create-log';
 import { type Command, Option } from 'commander';
 import { adminAt } from '../admin.ts';
@@ -130,7 +131,8 @@ async function runHost(
   command: Command,
   options: RunOptions,
 ): Promise<void> {
-  const supervisor = new Supervisor(report);
+  const workers = new Workers(log);
+  const supervisor = new Supervisor(report, workers);
   const engine = lastingEngineSocket();
   const openFront = async () => {
     if (!options.isMountAlone) refuseSecond(dataDirectory);
@@ -166,7 +168,7 @@ async function runHost(
       if (options.mount) killMountDaemon(mountPoint(options.mountPath));
       supervisor.reload();
     };
-    watchRejoin({ member, read, reload, report });
+    watchRejoin({ member, read, reload, report, workers });
     await stopSignal();
     await supervisor.stop();
     endSoon();

@@ -16,6 +16,7 @@ import { identityOfMount } from '@holdfast/host/mounts/mount-identity';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { codeOf, type VolumeNumber } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -67,7 +68,9 @@ export function addVolumeDriver(program: Command): void {
         staleFilesOf(mountsDirectory(), resolve(dataDirectory), volume);
       const isOfRun = options.socket === innerDriverSocket();
       const isForEngine = isOfRun || dirname(options.socket) === dirname(DRIVER_SOCKET);
+      const workers = new Workers(log);
       const driver = await startVolumeDriver({
+        workers,
         backend: new ClusterBackend(client, fills, staleFiles),
         host: client.cluster.identity.name,
         stateDirectory: driverStateDirectory(dataDirectory),
@@ -81,7 +84,7 @@ export function addVolumeDriver(program: Command): void {
         ...(isOfRun && { runtimeDirectory: DRIVER_RUNTIME }),
         ...(isForEngine && { notesDirectory: NOTES_DIRECTORY }),
       });
-      const stopWatching = watchLeftImports(client, fills);
+      const stopWatching = watchLeftImports(client, fills, workers);
       await stopSignal();
       stopWatching();
       await driver.close();

@@ -1,6 +1,7 @@
 /** Keeps the certificate of a long-running process valid, also through a replacement of the authority. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { type ClusterAuthority, HoldfastError, LIMITS } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { clientTask, issuerOf, type TlsMaterial } from '@holdfast/wire';
 
 /** Milliseconds between checks. The last third of a certificate's life has thousands of them. */
@@ -59,12 +60,13 @@ export class CertificateWatch {
   readonly #options: CertificateWatchOptions;
   readonly #dueShare: number;
   #tls: TlsMaterial;
-  #timer: NodeJS.Timeout | undefined;
-  #isClosed = false;
-  #isLooking = false;
+  readonly #looks = new Workers().add('certificate', ENDING_LOOK_MS, async () => {
+    await this.look();
+    return this.#pauseMs;
+  });
+  #state: 'new' | 'started' | 'closed' = 'new';
   #hasFailed = false;
   #reportedAtMs = 0;
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CertificateWatchOptions) {
     this.#options = options;
@@ -74,38 +76,36 @@ export class CertificateWatch {
 
   /** Checks at least every hour from now on. Does not keep the process alive. */
   start(): void {
+    this.#begin(this.#pauseMs);
+  }
+
+  #begin(delayMs: number): void {
+    if (this.#state !== 'new') return;
+    this.#state = 'started';
+    this.#looks.start(delayMs);
+  }
+
+  get #pauseMs(): number {
     const { renew, authority } = this.#options;
     const isEnding = renew === undefined && this.#daysLeft() < 1;
     const isFollowing = (authority?.()?.cert ?? this.#tls.ca) !== this.#tls.ca;
-    this.#lookIn(isFollowing ? this.#soonMs : isEnding ? ENDING_LOOK_MS : LOOK_MS);
+    return isFollowing ? this.#soonMs : isEnding ? ENDING_LOOK_MS : LOOK_MS;
   }
 
   /** Checks soon, and then as after {@link start}. It may be called as often as one likes. */
   hurry(): void {
-    this.#lookIn(Math.max(0, this.#lookedAtMs + this.#soonMs - performance.now()));
+    this.#begin(1);
+    this.#looks.wake(this.#soonMs);
   }
 
   get #soonMs(): number {
     return this.#hasFailed ? ENDING_LOOK_MS : FOLLOWING_LOOK_MS;
   }
 
-  #lookIn(ms: number): void {
-    if (this.#isClosed || this.#isLooking) return;
-    const look = async (): Promise<void> => {
-      this.#isLooking = true;
-      await this.look();
-      this.#isLooking = false;
-      this.#lookedAtMs = performance.now();
-      this.start();
-    };
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => void look(), ms).unref();
-  }
-
   /** Stops checking. */
   close(): void {
-    this.#isClosed = true;
-    clearTimeout(this.#timer);
+    this.#state = 'closed';
+    void this.#looks.stop(); // a look may wait for a quorum
   }
 
   /** Checks once, and never throws. A failure is reported, and the old certificate stays in use. */

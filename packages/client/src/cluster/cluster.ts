@@ -17,7 +17,14 @@ import {
   SYSTEM_SHARD,
   updatedMap,
 } from '@holdfast/protocol';
-import { BoundedWait, followLeader, type LeaderSearch, SilentPeers } from '@holdfast/runtime';
+import {
+  BoundedWait,
+  followLeader,
+  type LeaderSearch,
+  type Rounds,
+  SilentPeers,
+  Workers,
+} from '@holdfast/runtime';
 import { Connections, type TlsMaterial, type WireClient } from '@holdfast/wire';
 import type { ClientIdentity } from './identity.ts';
 import { KnownLeaders, type LeaderNotice } from './known-leaders.ts';
@@ -79,7 +86,7 @@ export class Cluster {
   readonly #onDoubt: ClusterOptions['onDoubt'];
   #saving: Promise<void> | undefined;
   #tls: TlsMaterial;
-  readonly #staying: NodeJS.Timeout | undefined;
+  readonly #staying: Rounds;
 
   constructor(options: ClusterOptions) {
     this.identity = options.identity;
@@ -102,8 +109,11 @@ export class Cluster {
       },
     });
     this.#leaders = new KnownLeaders(this.connections);
-    if (options.part !== undefined)
-      this.#staying = setInterval(() => this.#stayConnected(), STAY_CONNECTED_MS).unref();
+    this.#staying = new Workers().add('connections', STAY_CONNECTED_MS, async () => {
+      this.#stayConnected();
+      return STAY_CONNECTED_MS;
+    });
+    if (options.part !== undefined) this.#staying.start(STAY_CONNECTED_MS);
   }
 
   #stayConnected(): void {
@@ -319,7 +329,7 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#staying);
+    void this.#staying.stop(); // its rounds wait for nothing
     await this.connections.close();
     await this.#saving;
   }

@@ -23,7 +23,7 @@ import { type ApiCaller, type HandlersOf, present } from './handlers.ts';
 
 /** What {@link mirrorHandlers} works with. */
 export interface MirrorCallParts extends Pick<MirrorPairingParts, 'map' | 'createToken'> {
-  readonly registry: Pick<Registry, 'view' | 'execute' | 'changeMap'>;
+  readonly registry: Pick<Registry, 'view' | 'execute' | 'changeMap' | 'applied'>;
   readonly volumes: Pick<VolumeLifecycle, 'tellAgain' | 'update'>;
   readonly snapshots: VolumeSnapshots;
   readonly groups: Pick<VolumeGroups, 'create'>;
@@ -155,9 +155,11 @@ function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
   const { records, rounds, volumes, options } = parts;
   const leases = new MirrorLeases();
   return {
-    take: async (asker) => ({
-      mirrors: leases.take(await records.all(), asker, performance.now()),
-    }),
+    take: async (asker) => {
+      // No quorum has to confirm that there is nothing to do: the worker asks again.
+      const isNone = asker.holding.length === 0 && parts.registry.applied().mirrors.length === 0;
+      return { mirrors: leases.take(isNone ? [] : await records.all(), asker, performance.now()) };
+    },
     note: async ({ name, token, note }) => {
       if (note.kind === 'settled') {
         const before = await records.get(name);

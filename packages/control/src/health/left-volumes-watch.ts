@@ -38,7 +38,12 @@ export class LeftVolumesWatch {
 
   constructor(parts: LeftVolumesWatchParts) {
     this.#parts = parts;
-    this.#rounds = parts.workers.add('incomplete-volumes', REST_MS, this.search.bind(this));
+    this.#rounds = parts.workers.add(
+      'incomplete-volumes',
+      REST_MS,
+      this.search.bind(this),
+      'all-shards',
+    );
   }
 
   start(): void {

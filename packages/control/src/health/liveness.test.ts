@@ -17,12 +17,14 @@ class Bench {
   now = 1_000;
   isClockInDoubt = false;
   readonly peers = new Map<number, PeerRecord>();
+  readonly raftHeardAt = new Map<number, number>();
   readonly executed: RegistryChange[] = [];
   readonly liveness = new Liveness({
     downAfterMs: 5_000,
     outAfterMs: 60_000,
     now: () => this.now,
     isClockInDoubt: () => this.isClockInDoubt,
+    raftHeardAt: (peer) => this.raftHeardAt.get(peer),
     peer: (number) => this.peers.get(number),
     execute: async (change) => {
       this.executed.push(change);
@@ -172,4 +174,16 @@ describe('liveness', () => {
     bench.liveness.begin();
     expect(bench.liveness.silences()).toEqual([]);
   });
+});
+
+it("takes Raft's messages for heartbeats, but not for good", () => {
+  const bench = new Bench();
+  bench.now += 30_000;
+  bench.raftHeardAt.set(1, bench.now - 4_000).set(2, bench.now - 5_000);
+  expect(bench.verdicts()).toEqual(['2 down']);
+  bench.set(2, 'out');
+  expect(bench.liveness.msUntilVerdict([...bench.peers.values()])).toBe(1_000);
+  bench.now += 20_000;
+  bench.raftHeardAt.set(1, bench.now);
+  expect(bench.verdicts()).toEqual(['1 down']);
 });

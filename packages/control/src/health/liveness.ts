@@ -20,6 +20,9 @@ export interface LivenessLimits {
 /** A new leader waits at least this share of `outAfterMs`. After an outage, other peers may still be starting. */
 const NEW_LEADER_SHARE = 0.1;
 
+/** Milliseconds after a heartbeat for which Raft's messages stand in for the next ones. A peer sends three in that time. */
+const STAND_IN_MS = 45_000;
+
 /** How long a peer has sent no heartbeat. */
 export interface PeerSilence {
   readonly peer: PeerNumber;
@@ -31,6 +34,8 @@ export interface LivenessOptions extends LivenessLimits {
   readonly now: () => number;
   /** Whether the date on this host seems wrong, so that it refuses the certificates of healthy peers. */
   readonly isClockInDoubt: () => boolean;
+  /** When a message of Raft last came from the peer. Default: never. */
+  readonly raftHeardAt?: (peer: PeerNumber) => number | undefined;
   readonly peer: (number: PeerNumber) => PeerRecord | undefined;
   readonly execute: (change: RegistryChange) => Promise<unknown>;
 }
@@ -95,7 +100,22 @@ export class Liveness {
     const now = this.#options.now();
     return [...this.#signs]
       .filter(([, at]) => at > this.#since)
-      .map(([peer, at]) => ({ peer, silentMs: Math.max(0, Math.round(now - at)) }));
+      .map(([peer]) => ({ peer, silentMs: Math.max(0, Math.round(now - this.#lastSign(peer))) }));
+  }
+
+  #lastSign(peer: PeerNumber): number {
+    const heartbeat = this.#signs.get(peer) ?? this.#since;
+    const raft = this.#options.raftHeardAt?.(peer) ?? heartbeat;
+    return Math.max(heartbeat, Math.min(raft, heartbeat + STAND_IN_MS));
+  }
+
+  /** Milliseconds in which no silence can change a peer's state; 0 while a peer is down. */
+  msUntilVerdict(peers: readonly PeerRecord[]): number {
+    const { downAfterMs, now } = this.#options;
+    const signs = peers
+      .filter(({ state }) => state !== 'out')
+      .map(({ number }) => this.#lastSign(number));
+    return Math.max(0, Math.min(...signs) + downAfterMs - now());
   }
 
   /** To be called while another peer leads, so that an election does not put off the repair after a dead host. */
@@ -119,7 +139,7 @@ export class Liveness {
     const { downAfterMs, outAfterMs } = this.#options;
     const now = this.#options.now();
     return peers.flatMap((peer): RegistryChange[] => {
-      if (now - (this.#signs.get(peer.number) ?? this.#since) < downAfterMs) return [];
+      if (now - this.#lastSign(peer.number) < downAfterMs) return [];
       if (peer.state === 'up')
         return [{ op: 'set-peer-state', peer: peer.number, state: 'down', from: ['up'] }];
       // It was being emptied: that nobody reads it any more changes no plan.

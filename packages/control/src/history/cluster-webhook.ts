@@ -42,6 +42,7 @@ export class ClusterWebhook {
     this.#refreshes = options.workers.add('webhook-url', REFRESH_MS, this.#refresh.bind(this));
     const { identity, outbox, systemShard } = options;
     this.#sender = new WebhookSender({
+      workers: options.workers,
       cluster: identity.clusterName,
       url: () => (this.#isVoter ? systemShard()?.state.cluster?.webhook : this.#heard),
       onFailure: ({ message }) =>

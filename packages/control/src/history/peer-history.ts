@@ -32,6 +32,8 @@ import { shapeOf } from '@holdfast/wire/shape';
 const PEER_SOURCE = 'peer';
 /** Milliseconds between two saves of the load, and between two comparisons with the other peers. */
 const SAVE_MS = 60_000;
+/** The same while no volume is used: a save writes several pages for each host. */
+const IDLE_SAVE_MS = 300_000;
 /** Milliseconds between two estimates of the days until full. */
 const FORECAST_EVERY_MS = 600_000;
 /** Milliseconds that another peer has to answer a question, and the chunk store to tell its space. */
@@ -71,14 +73,14 @@ export class PeerHistory {
   constructor(options: PeerHistoryOptions) {
     this.#options = options;
     this.#saves = options.workers.add('history-saving', SAVE_MS, (_, failed) => this.#save(failed));
-    this.#comparisons = options.workers.add(
-      'history-comparison',
-      HISTORY_LIMITS.reportMs,
-      this.#compare.bind(this),
-    );
+    this.#comparisons = options.workers
+      .add('history-comparison', HISTORY_LIMITS.reportMs, this.#compare.bind(this))
+      .wakeOn(options.workers.activity('local-shards').onChange, SAVE_MS);
     const { outbox, map, meter, space } = options;
     this.#reporter = new Reporter({
       source: PEER_SOURCE,
+      workers: options.workers,
+      isPeer: true,
       outbox,
       map: () => map.current,
       send: (peer, report, signal) => this.#send(peer, report, signal),
@@ -217,7 +219,8 @@ export class PeerHistory {
   async #save(failed: OnFailure): Promise<number> {
     const nowMs = performance.now();
     await this.#withStore(async (store) => {
-      if (nowMs - this.#savedMs < SAVE_MS) {
+      const isIdle = this.#failure === undefined && !store.rings.hasUnsavedTraffic;
+      if (nowMs - this.#savedMs < (isIdle ? IDLE_SAVE_MS : SAVE_MS)) {
         // On a full disk each try would write the whole file.
         if (this.#failure === undefined) await store.saveEvents();
       } else {
@@ -230,7 +233,7 @@ export class PeerHistory {
       await store.forecast();
     });
     if (this.#failure !== undefined) failed(this.#failure);
-    return this.#opened === undefined ? SAVE_MS : this.#savedMs + SAVE_MS - performance.now() + 1;
+    return SAVE_MS - ((performance.now() - this.#savedMs) % SAVE_MS) + 1;
   }
 
   async #withStore(work: (store: HistoryStore) => Promise<void>): Promise<void> {
@@ -247,15 +250,20 @@ export class PeerHistory {
     const { self, map } = this.#options;
     const all = historyPeers(map.current);
     const others = all.includes(self) ? all.filter((peer) => peer !== self) : [];
+    let hasMissed = false;
     for (const peer of others) {
       const { store, first } = await this.#open();
       const from = this.#points.get(peer) ?? first;
       await catchUp(store, this.#askerOf(peer, signal), from, Date.now()).then(
         (point) => this.#points.set(peer, point),
-        failed,
+        (error: unknown) => {
+          hasMissed = true;
+          failed(error);
+        },
       );
     }
     // Until the first comparison, this peer's answers lack all that happened while it was away.
-    return others.some((peer) => this.#points.has(peer)) ? SAVE_MS : HISTORY_LIMITS.reportMs;
+    if (!others.some((peer) => this.#points.has(peer))) return HISTORY_LIMITS.reportMs;
+    return hasMissed ? SAVE_MS : IDLE_SAVE_MS;
   }
 }

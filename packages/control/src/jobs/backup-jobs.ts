@@ -36,6 +36,7 @@ import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { BackupJobMetrics } from './backup-job-metrics.ts';
 import type { JobStatus, RepositoryStatus } from './job-status.ts';
 import { oncePerScrape } from './once-per-scrape.ts';
+import { QuietSpell } from './quiet-spell.ts';
 import { backupGroups } from './scheduled-groups.ts';
 
 /** Milliseconds between looks for workers that fell silent. */
@@ -95,6 +96,7 @@ export class BackupJobs {
   /** For the status: by which job each volume of a group is backed up now. */
   readonly #carriers = new Map<VolumeNumber, JobName>();
   readonly #metrics: BackupJobMetrics;
+  readonly #quiet: QuietSpell;
   /** Two workers that ask at once are served one after the other. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -104,7 +106,9 @@ export class BackupJobs {
       'backup-jobs',
       options.lookMs ?? LOOK_MS,
       this.#round.bind(this),
+      'registry',
     );
+    this.#quiet = new QuietSpell(options.workers.activity('registry'));
     this.#metrics = new BackupJobMetrics(options.metrics, {
       volumes: oncePerScrape(() => this.#shownVolumes()),
       repositories: () => this.repositories(),
@@ -140,6 +144,10 @@ export class BackupJobs {
     running: readonly string[],
   ): Promise<JobOrder | undefined> {
     const { registry, now, clock, log } = this.#options;
+    const isAnyDue = (atMs: number): boolean =>
+      this.#jobs(registry.applied(), atMs).some((job) => job.isTaken || job.dueMs !== undefined);
+    // No quorum has to confirm that there is nothing to do: the worker asks again.
+    if (registry.isLeader && this.#quiet.holds(now(), isAnyDue)) return undefined;
     const state = await registry.read();
     const jobs = inGroups(state, this.#jobs(state, now()));
     const lost = jobs.find(
@@ -380,6 +388,7 @@ export class BackupJobs {
   async #revokeSilent(signal: AbortSignal): Promise<void> {
     const { registry, clock, log } = this.#options;
     const claimed = this.#jobs(registry.applied(), 0).filter(({ isTaken }) => isTaken);
+    if (claimed.length > 0) this.#rounds.keepPace();
     const keys = new Set(claimed.map(({ key }) => key));
     for (const key of this.#leases.keys()) if (!keys.has(key)) this.#leases.delete(key);
     for (const [key, { atMs }] of this.#waits)

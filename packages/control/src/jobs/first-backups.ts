@@ -47,8 +47,11 @@ export class FirstBackups {
 
   constructor(options: FirstBackupsOptions) {
     this.#options = options;
-    this.#rounds = options.workers.add('first-backups', LOOK_MS, () =>
-      this.look().then(() => LOOK_MS),
+    this.#rounds = options.workers.add(
+      'first-backups',
+      LOOK_MS,
+      () => this.look().then(() => LOOK_MS),
+      'all-shards',
     );
   }
 

@@ -31,6 +31,7 @@ import type { Registry } from '@holdfast/shard/system/registry';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import type { HookRequests } from './hook-requests.ts';
+import { QuietSpell } from './quiet-spell.ts';
 import { ScheduleMetrics, type ScheduleStatus } from './schedule-metrics.ts';
 import {
   type DueGroup,
@@ -105,6 +106,7 @@ export class SnapshotSchedules {
   /** The runs under way. One that waits for hooks outlasts its round. */
   readonly #running = new Map<VolumeNumber, Promise<void>>();
   readonly #metrics: ScheduleMetrics;
+  readonly #quiet: QuietSpell;
 
   constructor(options: SnapshotSchedulesOptions) {
     this.#options = options;
@@ -113,6 +115,7 @@ export class SnapshotSchedules {
       options.lookMs ?? LOOK_MS,
       this.#round.bind(this),
     );
+    this.#quiet = new QuietSpell(options.workers.activity('registry'));
     this.#metrics = new ScheduleMetrics(options.metrics, () => this.status());
   }
 
@@ -162,6 +165,11 @@ export class SnapshotSchedules {
     const { registry } = this.#options;
     for (const number of this.#failures.keys())
       if (registry.applied().volume(number) === undefined) this.#failures.delete(number);
+    const isAnyDue = (atMs: number): boolean =>
+      this.#scheduled(registry.applied().volumes).some(
+        ({ progress }) => dueRun(progress, atMs) !== undefined,
+      );
+    if (this.#quiet.holds(this.#options.now(), isAnyDue)) return;
     if (this.#due(registry.applied()).length === 0) return;
     // Who was led away long ago and does not know it yet must not act on what it last saw.
     const due = this.#due(await registry.read());

@@ -60,7 +60,12 @@ export class GroupSnapshots {
 
   constructor(options: GroupSnapshotsOptions) {
     this.#options = options;
-    this.#rounds = options.workers.add('groups', LOOK_MS, (_, failed) => this.#settleLeft(failed));
+    this.#rounds = options.workers.add(
+      'groups',
+      LOOK_MS,
+      (_, failed) => this.#settleLeft(failed),
+      'registry',
+    );
   }
 
   start(): void {

@@ -1,6 +1,6 @@
 /** Asks the peer once for all browsers, and only while somebody looks. */
 import { describeFailure } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/runtime';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import { changedRows, type DocumentRows, type RowChanges, rowsOf } from './changed-rows.ts';
 
 /** What the stream carries: paths of the admin API, with the milliseconds between two calls. None recalls a delegation. */
@@ -26,10 +26,10 @@ export class LiveState {
   readonly #errors = new Map<string, string>();
   readonly #rounds: readonly Rounds[];
 
-  constructor(read: Read) {
+  constructor(read: Read, workers: Workers) {
     this.#read = read;
-    this.#rounds = SOURCES.map(
-      ([path, everyMs]) => new Rounds((signal) => this.#ask(path, signal).then(() => everyMs)),
+    this.#rounds = SOURCES.map(([path, everyMs]) =>
+      workers.add('live-state', everyMs, (signal) => this.#ask(path, signal).then(() => everyMs)),
     );
   }
 

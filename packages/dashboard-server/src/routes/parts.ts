@@ -1,6 +1,6 @@
 /** What the routes work with. */
 
-import type { Log } from '@holdfast/runtime';
+import type { Log, Workers } from '@holdfast/runtime';
 import type { HostMounts } from '@holdfast/volume-jobs/block/image-files';
 import type { FastifyReply } from 'fastify';
 import type { DashboardSession } from '../access/sessions.ts';
@@ -34,6 +34,7 @@ export interface DashboardParts {
   /** This host's mount, through which files are restored into block volumes. */
   readonly mounts?: HostMounts | undefined;
   readonly log: Log;
+  readonly workers: Workers;
 }
 
 /** The report of a copy or a backup that a request waits for. Only its warnings are kept, in the log. */

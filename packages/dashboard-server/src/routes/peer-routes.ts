@@ -1,7 +1,6 @@
 /** Routes that show the admin API to a session: call by call, and as a stream of changes. */
 import type { Api } from '@holdfast/node/http/api';
 import { codeOf } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/runtime';
 import { type DashboardParts, untilClosed } from './parts.ts';
 
 /** Milliseconds between two checks that the session of a stream is still valid. */
@@ -30,7 +29,7 @@ export function addAdminApi(api: Api, { peer, live }: DashboardParts): void {
 }
 
 /** Adds the stream of server-sent events (WHATWG HTML, 9.2). The data of each is a LiveMessage. */
-export function addLive(api: Api, { live, peer, signIns }: DashboardParts): void {
+export function addLive(api: Api, { live, peer, signIns, workers }: DashboardParts): void {
   const schema = {
     summary: 'The status, the volumes and the load: all at first, then the changed rows',
   };
@@ -45,7 +44,7 @@ export function addLive(api: Api, { live, peer, signIns }: DashboardParts): void
       if (raw.writableLength > UNSENT_BYTES_MAX) raw.destroy();
       else raw.write(`data: ${JSON.stringify(message)}\n\n`);
     });
-    const rechecks = new Rounds(async (signal) => {
+    const rechecks = workers.add('session-checks', RECHECK_MS, async (signal) => {
       try {
         await peer.confirm(signIns.verify(request.headers.authorization), signal);
       } catch (error) {

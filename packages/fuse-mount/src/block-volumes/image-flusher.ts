@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { ClusterClient } from '@holdfast/client';
 import { levelOf } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/runtime';
+import type { Workers } from '@holdfast/runtime';
 import type { KnownImages } from './known-images.ts';
 import { syncImage } from './sync-images.ts';
 
@@ -16,10 +16,11 @@ interface FlusherParts {
   readonly mountpoint: string;
   readonly images: Pick<KnownImages, 'open'>;
   readonly client: Pick<ClusterClient, 'cluster' | 'volumes'>;
+  readonly workers: Workers;
 }
 
 /** Works until the process ends. It does not freeze, because a mount daemon that died meanwhile could not thaw. */
-export function startFlushing({ mountpoint, images, client }: FlusherParts): void {
+export function startFlushing({ mountpoint, images, client, workers }: FlusherParts): void {
   /** By the id of the request: whether it is done. */
   let flushes = new Map<string, { isDone: boolean }>();
   let news = new AbortController();
@@ -46,8 +47,10 @@ export function startFlushing({ mountpoint, images, client }: FlusherParts): voi
     );
     return 0;
   };
-  new Rounds(() => {
-    news = new AbortController();
-    return poll().catch(() => (news.signal.aborted ? 0 : AGAIN_MS));
-  }).start();
+  workers
+    .add('image-flushes', AGAIN_MS, () => {
+      news = new AbortController();
+      return poll().catch(() => (news.signal.aborted ? 0 : AGAIN_MS));
+    })
+    .start();
 }

@@ -6,7 +6,7 @@ import { HISTORY_LIMITS } from '@holdfast/history/limits';
 import { LoadMeter } from '@holdfast/history/reports/load-meter';
 import { Reporter, routeOfClient } from '@holdfast/history/reports/reporter';
 import { levelOf, type VolumeNumber } from '@holdfast/protocol';
-import type { Log } from '@holdfast/runtime';
+import type { Log, Workers } from '@holdfast/runtime';
 import type { ImageWatch } from '../block-volumes/image-watch.ts';
 
 /** Where a mount puts what is to be reported. */
@@ -20,7 +20,7 @@ export interface MountReports {
 export function startReports(
   client: ClusterClient,
   mountpoint: string,
-  log: Log,
+  { log, workers }: { readonly log: Log; readonly workers: Workers },
   watch: Pick<ImageWatch, 'troubles' | 'spaces'>,
 ): MountReports {
   const [meter, outbox] = [new LoadMeter(), new EventOutbox()];
@@ -31,6 +31,7 @@ export function startReports(
     ...route,
     source: `mount ${mountpoint.slice(-200)}`,
     outbox,
+    workers,
     measure: async () => {
       const load = meter.take(nameOf);
       if (levelOf(route.map()) < 3) return { load };

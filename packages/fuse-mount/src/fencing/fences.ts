@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+import { type Activity, directoryActivity } from '@holdfast/runtime';
 import type { RequestName } from '../kernel/requests.ts';
 
 /** Requests that open or change something and need no handle: those with a handle are stale already. */
@@ -36,6 +37,11 @@ export class VolumeFences {
   constructor(volumesPath: string) {
     this.#directory = `${resolve(volumesPath)}.fences`;
     this.#known = new Set(this.volumes());
+  }
+
+  /** Tells when a fence is raised or lifted, by any process. */
+  get activity(): Activity {
+    return directoryActivity(this.#directory);
   }
 
   /** The volumes that are fenced now. */

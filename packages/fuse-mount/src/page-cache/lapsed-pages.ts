@@ -1,7 +1,8 @@
 /** Finds out whether the mount was without a daemon for so long that its delegations may have been revoked. */
-import { statSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LIMITS, type NodeReference } from '@holdfast/protocol';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import type { MappedPages } from './mapped-pages.ts';
 import { ALIVE_FILE } from './page-journal.ts';
 
@@ -20,7 +21,7 @@ export interface LapsedPagesOptions {
 /** A living daemon keeps the time of an empty file new. Its successor distrusts the delegated pages if that time is old. */
 export class LapsedPages {
   readonly #options: LapsedPagesOptions;
-  #timer: NodeJS.Timeout | undefined;
+  #signs: Rounds | undefined;
 
   constructor(options: LapsedPagesOptions) {
     this.#options = options;
@@ -40,17 +41,21 @@ export class LapsedPages {
       if (!areAnyLeft()) touch(path);
     };
     giveSign();
-    this.#timer = setInterval(giveSign, ALIVE_EVERY_MS).unref();
+    this.#signs = new Workers().add('alive-file', ALIVE_EVERY_MS, async () => {
+      giveSign();
+      return ALIVE_EVERY_MS;
+    });
+    this.#signs.start(ALIVE_EVERY_MS);
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    void this.#signs?.stop(); // its rounds wait for nothing
   }
 }
 
 function touch(path: string): void {
   try {
-    writeFileSync(path, '', { mode: 0o600, flag: 'a' });
+    if (!existsSync(path)) writeFileSync(path, '', { mode: 0o600 });
     utimesSync(path, new Date(), new Date());
   } catch {
     // An older sign errs on the safe side.

@@ -68,6 +68,13 @@ export class Rings {
     return this.#rings.values().reduce((last, { changedMs }) => Math.max(last, changedMs), 0);
   }
 
+  /** Whether the load of some volume waits for the next save. */
+  get hasUnsavedTraffic(): boolean {
+    return this.#rings
+      .entries()
+      .some(([name, ring]) => name.startsWith('volume/') && ring.unsaved.size > 0);
+  }
+
   /** Whether nothing of a subject is on disk, as after damage. */
   isNew(subject: RingSubject): boolean {
     return this.#rings.get(subject)?.hasFile !== true;

@@ -1,4 +1,5 @@
 import type { ClusterMap } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { expect, it, onTestFinished } from 'vitest';
 import { EventOutbox } from '../events/outbox.ts';
 import { HISTORY_LIMITS } from '../limits.ts';
@@ -13,7 +14,9 @@ async function firstReport(level: number): Promise<HostReport> {
   const reporter = new Reporter({
     source: 'volume-driver',
     outbox: new EventOutbox(),
-    workers: { failing: () => [{ name: 'w', failures: 3, failure: 'no\nway'.repeat(500) }] },
+    workers: Object.assign(new Workers(), {
+      failing: () => [{ name: 'w', failures: 3, failure: 'no\nway'.repeat(500) }],
+    }),
     measure: async () => ({}),
     map: () => map,
     send: async (_, report) => sent.resolve(report),

@@ -1,6 +1,6 @@
 /** Sends the load and the events of one process to the peers that keep the history. */
 import { type ClusterMap, HoldfastError, levelOf, type PeerNumber } from '@holdfast/protocol';
-import { pause, Rounds, type Workers } from '@holdfast/runtime';
+import { pause, type Rounds, Workers } from '@holdfast/runtime';
 import { printable } from '../events/event.ts';
 import type { EventOutbox } from '../events/outbox.ts';
 import { HISTORY_LIMITS } from '../limits.ts';
@@ -28,8 +28,10 @@ export interface ReporterOptions extends ReportRoute {
   /** See {@link HostReport}. */
   readonly source: string;
   readonly outbox: EventOutbox;
-  /** Those that keep failing then show in the status. A peer tells of its own when it is asked. */
-  readonly workers?: Pick<Workers, 'failing'>;
+  /** Those of the process. Default: it has no others. */
+  readonly workers?: Workers;
+  /** Of a peer, which tells of its failing workers when it is asked. Those of other parts go into their reports. */
+  readonly isPeer?: boolean;
   /** Asked for each regular report. If it rejects, that report is left out. */
   readonly measure: () => Promise<Omit<HostReport, 'source' | 'workers' | 'events'>>;
 }
@@ -37,13 +39,20 @@ export interface ReporterOptions extends ReportRoute {
 /** Load is sent once, every five seconds. Events are sent at once, and again until each peer has them. */
 export class Reporter {
   readonly #options: ReporterOptions;
-  readonly #load = new Rounds((signal) => this.#sendLoad(signal));
-  readonly #events = new Rounds((signal) => this.#sendEvents(signal));
+  readonly #load: Rounds;
+  readonly #events: Rounds;
   /** For each peer the revision of the outbox that it has. */
   readonly #delivered = new Map<PeerNumber, number>();
 
   constructor(options: ReporterOptions) {
     this.#options = options;
+    const { workers = new Workers() } = options;
+    this.#load = workers.add('load-reports', HISTORY_LIMITS.reportMs, this.#sendLoad.bind(this));
+    this.#events = workers.add(
+      'event-reports',
+      HISTORY_LIMITS.reportMs,
+      this.#sendEvents.bind(this),
+    );
     options.outbox.onEvent(() => this.#events.wake());
   }
 
@@ -59,11 +68,11 @@ export class Reporter {
   }
 
   async #sendLoad(signal: AbortSignal): Promise<number> {
-    const { source, measure, map, send } = this.#options;
+    const { source, measure, map, send, isPeer } = this.#options;
     const startedMs = performance.now();
     const measured = await measure().catch(() => undefined);
     if (measured !== undefined) {
-      const report = { source, ...measured, ...this.#failingWorkers() };
+      const report = { source, ...measured, ...(!isPeer && this.#failingWorkers()) };
       await Promise.allSettled(historyPeers(map()).map(async (peer) => send(peer, report, signal)));
     }
     return Math.max(0, startedMs + HISTORY_LIMITS.reportMs - performance.now());

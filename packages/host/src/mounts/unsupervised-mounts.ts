@@ -5,14 +5,15 @@ import { join } from 'node:path';
 import type { HostPart } from '@holdfast/api/shapes/peer';
 import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
 import { FILE_SYSTEM_TYPE } from '@holdfast/protocol';
-import { Rounds } from '@holdfast/runtime';
+import type { Workers } from '@holdfast/runtime';
 import { SUPERVISOR_VARIABLE } from '../stop-signal.ts';
 import { daemonPid, keeperPid, type MountPoint, mountPoint } from './mount-point.ts';
 import { canonicalPath, mountedHere } from './mount-target.ts';
 
 /** The file in a mount's state that names its data directory. Once its processes are dead, nothing else does. */
 const OWNER_FILE = 'unsupervised';
-/** Milliseconds between two looks, and for a daemon's answer. */
+/** Milliseconds between two looks while all mounts answer, while one does not, and for a daemon's answer. */
+const CALM_MS = 10_000;
 const LOOK_MS = 2_000;
 const ANSWER_MS = 5_000;
 /** Milliseconds without an answer after which a mount that has a process is down. A restart takes less. */
@@ -59,16 +60,14 @@ export class UnsupervisedMounts {
     return this.#down;
   }
 
-  /** Looks again and again, until the process ends. */
-  watch(): void {
+  /** Looks again and again, until the answer is called. */
+  watch(workers: Workers): () => void {
     // A look fails when a keeper removes its files just then. The next one tells.
-    const rounds = new Rounds(() =>
-      this.look().then(
-        () => LOOK_MS,
-        () => LOOK_MS,
-      ),
-    );
+    const round = (): Promise<number> =>
+      this.look().then(() => (this.#silentSinceMs.size > 0 ? LOOK_MS : CALM_MS));
+    const rounds = workers.add('unsupervised-mounts', LOOK_MS, round);
     rounds.start();
+    return () => void rounds.stop(); // a daemon that hangs has seconds to answer
   }
 
   /** Updates {@link down}. A dead mount is found at the first look, one that hangs only by later ones. */

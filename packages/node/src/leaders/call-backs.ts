@@ -3,11 +3,11 @@
 import { probeBriefly, tryWirePort } from '@holdfast/control/health/closed-ports';
 import { HoldfastError, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
-import type { Log } from '@holdfast/runtime';
-import { pause } from '@holdfast/runtime';
+import { type Log, type Workers, withDeadline } from '@holdfast/runtime';
 import type { AddressBook } from '@holdfast/shard/system/address-book';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import { nothing } from '@holdfast/wire/shape';
+import type { Service } from '../teardown.ts';
 import type { CallBackResult, OwnReach } from './own-reach.ts';
 
 /** Milliseconds between two rounds: while all is well, and else. */
@@ -16,6 +16,8 @@ const ALERT_MS = 2_000;
 /** Milliseconds for a peer to show who it is, as long as a probe takes at most; and for the whole call back. */
 const GREETING_MS = 1_500;
 const CALL_BACK_MS = 4_000;
+/** Milliseconds after which a call back that has not succeeded is a reason to ask all. */
+const SOON_MS = 200;
 /** Peers asked in one round. */
 const ASKED_MAX = 4;
 
@@ -85,28 +87,43 @@ export function peersToAsk(self: PeerNumber, peers: readonly PeerRecord[]): Peer
 export interface ReachWatchParts extends Pick<ReachParts, 'peers'> {
   readonly self: PeerNumber;
   readonly map: Pick<MapCache, 'current'>;
-  readonly stopping: AbortSignal;
+  readonly workers: Workers;
   readonly log: Log;
 }
 
-/** Asks round after round, until the peer stops. Never throws. */
-export async function watchOwnReach(parts: ReachWatchParts, reach: OwnReach): Promise<void> {
-  const { self, map, stopping, log } = parts;
-  for (;;) {
-    await pause(reach.isCalm ? CALM_MS : ALERT_MS, stopping);
-    if (stopping.aborted) return;
+/** Asks round after round, once started. While all is well, one peer that gets through is enough, and they take turns. */
+export function watchOwnReach(parts: ReachWatchParts, reach: OwnReach): Service {
+  const { self, map, workers, log } = parts;
+  let turn = 0;
+  const rounds = workers.add('own-reach', CALM_MS, async (signal) => {
     const asked = peersToAsk(self, map.current?.peers ?? []);
-    const results = await Promise.all(asked.map((peer) => askToCallBack(parts, peer)));
-    if (!reach.note(results)) continue;
-    const missedBy = asked.filter((_, index) => results[index] === false);
-    if (reach.isUnreachable) log.warn({ event: 'peer.unreachable', missedBy });
-    else log.info({ event: 'peer.reachable' });
-  }
+    const ask = (peer: PeerNumber) => askToCallBack(parts, peer, signal);
+    const one = reach.isCalm ? asked[turn++ % asked.length] : undefined;
+    const first = one === undefined ? undefined : ask(one);
+    if (first !== undefined && (await isSoonReached(first))) return CALM_MS;
+    const results = await Promise.all(asked.map((peer) => (peer === one && first) || ask(peer)));
+    if (!signal.aborted && reach.note(results)) {
+      const missedBy = asked.filter((_, index) => results[index] === false);
+      if (reach.isUnreachable) log.warn({ event: 'peer.unreachable', missedBy });
+      else log.info({ event: 'peer.reachable' });
+    }
+    return reach.isCalm ? CALM_MS : ALERT_MS;
+  });
+  return { start: () => rounds.start(CALM_MS), close: () => rounds.stop() };
 }
 
-async function askToCallBack(parts: ReachWatchParts, peer: PeerNumber): Promise<CallBackResult> {
+/** A probe that fails takes long, and the others are asked meanwhile. */
+function isSoonReached(result: Promise<CallBackResult>): Promise<CallBackResult> {
+  return withDeadline('the call back', SOON_MS, () => result).catch(() => undefined);
+}
+
+async function askToCallBack(
+  parts: ReachWatchParts,
+  peer: PeerNumber,
+  signal: AbortSignal,
+): Promise<CallBackResult> {
   try {
-    const how = { deadlineMs: CALL_BACK_MS, signal: parts.stopping };
+    const how = { deadlineMs: CALL_BACK_MS, signal };
     return (await parts.peers.to(peer).call<CallBackAnswer>(RPC.callBack, {}, how)).isReached;
   } catch {
     return undefined; // a dead peer says nothing about this one

@@ -50,6 +50,7 @@ export class Leadership {
   /** When followers were asked for their space, and those that had little the last time that they said. */
   readonly #askedAtMs = new Map<PeerNumber, number>();
   readonly #short = new Map<PeerNumber, LeaderDiskSpace>();
+  #isShort = false;
   #slowUntilMs = 0;
 
   constructor(options: LeadershipOptions, stalls = new StallDetector()) {
@@ -65,6 +66,13 @@ export class Leadership {
   /** See DriverOptions.isReluctant. */
   get isReluctant(): boolean {
     return this.reach.isUnreachable || this.#options.isWitness(this.#options.self);
+  }
+
+  /** False while this peer cannot be reached, or it or a follower was last found short of space. */
+  get isCalm(): boolean {
+    return (
+      !this.reach.isUnreachable && !this.#isShort && this.#followers().isDisjointFrom(this.#short)
+    );
   }
 
   /** See DriverOptions.onSlowDisk. */
@@ -215,8 +223,7 @@ export class Leadership {
 
   /** Asks the followers of what is led here for their space, those that were not asked lately. */
   async askFollowers(nowMs: number): Promise<void> {
-    const followers = new Set(this.#led().flatMap((shard) => this.#others(shard)));
-    const due = [...followers].filter((peer) => {
+    const due = [...this.#followers()].filter((peer) => {
       const pauseMs = this.#short.has(peer) ? SHORT_ASKED_MS : SPACE_ASKED_MS;
       return nowMs - (this.#askedAtMs.get(peer) ?? Number.NEGATIVE_INFINITY) >= pauseMs;
     });
@@ -254,11 +261,13 @@ export class Leadership {
   async #leave(): Promise<void> {
     const { spaceHere, log } = this.#options;
     const led = this.#led();
-    if (led.length === 0 || !(await spaceHere()).isFull) {
+    const here = led.length === 0 ? undefined : await spaceHere();
+    this.#isShort = here !== undefined && (here.isFull || !hasSpare(here));
+    if (here?.isFull !== true) {
       this.#stuck.clear();
       return;
     }
-    const spaces = await this.#spacesOf(new Set(led.flatMap((shard) => this.#others(shard))));
+    const spaces = await this.#spacesOf(this.#followers());
     for (const shard of led) {
       const others = this.#others(shard);
       const roomy = others
@@ -295,6 +304,11 @@ export class Leadership {
   #led(): ShardId[] {
     const { raft } = this.#options;
     return raft.shards().filter((shard) => raft.isLeader(shard));
+  }
+
+  /** The other voters that are up, of all shards that are led here. */
+  #followers(): Set<PeerNumber> {
+    return new Set(this.#led().flatMap((shard) => this.#others(shard)));
   }
 
   /** The other voters of a shard that are up; those that lead least first, and witnesses last. */

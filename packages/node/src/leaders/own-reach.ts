@@ -25,6 +25,7 @@ export class OwnReach {
   #isUnreachable = false;
   /** Rounds in a row that said the opposite. */
   #against = 0;
+  readonly #listeners = new Set<() => void>();
 
   get isUnreachable(): boolean {
     return this.#isUnreachable;
@@ -35,12 +36,19 @@ export class OwnReach {
     return !this.#isUnreachable && this.#against === 0;
   }
 
+  /** Calls the listener when {@link isUnreachable} has changed. The answer ends that. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
   /** Takes one round: a result from each peer that was asked. Answers whether {@link isUnreachable} has changed. */
   note(results: readonly CallBackResult[]): boolean {
     this.#against = isMissed(results) === !this.#isUnreachable ? this.#against + 1 : 0;
     if (this.#against < (this.#isUnreachable ? ROUNDS_TO_RETURN : ROUNDS_TO_LEAVE)) return false;
     this.#isUnreachable = !this.#isUnreachable;
     this.#against = 0;
+    for (const listener of this.#listeners) listener();
     return true;
   }
 }

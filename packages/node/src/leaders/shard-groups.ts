@@ -36,6 +36,7 @@ export class ShardGroups {
   readonly #options: ShardGroupsOptions;
   readonly #changing = new Set<ShardId>();
   readonly #opened = new Set<ShardId>();
+  #hasFailed = false;
   #reconciling: Promise<void> = Promise.resolve();
 
   constructor(options: ShardGroupsOptions) {
@@ -68,6 +69,13 @@ export class ShardGroups {
     if (members.includes(self)) await this.open(shard, isFounder ? founders : 'join');
   }
 
+  /** Whether the last round has left nothing to do, until the map or a leader changes. */
+  get isSettled(): boolean {
+    const { raft } = this.#options;
+    const isDue = (shard: ShardId) => raft.isLeader(shard) && this.#membersDue(shard) !== undefined;
+    return !this.#hasFailed && !this.#opened.values().some(isDue);
+  }
+
   /** Makes one round; rounds never overlap. */
   reconcile(): Promise<void> {
     this.#reconciling = this.#reconciling.then(() => this.#round());
@@ -76,10 +84,12 @@ export class ShardGroups {
 
   async #round(): Promise<void> {
     const shards = this.#options.map.current?.shards ?? [];
+    this.#hasFailed = false;
     for (const record of shards) {
       try {
         await this.#follow(record);
       } catch (error) {
+        this.#hasFailed = true;
         this.#options.log.warn({ event: 'shard.unsettled', shard: record.shard, error });
       }
     }

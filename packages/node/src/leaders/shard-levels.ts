@@ -24,15 +24,18 @@ export interface ShardLevelsOptions {
   readonly workers: Workers;
 }
 
-/** Checks every second until closed. Each step can be repeated, so the next leader finishes what another has begun. */
+/** Works until closed. Each step can be repeated, so the next leader finishes what another has begun. */
 export class ShardLevels {
   readonly #options: ShardLevelsOptions;
   readonly #rounds: Rounds;
 
   constructor(options: ShardLevelsOptions) {
     this.#options = options;
-    this.#rounds = options.workers.add('shard-levels', ROUND_MS, (signal, failed) =>
-      this.raise(signal, failed).then(() => ROUND_MS),
+    this.#rounds = options.workers.add(
+      'shard-levels',
+      ROUND_MS,
+      (signal, failed) => this.raise(signal, failed).then(() => ROUND_MS),
+      'local-shards',
     );
   }
 

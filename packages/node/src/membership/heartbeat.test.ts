@@ -1,5 +1,6 @@
 import { HoldfastError, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
 import { type HeartbeatRequest, RPC } from '@holdfast/rpc';
+import { Workers } from '@holdfast/runtime';
 import { createLog } from '@holdfast/runtime/create-log';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { HeartbeatSender } from './heartbeat.ts';
@@ -26,6 +27,8 @@ it('tells who leads after it was said to lead itself, and does not any more', as
     registry: { isLeader: false, leader: OTHER },
     peers: { to: () => ({ call: call as never }) },
     map: { current: undefined, offer: () => {} },
+    followedTerm: () => undefined,
+    workers: new Workers(),
     downAfterMs: 40,
     facts: () => ({}) as HeartbeatRequest,
     heardHere: async () => {},
@@ -60,6 +63,8 @@ it('asks no silent member twice while it looks for a new leader', async () => {
     registry: { isLeader: false, leader: 0 },
     peers: { to: (peer) => ({ call: () => call(peer) as never }) },
     map: { current: map as never, offer: () => {} },
+    followedTerm: () => undefined,
+    workers: new Workers(),
     downAfterMs: 40,
     facts: () => ({}) as HeartbeatRequest,
     heardHere: async () => {},
@@ -85,6 +90,8 @@ it('gets a newer map from any peer when it cannot reach a leader', async () => {
     registry: { isLeader: false, leader: 0 },
     peers: { to: (peer) => ({ call: (method) => call(peer, method) as never }) },
     map: { current: map as never, offer: offered.resolve },
+    followedTerm: () => undefined,
+    workers: new Workers(),
     downAfterMs: 40,
     facts: () => ({}) as HeartbeatRequest,
     heardHere: async () => {},
@@ -95,3 +102,36 @@ it('gets a newer map from any peer when it cannot reach a leader', async () => {
   expect(await offered.promise).toEqual({ epoch: 2 });
   await heartbeat.close();
 });
+
+it.each([
+  ['follows the leader', 4, () => 7, () => 1, 4],
+  ['follows no leader', 4, () => undefined, () => 1, 60],
+  ['follows a new leader each ten seconds', 4, (s: number) => Math.floor(s / 10), () => 1, 6],
+  ['has something new to tell each ten seconds', 4, () => 7, (s: number) => Math.floor(s / 10), 6],
+  ['is in a cluster at feature level 3', 3, () => 7, () => 1, 60],
+])(
+  'counts the heartbeats of a minute when the peer %s',
+  async (_name, level, termAt, weightAt, count) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const call = vi.fn(async () => ({ epoch: 1 }));
+    const current = { epoch: 1, level, shards: [], peers: [{ number: SELF, state: 'up' }] };
+    const heartbeat = new HeartbeatSender({
+      self: SELF,
+      registry: { isLeader: false, leader: OTHER },
+      peers: { to: () => ({ call: call as never }) },
+      map: { current: current as never, offer: () => {} },
+      followedTerm: () => termAt(performance.now() / 1000),
+      workers: new Workers(),
+      downAfterMs: 5_000,
+      facts: () => ({ weight: weightAt(performance.now() / 1000) }) as HeartbeatRequest,
+      heardHere: async () => {},
+      search: async () => {},
+      log: createLog('silent'),
+    });
+    heartbeat.start();
+    await vi.advanceTimersByTimeAsync(59_500);
+    await heartbeat.close();
+    expect(call).toHaveBeenCalledTimes(count);
+  },
+);

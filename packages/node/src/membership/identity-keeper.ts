@@ -60,6 +60,8 @@ export class IdentityKeeper {
   #isKeyOnRecord = false;
   /** Whether the files may differ from what is in use, or from their copy. */
   #isUnsettled = false;
+  /** Whether they were read again since the notes were last woken. */
+  #hasChanged = false;
 
   /** From now on, `identity.tls` has the rules of a replacement that the map tells of. */
   constructor(parts: IdentityKeeperParts) {
@@ -83,15 +85,21 @@ export class IdentityKeeper {
   start(isHeard: () => boolean): () => void {
     const { workers, map } = this.#parts;
     // Two, since a note waits for a leader, who may listen only when the files have changed.
-    const notes = workers.add('authority-notes', ROUND_MS, async () => {
-      await this.#note();
-      return ROUND_MS;
-    });
+    const notes = workers.add(
+      'authority-notes',
+      ROUND_MS,
+      async () => {
+        await this.#note();
+        return ROUND_MS;
+      },
+      'registry',
+    );
     const files = workers.add('certificate', ROUND_MS, async (_, failed) => {
       if (isHeard()) this.#refusal = undefined;
       else await this.#findWayBack();
       await this.#follow();
-      notes.wake();
+      if (this.#hasChanged) notes.wake();
+      this.#hasChanged = false;
       await this.#renew().catch((error: unknown) => {
         this.#parts.log.warn({ event: 'certificate.unrenewed', error });
         failed(error);
@@ -141,6 +149,7 @@ export class IdentityKeeper {
     this.#use(found);
     if (this.#isUnsettled) await copyIdentity(config.dataDirectory);
     this.#isUnsettled = false;
+    this.#hasChanged = true;
   }
 
   async #change(event: string, write: (dataDirectory: string) => Promise<void>): Promise<void> {

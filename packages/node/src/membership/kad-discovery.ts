@@ -9,7 +9,7 @@ import { yamux } from '@chainsafe/libp2p-yamux';
 import { writeBytesDurably } from '@holdfast/durable';
 import type { PeerNumber } from '@holdfast/protocol';
 import { multiaddrHost } from '@holdfast/rpc';
-import type { Log } from '@holdfast/runtime';
+import { type Log, type Rounds, Workers } from '@holdfast/runtime';
 import type { PeerAddresses } from '@holdfast/shard/system/address-book';
 import { lookUpPeer, type TlsMaterial } from '@holdfast/wire';
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys';
@@ -32,6 +32,7 @@ const PUBLISH_MS_MIN = 500;
 const PUBLISH_MS_LATER = 600_000;
 /** Milliseconds between attempts to meet anyone while nobody is connected. */
 const LONELY_MS = 2_000;
+const PING_MS = 60_000;
 const PUBLISH_MS_MAX = 15_000;
 const FIND_MS_MAX = 5_000;
 const DIAL_MS_MAX = 5_000;
@@ -55,6 +56,8 @@ export interface KadOptions {
   readonly port: number;
   readonly address: string;
   readonly log: Log;
+  /** Default: their failures are told to nobody. */
+  readonly workers?: Workers;
 }
 
 type Node = Libp2p<{ dht: KadDHT }>;
@@ -89,6 +92,8 @@ async function createNode(options: KadOptions): Promise<Node> {
       maxConnections: CONNECTIONS_MAX,
       inboundConnectionThreshold: INBOUND_PER_SECOND_MAX,
     },
+    // Only to clear up after hosts that are gone. Each ping opens a stream, which takes milliseconds.
+    connectionMonitor: { pingInterval: PING_MS },
     services: {
       identify: identify({ protocolPrefix: 'holdfast' }),
       ping: ping({ protocolPrefix: 'holdfast' }),
@@ -142,19 +147,30 @@ class KadDiscovery implements Discovery {
   readonly #options: KadOptions;
   readonly #stop = new AbortController();
   #addresses: PeerAddresses | undefined;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #publications: Rounds;
   #pauseMs = PUBLISH_MS_MIN;
   #met: readonly string[] = [];
-  readonly #lonely: NodeJS.Timeout;
+  readonly #lonely: Rounds;
 
   constructor(node: Node, options: KadOptions) {
     this.#node = node;
     this.#options = options;
     // Whoever comes may be the first to hold our record for us.
     node.addEventListener('peer:identify', () => this.#publishSoon());
-    this.#lonely = setInterval(() => {
+    const { workers = new Workers() } = options;
+    this.#lonely = workers.add('discovery', LONELY_MS, async () => {
       if (node.getConnections().length === 0) this.meet(this.#met);
-    }, LONELY_MS);
+      return LONELY_MS;
+    });
+    this.#lonely.start(LONELY_MS);
+    this.#publications = workers.add('discovery', PUBLISH_MS_MIN, async () => {
+      await this.#put().catch((error: unknown) =>
+        options.log.debug({ event: 'discovery.unpublished', error }),
+      );
+      this.#pauseMs = Math.min(2 * this.#pauseMs, PUBLISH_MS_LATER);
+      return this.#pauseMs;
+    });
+    this.#publications.start(PUBLISH_MS_MIN);
   }
 
   get address(): string {
@@ -168,20 +184,7 @@ class KadDiscovery implements Discovery {
 
   #publishSoon(): void {
     this.#pauseMs = PUBLISH_MS_MIN;
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    clearTimeout(this.#timer);
-    if (this.#stop.signal.aborted) return;
-    this.#timer = setTimeout(() => {
-      this.#put()
-        .catch((error: unknown) =>
-          this.#options.log.debug({ event: 'discovery.unpublished', error }),
-        )
-        .finally(() => this.#schedule());
-    }, this.#pauseMs);
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PUBLISH_MS_LATER);
+    this.#publications.wakeIn(PUBLISH_MS_MIN);
   }
 
   async #put(): Promise<void> {
@@ -243,8 +246,8 @@ class KadDiscovery implements Discovery {
 
   async close(): Promise<void> {
     this.#stop.abort();
-    clearTimeout(this.#timer);
-    clearInterval(this.#lonely);
+    void this.#publications.stop(); // the signal ends the one under way
+    await this.#lonely.stop();
     await this.#node.stop();
   }
 }

@@ -2,7 +2,7 @@
 import type { ShardHost } from '@holdfast/consensus';
 import { codeOf, HoldfastError, levelOf, type PeerNumber } from '@holdfast/protocol';
 import { type Peers, RPC, type RpcClient, type RpcServer } from '@holdfast/rpc';
-import { Rounds } from '@holdfast/runtime';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import type { AddressBook } from '@holdfast/shard/system/address-book';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import { shapeOf } from '@holdfast/wire/shape';
@@ -10,8 +10,8 @@ import { fellowMembers, type GenerationKeeper, GREETING } from './generation-kee
 
 /** Milliseconds between two meetings while something is committed. A peer that goes back by less may not be noticed. */
 const ROUND_MS = 2_000;
-/** Milliseconds between two meetings while nothing is. */
-const IDLE_MS = 30_000;
+/** Milliseconds between two meetings while nothing is. Each one is written to both disks. */
+const IDLE_MS = 600_000;
 /** Milliseconds for an answer. */
 const ANSWER_MS_MAX = 2_000;
 
@@ -23,6 +23,7 @@ export interface MeetingParts {
   readonly peers: Pick<Peers, 'at'>;
   readonly raft: Pick<ShardHost, 'shards' | 'status' | 'leaderOf' | 'onLeader'>;
   readonly generations: GenerationKeeper;
+  readonly workers: Workers;
 }
 
 /** Adds the call by which others meet this peer. */
@@ -37,20 +38,24 @@ export function serveMeetings(rpc: RpcServer, generations: GenerationKeeper): vo
 /** Each peer is met by itself, so a silent one delays no other. */
 export class Meetings {
   readonly #parts: MeetingParts;
-  readonly #rounds = new Rounds(async () => {
-    for (const peer of this.#fellows()) void this.#meetIfDue(peer);
-    return ROUND_MS;
-  });
+  readonly #rounds: Rounds;
   /** Not the shared connections: one of those that has failed waits before it tries again. */
   readonly #clients = new Map<PeerNumber, RpcClient>();
   readonly #underWay = new Set<PeerNumber>();
   /** The last meeting with each peer that made the generation grow. */
   readonly #last = new Map<PeerNumber, { readonly progress: string; readonly atMs: number }>();
-  #stopListening: (() => void) | undefined;
   #isClosed = false;
 
   constructor(parts: MeetingParts) {
     this.#parts = parts;
+    const round = async (): Promise<number> => {
+      for (const peer of this.#fellows()) void this.#meetIfDue(peer);
+      return ROUND_MS;
+    };
+    // At once: until a new majority has met, a peer that returns cannot tell that it has gone on.
+    this.#rounds = parts.workers
+      .add('meetings', ROUND_MS, round, 'local-shards')
+      .wakeOn((wake) => parts.raft.onLeader(wake));
   }
 
   /** Greets all once, before any shard is open. Silence takes up to 2 s. Throws GenerationKeeper.refusal. */
@@ -61,8 +66,6 @@ export class Meetings {
   }
 
   start(): void {
-    // At once: until a new majority has met, a peer that returns cannot tell that it has gone on.
-    this.#stopListening = this.#parts.raft.onLeader(() => this.#rounds.wake());
     this.#rounds.start();
   }
 
@@ -89,7 +92,9 @@ export class Meetings {
     const { generations } = this.#parts;
     const [last, atMs] = [this.#last.get(peer), performance.now()];
     const isIdle = last?.progress === this.#progress() && atMs - last.atMs < IDLE_MS;
-    if (isIdle || this.#underWay.has(peer)) return;
+    if (isIdle) return;
+    if (last?.progress !== this.#progress()) this.#rounds.keepPace();
+    if (this.#underWay.has(peer)) return;
     this.#underWay.add(peer);
     const stamp = generations.stamp(Date.now());
     const fits = await this.#greet(peer);
@@ -123,7 +128,6 @@ export class Meetings {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#stopListening?.();
     await this.#rounds.stop();
     for (const client of this.#clients.values()) client.close();
   }

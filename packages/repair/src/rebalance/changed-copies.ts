@@ -79,7 +79,12 @@ export class ChangedCopies {
 
   constructor(parts: ChangedCopiesParts) {
     this.#parts = parts;
-    this.#rounds = parts.workers.add('copy-changes', parts.intervalMs, this.#round.bind(this));
+    this.#rounds = parts.workers.add(
+      'copy-changes',
+      parts.intervalMs,
+      this.#round.bind(this),
+      'registry',
+    );
   }
 
   start(): void {

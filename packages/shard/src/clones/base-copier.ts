@@ -36,7 +36,12 @@ export class BaseCopier {
 
   constructor(options: BaseCopierOptions) {
     this.#options = options;
-    this.#rounds = options.workers.add('clone-copy', IDLE_MS, (_, failed) => this.#round(failed));
+    this.#rounds = options.workers.add(
+      'clone-copy',
+      IDLE_MS,
+      (_, failed) => this.#round(failed),
+      'local-shards',
+    );
   }
 
   /** Starts or resumes copying. Called when this peer becomes the leader. */

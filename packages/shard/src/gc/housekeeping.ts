@@ -71,11 +71,11 @@ export class Housekeeping {
     this.#pauses = { busyMs: options.busyMs ?? 50, idleMs: options.idleMs ?? 2000 };
     this.#graceNs = BigInt(options.graceMs ?? 60_000) * 1_000_000n;
     const [{ workers }, { idleMs }] = [options, this.#pauses];
-    this.#reclaiming = workers.add('reclaim', idleMs, () => this.#reclaim());
+    this.#reclaiming = workers.add('reclaim', idleMs, () => this.#reclaim(), 'local-shards');
     this.#rounds = [
       this.#reclaiming,
-      workers.add('chunk-deletion', idleMs, () => this.#collectNew()),
-      workers.add('chunk-deletion', idleMs, () => this.#collectAgain()),
+      workers.add('chunk-deletion', idleMs, () => this.#collectNew(), 'local-shards'),
+      workers.add('chunk-deletion', idleMs, () => this.#collectAgain(), 'local-shards'),
     ];
   }
 

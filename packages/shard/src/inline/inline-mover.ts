@@ -13,7 +13,7 @@ import {
   type OperationAnswer,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type OnFailure, RateLimiter, Rounds } from '@holdfast/runtime';
+import { type OnFailure, RateLimiter, type Rounds } from '@holdfast/runtime';
 import { Crowding, type RegionOfFile } from './crowding.ts';
 import { rewritesOf } from './defragment.ts';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
@@ -52,7 +52,7 @@ export class InlineMover {
   readonly #crowding: Crowding;
   readonly #pace: RateLimiter;
   readonly #scans: Rounds;
-  readonly #crowdedRounds = new Rounds(async (signal) => this.#beginCrowded(signal));
+  readonly #crowdedRounds: Rounds;
   /** Volumes whose crowded regions are being moved. */
   readonly #underWay = new Map<VolumeNumber, Promise<void>>();
   readonly #repacker: Repacker;
@@ -62,7 +62,19 @@ export class InlineMover {
   constructor(options: InlineMoverOptions) {
     this.#options = options;
     this.#limits = { ...INLINE_LIMITS, ...options.limits };
-    this.#scans = options.workers.add('inline-move', this.#limits.failedMs, this.#scan.bind(this));
+    this.#scans = options.workers.add(
+      'inline-move',
+      this.#limits.failedMs,
+      this.#scan.bind(this),
+      'local-shards',
+    );
+    const beginCrowded = async (signal: AbortSignal) => this.#beginCrowded(signal);
+    this.#crowdedRounds = options.workers.add(
+      'inline-move',
+      this.#limits.intervalMs,
+      beginCrowded,
+      'local-shards',
+    );
     this.#repacker = new Repacker(options, this.#limits);
     this.#settling = new Settling(this.#limits);
     this.#pace = new RateLimiter(this.#limits.bytesPerSecond, { burstMs: 1_000 });

@@ -8,7 +8,7 @@
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
 import { type Peers, RPC } from '@holdfast/rpc';
-import { pause } from '@holdfast/runtime';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import { type DigestValue, sameDigest } from '@holdfast/state-store';
 
 /**
@@ -74,19 +74,19 @@ export interface ComparisonOptions {
   readonly digests: () => DigestsAnswer;
   /** Called when a majority of the voters has a different state than this peer. */
   readonly onOutvoted: (shard: ShardId, index: number) => void;
-  readonly signal: AbortSignal;
+  readonly workers: Workers;
 }
 
-/** Compares periodically until the signal is aborted. */
-export async function compareStates(options: ComparisonOptions): Promise<void> {
-  const { signal } = options;
-  while (!signal.aborted) {
-    await pause(COMPARE_MS, signal);
-    if (!signal.aborted) await compareOnce(options);
-  }
+/** Compares periodically, until the answer is stopped. */
+export function compareStates(options: ComparisonOptions): Rounds {
+  const rounds = options.workers.add('state-comparison', COMPARE_MS, (signal) =>
+    compareOnce(options, signal).then(() => COMPARE_MS),
+  );
+  rounds.start(COMPARE_MS);
+  return rounds;
 }
 
-async function compareOnce(options: ComparisonOptions): Promise<void> {
+async function compareOnce(options: ComparisonOptions, signal: AbortSignal): Promise<void> {
   const { self, raft, digests, onOutvoted } = options;
   const votersOf = (shard: ShardId): readonly number[] =>
     raft.status(shard)?.membership.voters ?? [];
@@ -95,6 +95,7 @@ async function compareOnce(options: ComparisonOptions): Promise<void> {
   const answers = await Promise.all(
     [...others].map(async (peer) => new Map(await ask(options, peer as PeerNumber))),
   );
+  if (signal.aborted) return;
   for (const [shard, mine] of digests()) {
     const theirs = answers.map((answer) => answer.get(shard) ?? []);
     const index = outvotedAt(mine, theirs, votersOf(shard).length);

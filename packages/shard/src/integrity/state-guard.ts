@@ -10,7 +10,7 @@ import {
   type PeerNumber,
   type ShardId,
 } from '@holdfast/protocol';
-import type { Log } from '@holdfast/runtime';
+import type { Log, Rounds, Workers } from '@holdfast/runtime';
 import { pause } from '@holdfast/runtime';
 import { Counter, Gauge, type Registry } from 'prom-client';
 
@@ -45,8 +45,7 @@ export class StateGuard {
   readonly #options: StateGuardOptions;
   readonly #damages: Counter;
   readonly #checkedAt: Gauge;
-  readonly #stop = new AbortController();
-  #checking: Promise<void> = Promise.resolve();
+  #checks: Rounds | undefined;
 
   constructor(options: StateGuardOptions) {
     this.#options = options;
@@ -105,28 +104,27 @@ export class StateGuard {
   }
 
   /** Scrubs everything once in each period, until closed. */
-  start(inspections: () => Iterable<Inspection>): void {
-    this.#checking = this.#checkAgainAndAgain(inspections);
-  }
-
-  async #checkAgainAndAgain(inspections: () => Iterable<Inspection>): Promise<void> {
-    const { signal } = this.#stop;
-    const rest = (bytes: number): Promise<void> =>
-      pause((bytes / STATE_CHECK_LIMITS.bytesPerSecond) * 1000, signal);
-    while (!signal.aborted) {
-      await pause(STATE_CHECK_LIMITS.periodMs, signal);
-      try {
-        for (const inspect of inspections()) if (!signal.aborted) await inspect(rest);
-        if (!signal.aborted) this.#checkedAt.setToCurrentTime();
-      } catch (error) {
+  start(workers: Workers, inspections: () => Iterable<Inspection>): void {
+    const { periodMs } = STATE_CHECK_LIMITS;
+    this.#checks = workers.add('metadata-scrub', periodMs, async (signal, failed) => {
+      await this.#check(inspections(), signal).catch((error: unknown) => {
         const isStopped = error instanceof HoldfastError && error.code === 'SHUTTING_DOWN';
         if (!isStopped) this.#options.log.warn({ event: 'metadata.unchecked', error });
-      }
-    }
+        failed(error);
+      });
+      return periodMs;
+    });
+    this.#checks.start(periodMs);
+  }
+
+  async #check(inspections: Iterable<Inspection>, signal: AbortSignal): Promise<void> {
+    const rest = (bytes: number): Promise<void> =>
+      pause((bytes / STATE_CHECK_LIMITS.bytesPerSecond) * 1000, signal);
+    for (const inspect of inspections) if (!signal.aborted) await inspect(rest);
+    if (!signal.aborted) this.#checkedAt.setToCurrentTime();
   }
 
   async close(): Promise<void> {
-    this.#stop.abort();
-    await this.#checking;
+    await this.#checks?.stop();
   }
 }

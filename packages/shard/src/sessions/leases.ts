@@ -95,8 +95,10 @@ export interface SessionLeasesOptions {
   readonly returnMs?: number;
 }
 
-/** Milliseconds between sweeps of the leases. A longer gap means that this process stalled. */
+/** Milliseconds between sweeps of the leases, and twice that while all are renewed on time. A longer gap means that this process stalled. */
 export const SWEEP_MS = 500;
+/** Milliseconds after a heartbeat in which the next one is on time. */
+const ROUTINE_MS = 1.5 * LIMITS.sessionKeepaliveMs;
 /** Milliseconds after which a session is reminded of the orphans that it has not released. */
 export const ANNOUNCE_MS = 30_000;
 
@@ -173,8 +175,16 @@ export class SessionLeases {
     this.#loading = undefined;
   }
 
+  /** Whether a heartbeat on this channel only repeats the one of a moment ago, so that nothing waits for its answer. */
+  isRoutine(session: SessionId, channel: SessionChannel, heartbeat: SessionHeartbeat): boolean {
+    const lease = this.#leases.get(session);
+    if (lease?.channel !== channel || heartbeat.isUpgrading === true) return false;
+    const isSame = !lease.isUpgrading && lease.hasSuccessor === heartbeat.hasSuccessor;
+    return isSame && this.#options.now() - lease.heardAt < ROUTINE_MS;
+  }
+
   /**
-   * Records a heartbeat. Only a leader that has just been confirmed may call this. Notices go to
+   * Records a heartbeat, as of `arrivedAt`. Only a leader that has been confirmed since may call this. Notices go to
    * `channel` from now on. Throws SESSION_EXPIRED (with `hasEnded` in its detail, which is false for
    * an unknown session), NOT_LEADER, or NO_QUORUM while the session's expiry is being decided.
    */
@@ -182,6 +192,7 @@ export class SessionLeases {
     session: SessionId,
     channel: SessionChannel,
     { hasSuccessor, isUpgrading = false }: SessionHeartbeat,
+    arrivedAt = this.#options.now(),
   ): Promise<void> {
     const loading = this.#loading;
     await loading;
@@ -191,7 +202,7 @@ export class SessionLeases {
       const detail = { hasEnded: hasEnded(this.#options.state, session) };
       throw new HoldfastError('SESSION_EXPIRED', undefined, { detail });
     }
-    lease.heardAt = this.#options.now();
+    lease.heardAt = Math.max(lease.heardAt, arrivedAt);
     lease.hasSuccessor = hasSuccessor;
     lease.isAway = false;
     lease.isUpgrading = isUpgrading;
@@ -318,8 +329,8 @@ export class SessionLeases {
     });
   }
 
-  /** Ends the sessions that were silent too long. Called every SWEEP_MS. */
-  sweep(): void {
+  /** Ends the sessions that were silent too long. Returns the milliseconds until it is to be called again. */
+  sweep(): number {
     const now = this.#options.now();
     // If this process stalled, heartbeats may be waiting unread. Do not count that time as silence.
     const stalledMs = Math.max(0, now - this.#sweptAt - 2 * SWEEP_MS);
@@ -343,5 +354,7 @@ export class SessionLeases {
         },
       );
     }
+    const isLate = ({ heardAt }: Lease): boolean => now - heardAt > this.#leaseMs / 2;
+    return this.#leases.values().some(isLate) ? SWEEP_MS : 2 * SWEEP_MS;
   }
 }

@@ -1,5 +1,6 @@
 /** Gives the name at which Docker looks for the driver to one of two sockets, which may come and go in any order. */
 import { linkSync, renameSync, rmSync, statSync } from 'node:fs';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import { claimSocket, isServed } from '@holdfast/runtime/claim-socket';
 
 /** Milliseconds between two looks who has the name. An engine that finds nobody there tries again after 1 s. */
@@ -18,7 +19,7 @@ export interface SocketPaths {
 export class SocketName {
   readonly #paths: SocketPaths;
   readonly #own: string;
-  #timer: NodeJS.Timeout | undefined;
+  #looks: Rounds | undefined;
 
   constructor(paths: SocketPaths, own: 'lasting' | 'front') {
     this.#paths = paths;
@@ -39,16 +40,17 @@ export class SocketName {
 
   /** Takes it from now on whenever it is due, and `isWanted`. */
   keep(isWanted: () => boolean = () => true): void {
-    const look = (): void => {
-      if (isWanted()) this.take().catch(() => {}); // the next look tries again
-    };
-    this.#timer = setInterval(look, LOOK_MS);
-    look();
+    // No backoff: an engine may be waiting.
+    this.#looks = new Workers().add('socket-name', LOOK_MS, async (_, failed) => {
+      if (isWanted()) await this.take().catch(failed);
+      return LOOK_MS;
+    });
+    this.#looks.start();
   }
 
   /** To be called before the socket is closed: a name that nobody serves holds the engine up. */
   giveUp(): void {
-    clearInterval(this.#timer);
+    void this.#looks?.stop();
     if (isSame(this.#paths.name, this.#own)) rmSync(this.#paths.name, { force: true });
   }
 }

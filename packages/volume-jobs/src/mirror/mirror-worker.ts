@@ -1,10 +1,9 @@
 /** Asks the cluster which mirrors this host is to keep going, and has a link for each. */
 
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { type ClusterClient, registryCaller } from '@holdfast/client';
 import { describeFailure, type MirrorRecord } from '@holdfast/protocol';
-import { type Log, type Rounds, type WorkerRound, Workers } from '@holdfast/runtime';
+import type { Rounds, WorkerRound, Workers } from '@holdfast/runtime';
 import type { MirrorLink, MirrorLinkOptions } from './link.ts';
 import { MirrorPartner } from './partner.ts';
 
@@ -15,8 +14,7 @@ const ASK_MS = 2_000;
 export interface MirrorWorkerOptions
   extends Pick<MirrorLinkOptions, 'dataDirectory' | 'membership' | 'report'> {
   readonly client: ClusterClient;
-  /** Is told of loops that keep failing. */
-  readonly log: Log;
+  readonly workers: Workers;
   readonly signal: AbortSignal;
 }
 
@@ -40,8 +38,8 @@ function reported(round: WorkerRound, report: MirrorLinkOptions['report']): Work
 
 /** Resolves when it was told to stop, and its links have ended. */
 export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
-  const { client, signal: stopping, log, ...given } = options;
-  const [worker, workers] = [randomBytes(12).toString('hex'), new Workers(log)];
+  const { client, signal: stopping, workers, ...given } = options;
+  const worker = randomBytes(12).toString('hex');
   const call = registryCaller(client.cluster);
   const { clusterId } = client.cluster.identity;
   const links = new Map<string, MirrorLink>();
@@ -92,9 +90,7 @@ export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
   const asking: Rounds = workers.add('mirrors', ASK_MS, reported(ask, given.report));
   // If the disk fails, the first link says so.
   await MirrorPartner.removeLeft(given.dataDirectory).catch(() => {});
-  asking.start();
-  if (!stopping.aborted) await once(stopping, 'abort');
-  await asking.stop();
+  await asking.runUntil(stopping);
   for (const [name, link] of links) end(name, link);
   await Promise.all(ending.values());
 }

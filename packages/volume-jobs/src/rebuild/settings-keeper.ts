@@ -1,9 +1,8 @@
 /** Keeps the saved settings true between backups, and where none is made any more: which volumes there are, and only the secrets that belong there. */
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type RepositoryAccess } from '@holdfast/protocol';
-import { type Log, Workers } from '@holdfast/runtime';
+import type { Log, Workers } from '@holdfast/runtime';
 
 /** Milliseconds between two looks at the cluster's secrets, and until a repository that has failed is tried again. */
 const LOOK_MS = 10_000;
@@ -16,13 +15,13 @@ const SAVE_MS = 120_000;
 /** Saves the settings once at the start, and whenever a secret or the list of volumes has changed. Resolves when it was told to stop. */
 export async function keepSettings(
   client: ClusterClient,
-  log: Log,
+  { log, workers }: { readonly log: Log; readonly workers: Workers },
   stopping: AbortSignal,
 ): Promise<void> {
   /** By the repository's name: for which secrets and volumes it was saved, and when it is due all the same. */
   const done = new Map<string, { readonly digest: string; readonly dueMs: number }>();
   let volumes = { numbers: [] as number[], dueMs: 0 };
-  const rounds = new Workers(log).add('settings', LOOK_MS, async (signal) => {
+  const rounds = workers.add('settings', LOOK_MS, async (signal) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 4) return LOOK_MS;
     const { repositories, bucket, webhook } = await client.repositories.settings(signal);
@@ -54,9 +53,7 @@ export async function keepSettings(
     }
     return LOOK_MS;
   });
-  rounds.start();
-  if (!stopping.aborted) await once(stopping, 'abort');
-  await rounds.stop();
+  await rounds.runUntil(stopping);
 }
 
 async function save(

@@ -1,6 +1,5 @@
 /** Asks the cluster for scheduled backup runs, and does them. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
@@ -10,6 +9,7 @@ import {
   type RunEnd,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { pause, Workers } from '@holdfast/runtime';
 import { HeldRun } from './held-run.ts';
 
 /** Milliseconds between questions whether there is something to do; after one without an answer. */
@@ -26,6 +26,8 @@ export interface BackupWorkerOptions {
   readonly report: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   /** The worker stops: runs are given back. */
   readonly signal: AbortSignal;
+  /** Those of the process, if it has others. */
+  readonly workers?: Workers;
 }
 
 /** Works until it is told to stop. */
@@ -42,22 +44,23 @@ export class BackupWorker {
 
   /** Resolves when it was told to stop and what it did is given back. FORBIDDEN on a host that is but a client. */
   async run(): Promise<void> {
-    const lanes = Array.from({ length: this.#options.jobsMax }, () => this.#lane());
-    await Promise.all(lanes);
+    const { jobsMax, signal, workers = new Workers() } = this.#options;
+    const refused = new AbortController();
+    const round = (): Promise<number> =>
+      this.#round().catch((error: unknown) => {
+        refused.abort(error);
+        throw error;
+      });
+    const until = AbortSignal.any([signal, refused.signal]);
+    const lane = () => workers.add('backup-runs', ASK_MS, round).runUntil(until);
+    await Promise.all(Array.from({ length: jobsMax }, lane));
+    refused.signal.throwIfAborted();
   }
 
-  async #lane(): Promise<void> {
-    const { signal } = this.#options;
-    while (!signal.aborted) {
-      const order = await this.#take();
-      if (order === 'unanswered') await this.#pause(UNANSWERED_MS);
-      else if (order === undefined) await this.#pause(ASK_MS);
-      else await this.#run(order);
-    }
-  }
-
-  async #pause(ms: number): Promise<void> {
-    await pause(ms, undefined, { signal: this.#options.signal }).catch(() => {});
+  async #round(): Promise<number> {
+    const order = await this.#take();
+    if (order === 'unanswered') return UNANSWERED_MS;
+    return order === undefined ? ASK_MS : this.#run(order);
   }
 
   async #take(): Promise<JobOrder | 'unanswered' | undefined> {
@@ -79,8 +82,9 @@ export class BackupWorker {
     }
   }
 
-  async #run(order: JobOrder): Promise<void> {
-    const { client, report, signal } = this.#options;
+  /** Resolves to the milliseconds until the next question. */
+  async #run(order: JobOrder): Promise<number> {
+    const { client, report } = this.#options;
     const key = jobKey(order.job);
     const clock = (): number => performance.now();
     const held = new HeldRun({ jobs: client.jobs, worker: this.#worker, order, clock });
@@ -96,7 +100,7 @@ export class BackupWorker {
       this.#running.delete(key);
     }
     // What could not even begin is not taken up again at once.
-    if (!signal.aborted && held.isLost) await this.#pause(ASK_MS);
+    return held.isLost ? ASK_MS : 0;
   }
 
   /** Why the run is not done; nothing when it is. */
@@ -145,7 +149,7 @@ export class BackupWorker {
       } catch (error) {
         if (held.isLost) break;
         if (!(error instanceof HoldfastError) || error.kind !== 'outage') throw error;
-        await this.#pause(ASK_MS);
+        await pause(ASK_MS, this.#options.signal);
       }
     }
     // It is gone also when a try has ended it whose answer got lost. Only the answer to the same request tells.
