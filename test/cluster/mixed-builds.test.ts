@@ -11,7 +11,6 @@ import { Cluster } from '../../packages/client/src/cluster/cluster.ts';
 import { type ClientIdentity, loadIdentity } from '../../packages/client/src/cluster/identity.ts';
 import { commandOf, Peers, RPC, RpcClient } from '../../packages/rpc/src/index.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
-import type { DigestsAnswer } from '../../packages/shard/src/integrity/state-comparison.ts';
 import { type LocalCluster, LocalPeer, startLocalCluster, until } from '../demo/local-cluster.ts';
 import { makeNextBuild, NEXT_COMMIT, NEXT_LEVEL } from '../upgrade/next-level.ts';
 import { holdfast, runProgram } from './command-line.ts';
@@ -70,7 +69,7 @@ async function statesOf(peer: LocalPeer): Promise<string> {
   const { tls, clusterId } = identity;
   const client = new RpcClient({ address: `127.0.0.1:${peer.port}`, tls, clusterId });
   try {
-    const digests = await client.call<DigestsAnswer>(RPC.digests, {});
+    const digests = await client.call(RPC.digests, {});
     return JSON.stringify(
       Object.fromEntries(digests.map(([shard, marks]) => [shard, marks.at(-1)])),
     );

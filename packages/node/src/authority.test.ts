@@ -110,7 +110,7 @@ describe('while the authority is replaced', () => {
     const renew = async (tls: TlsMaterial, key = tls.key): Promise<RenewAnswer> => {
       const doors = new DoorChecks(port, tls);
       const request = await renewalRequest(key);
-      return doors.rpc.call<RenewAnswer>(RPC.renew, { request }).finally(() => doors.close());
+      return doors.rpc.call(RPC.renew, { request }).finally(() => doors.close());
     };
     const { tls } = await identityOf('shop');
     const other = await lookalike(old, tls);

@@ -13,6 +13,7 @@ import {
 import { isTrusted, type TlsMaterial } from '@holdfast/wire';
 import { callerVersion } from './caller-version.ts';
 import { describeCertificate } from './certificates.ts';
+import type { RpcAnswer } from './messages.ts';
 import { PeerChannel } from './peer-channel.ts';
 import { ERROR_KEY } from './server.ts';
 
@@ -48,11 +49,11 @@ export class RpcClient {
   }
 
   /** Throws the peer's own error; UNREACHABLE when there is no answer, DEADLINE when none in time, EINTR by the signal. */
-  async call<T>(
-    path: string,
+  async call<Path extends string>(
+    path: Path,
     request: unknown,
     o: { deadlineMs?: number; signal?: AbortSignal } = {},
-  ): Promise<T> {
+  ): Promise<RpcAnswer<Path>> {
     if (o.signal?.aborted === true) throw new HoldfastError('EINTR');
     const identity = (bytes: Buffer): Buffer => bytes;
     const payload = Buffer.from(encode(request));
@@ -68,7 +69,7 @@ export class RpcClient {
         (error, answer) => {
           o.signal?.removeEventListener('abort', cancel);
           if (error !== null) reject(this.#asError(error));
-          else resolve(decode<T>(answer ?? Buffer.alloc(0)));
+          else resolve(decode<RpcAnswer<Path>>(answer ?? Buffer.alloc(0)));
         },
       );
       function cancel(): void {

@@ -37,6 +37,8 @@ export {
   type RegistryViewAnswers,
   type RenewAnswer,
   RPC,
+  type RpcAnswer,
+  type RpcAnswers,
   type TwinAnswer,
 } from './messages.ts';
 export { PeerChannel } from './peer-channel.ts';

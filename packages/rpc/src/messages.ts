@@ -9,12 +9,16 @@ import type {
   Epoch,
   MapUpdate,
   MirrorRecord,
+  OperationAnswer,
   PeerNumber,
   RepositoryRecord,
+  TierBytes,
   TokenRecord,
+  View,
+  ViewAnswers,
   VolumeRecord,
 } from '@holdfast/protocol';
-import type { RegistryChange, RegistryCommand } from '@holdfast/registry';
+import type { RegistryAnswer, RegistryChange, RegistryCommand } from '@holdfast/registry';
 import { z } from 'zod';
 
 /** gRPC paths. */
@@ -46,6 +50,35 @@ export const RPC = {
   report: '/holdfast.v1.History/Report',
   history: '/holdfast.v1.History/Ask',
 } as const;
+
+/**
+ * The answer of each call, by its name in {@link RPC}. Handlers and callers are both checked against it. Where the type belongs to
+ * a package above this one, the file that serves the call adds its row with `declare module '@holdfast/rpc'`.
+ */
+export interface RpcAnswers {
+  join: JoinAnswer;
+  renew: RenewAnswer;
+  heartbeat: HeartbeatAnswer;
+  map: MapAnswer;
+  twin: TwinAnswer;
+  view: RegistryViewAnswers[RegistryView['view']];
+  execute: RegistryAnswer;
+  freeze: { readonly isFrozen: boolean };
+  callBack: { readonly isReached?: boolean };
+  run: OperationAnswer;
+  look: ViewAnswers[View['view']];
+  pause: OperationAnswer;
+  tiers: TierBytes;
+  recover: object;
+  report: object;
+}
+
+type AnswersByPath = { [Name in keyof RpcAnswers as (typeof RPC)[Name]]: RpcAnswers[Name] };
+
+/** The answer of the call with this path. */
+export type RpcAnswer<Path extends string> = Path extends keyof AnswersByPath
+  ? AnswersByPath[Path]
+  : unknown;
 
 const FACTS = z.strictObject({
   name: z.string().max(253),

@@ -30,7 +30,7 @@ import {
 import { listenFailure } from './addresses.ts';
 import { checkCallerVersion } from './caller-version.ts';
 import { describeCertificate, verifyCertificate } from './certificates.ts';
-import { RPC } from './messages.ts';
+import { RPC, type RpcAnswer } from './messages.ts';
 
 /** Metadata key under which an error travels whole. */
 export const ERROR_KEY = 'holdfast-error-bin';
@@ -165,11 +165,11 @@ export class RpcServer {
    * Adds a unary method, whose handler sees no request but of the shape given. `roles` 'anyone' lets
    * callers in without a certificate.
    */
-  handle<Request>(
-    path: string,
+  handle<Path extends string, Request>(
+    path: Path,
     roles: readonly TokenRole[] | 'anyone',
     shape: ShapeOf<Request>,
-    handler: (call: RpcCall<Request>) => Promise<unknown>,
+    handler: (call: RpcCall<Request>) => Promise<RpcAnswer<Path>>,
   ): void {
     const answer = async (call: Unary): Promise<Buffer> => {
       if (roles === 'anyone') checkCallerVersion(call, this.#level);

@@ -30,6 +30,7 @@ import {
   type SessionId,
   type ShardId,
   type View,
+  type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
@@ -376,7 +377,7 @@ export class VolumeShards {
   async look(
     { shard, volume, view }: { shard: ShardId; volume: VolumeNumber; view: View },
     signal?: AbortSignal,
-  ): Promise<unknown> {
+  ): Promise<ViewAnswers[View['view']]> {
     return this.service(shard).view({ session: INTERNAL_SESSION, volume, view }, signal);
   }
 

@@ -26,6 +26,12 @@ import type { Registry } from '@holdfast/shard/system/registry';
 import { issuerOf, keyText, pemBlocks, type TlsMaterial, type WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    authority: AuthorityReport;
+  }
+}
+
 /** Milliseconds between two rounds: during a replacement, and otherwise. */
 const REPLACING_MS = 200;
 const IDLE_MS = 3_000;

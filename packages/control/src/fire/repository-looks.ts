@@ -21,6 +21,12 @@ import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { PlaceLook } from './losses.ts';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    repository: PlaceLook;
+  }
+}
+
 const QUESTION = z.strictObject({
   place: z.string().max(1_024),
   ids: z.array(z.string().max(64)).max(4 * LIMITS.volumesMax),
@@ -86,7 +92,7 @@ export class RepositoryLooks {
       if (number === self) return await this.#lookHere(question);
       if (isDead(map.current, number)) return UNCHECKED;
       const how = { deadlineMs: LOOK_MS + CALL_MS };
-      return await peers.to(number).call<PlaceLook>(RPC.repository, question, how);
+      return await peers.to(number).call(RPC.repository, question, how);
     } catch {
       return UNCHECKED; // 'holdfast backup repo check' tells why
     }

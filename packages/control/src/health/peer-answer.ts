@@ -49,6 +49,12 @@ import type { RepairMeter, RepairProgress } from './repair-meter.ts';
 import { type RestoreStatus, restoreStatuses } from './restore-status.ts';
 import { tooFewPeers } from './too-few-peers.ts';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    shards: PeerAnswer;
+  }
+}
+
 /** What of a peer its status needs. */
 export interface StatusParts {
   readonly self: PeerNumber;
@@ -387,7 +393,7 @@ export async function ask(
   how: { readonly isBrief?: boolean } = {},
 ): Promise<PeerAnswer | undefined> {
   try {
-    return await peers.to(peer).call<PeerAnswer>(RPC.shards, how, { deadlineMs: ASK_MS_MAX });
+    return await peers.to(peer).call(RPC.shards, how, { deadlineMs: ASK_MS_MAX });
   } catch {
     return undefined; // what it holds alone shows no leader, what it has no figures
   }

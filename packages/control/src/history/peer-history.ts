@@ -6,7 +6,11 @@ import { type CatchUpPoint, catchUp, firstCatchUpPoint } from '@holdfast/history
 import type { EventOutbox } from '@holdfast/history/events/outbox';
 import { HistoryStore, type ReportingHost } from '@holdfast/history/history-store';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
-import { type AskHistory, HISTORY_QUESTION } from '@holdfast/history/questions';
+import {
+  type AskHistory,
+  HISTORY_QUESTION,
+  type HistoryAnswers,
+} from '@holdfast/history/questions';
 import { historyPeers } from '@holdfast/history/reports/history-peers';
 import type { LoadMeter } from '@holdfast/history/reports/load-meter';
 import {
@@ -27,6 +31,12 @@ import { type OnFailure, type Rounds, type Workers, withDeadline } from '@holdfa
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { PeerIdentity, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
+
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    history: HistoryAnswers[keyof HistoryAnswers];
+  }
+}
 
 /** The `source` of a peer's reports. */
 const PEER_SOURCE = 'peer';
@@ -201,7 +211,7 @@ export class PeerHistory {
 
   #askerOf(peer: PeerNumber, signal?: AbortSignal): AskHistory {
     const how = { deadlineMs: ANSWER_MS_MAX, ...(signal && { signal }) };
-    return (question) => this.#options.peers.to(peer).call(RPC.history, question, how);
+    return (question) => this.#options.peers.to(peer).call(RPC.history, question, how) as never; // the row of that question
   }
 
   start(): void {

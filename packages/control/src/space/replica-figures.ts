@@ -35,6 +35,12 @@ import { z } from 'zod';
 import { CostlyResult } from './costly-result.ts';
 import { isUnchangedSince } from './unchanged.ts';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    figures: Answer<unknown>;
+  }
+}
+
 const QUESTION = z.strictObject({
   about: z.enum(['records', 'repositories', 'usage', 'chunks', 'unchanged']),
   shard: z.int().min(0).max(65_534) as unknown as z.ZodType<ShardId>,

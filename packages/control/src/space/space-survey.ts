@@ -24,6 +24,12 @@ import { ReplicaFigures, type ReplicaFiguresParts } from './replica-figures.ts';
 import { type AskVolume, isUnchangedSince } from './unchanged.ts';
 import { VolumeTiers, type VolumeTiersParts } from './volume-tiers.ts';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    disk: HostDisk;
+  }
+}
+
 /** A volume with its usage as of the last write-back. That is absent if no replica of its shard answers. */
 export type UsedVolume = VolumeRecord & Partial<VolumeUsage> & { readonly fileSystem?: ImageSpace };
 
@@ -197,7 +203,7 @@ export class SpaceSurvey {
     if (peer !== self && isDead(map.current, peer)) return undefined;
     try {
       if (peer === self) return await withDeadline('the disk', DISK_MS, this.#diskHere);
-      return await peers.to(peer).call<HostDisk>(RPC.disk, {}, { deadlineMs: DISK_MS });
+      return await peers.to(peer).call(RPC.disk, {}, { deadlineMs: DISK_MS });
     } catch {
       return undefined; // it is shown as a host that does not answer
     }

@@ -63,9 +63,7 @@ export class VolumeTiers {
     const ask = async (peer: PeerNumber): Promise<TierBytes | undefined> => {
       if (peer === self) return this.#here({ shard, number });
       if (isDead(map.current, peer)) return undefined;
-      return peers
-        .to(peer)
-        .call<TierBytes>(RPC.tiers, { shard, number }, { deadlineMs: 2 * COUNT_MS });
+      return peers.to(peer).call(RPC.tiers, { shard, number }, { deadlineMs: 2 * COUNT_MS });
     };
     const hosts = map.current?.peers ?? [];
     const counts = await Promise.all(hosts.map((host) => ask(host.number).catch(() => undefined)));

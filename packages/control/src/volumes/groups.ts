@@ -29,6 +29,12 @@ import {
 import { type GroupMember, GroupPause, untilHeld } from './one-instant.ts';
 import { nowNs, snapshotNameAt, type VolumeSnapshots } from './snapshots.ts';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    group: Awaited<ReturnType<GroupSnapshots['create']>>;
+  }
+}
+
 /** Milliseconds until the leader is asked again, and for all tries. A later try waits for the one before, and gets its snapshots. */
 const TRY_MS = 10_000;
 const WAIT_MS = 2 * LIMITS.operationWaitMs;

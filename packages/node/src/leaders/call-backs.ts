@@ -55,13 +55,9 @@ async function mayBeThere({ peers }: ReachParts, peer: PeerNumber): Promise<bool
   }
 }
 
-interface CallBackAnswer {
-  readonly isReached?: boolean;
-}
-
 /** Adds the call to the server. Only the caller itself is tried, at the address that the cluster knows. */
 export function serveCallBacks(server: RpcServer, parts: ReachParts): void {
-  server.handle(RPC.callBack, ['node'], nothing, async ({ peer }): Promise<CallBackAnswer> => {
+  server.handle(RPC.callBack, ['node'], nothing, async ({ peer }) => {
     // Large packets count only here: a peer whose own link drops them must still find somebody to hand over to.
     const isReached =
       peer?.number === undefined ? undefined : await reaches(parts, peer.number, tryWirePort);
@@ -124,7 +120,7 @@ async function askToCallBack(
 ): Promise<CallBackResult> {
   try {
     const how = { deadlineMs: CALL_BACK_MS, signal };
-    return (await parts.peers.to(peer).call<CallBackAnswer>(RPC.callBack, {}, how)).isReached;
+    return (await parts.peers.to(peer).call(RPC.callBack, {}, how)).isReached;
   } catch {
     return undefined; // a dead peer says nothing about this one
   }

@@ -114,7 +114,7 @@ describe('a copy of a data directory', () => {
       port: ports.grpc,
     });
     const answers = [null, '', 5, 'two\nlines:1'];
-    witness.handle(RPC.twin, ['node'], nothing, async () => ({ address: answers.pop() }));
+    witness.handle(RPC.twin, ['node'], nothing, async () => ({ address: answers.pop() as string }));
     await witness.listen();
     onTestFinished(() => witness.cut());
     const { config, identity: own, log } = cluster.peer('n1').core;

@@ -107,7 +107,7 @@ async function lookAt(
 async function askWitness(peers: Peers, witness: string): Promise<string | undefined> {
   const client = peers.at(witness);
   try {
-    const { address } = await client.call<TwinAnswer>(RPC.twin, {}, { deadlineMs: WITNESS_MS_MAX });
+    const { address } = await client.call(RPC.twin, {}, { deadlineMs: WITNESS_MS_MAX });
     if (address === undefined) return undefined;
     // Throws for what is no address. A refusal lasts, so it must not rest on an answer that is not understood.
     const { host, port } = splitAddress(address);

@@ -10,13 +10,7 @@ import {
   SYSTEM_SHARD,
   updatedMap,
 } from '@holdfast/protocol';
-import {
-  type HeartbeatAnswer,
-  type HeartbeatRequest,
-  type MapAnswer,
-  type Peers,
-  RPC,
-} from '@holdfast/rpc';
+import { type HeartbeatRequest, type Peers, RPC } from '@holdfast/rpc';
 import type { Log, Rounds, Workers } from '@holdfast/runtime';
 import { BoundedWait, followLeader, SilentPeers } from '@holdfast/runtime';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
@@ -165,7 +159,7 @@ export class HeartbeatSender {
   async #tell(leader: PeerNumber, signal: AbortSignal): Promise<void> {
     const { peers, map, facts } = this.#options;
     const client = peers.to(leader);
-    const { epoch } = await client.call<HeartbeatAnswer>(RPC.heartbeat, facts(), {
+    const { epoch } = await client.call(RPC.heartbeat, facts(), {
       deadlineMs: ANSWER_MS_MAX,
     });
     if (epoch > (map.current?.epoch ?? 0)) await this.#fetchMap(leader, signal);
@@ -187,7 +181,7 @@ export class HeartbeatSender {
     const known = map.current;
     const answer = await peers
       .to(from)
-      .call<MapAnswer>(RPC.map, mapQuestion(known), { deadlineMs: ANSWER_MS_MAX });
+      .call(RPC.map, mapQuestion(known), { deadlineMs: ANSWER_MS_MAX });
     const newer = updatedMap(known, answer);
     if (newer !== undefined && !signal.aborted) map.offer(newer);
   }

@@ -10,7 +10,7 @@ import {
   mapQuestion,
   updatedMap,
 } from '@holdfast/protocol';
-import { type MapAnswer, RPC, RpcClient, splitAddress } from '@holdfast/rpc';
+import { RPC, RpcClient, splitAddress } from '@holdfast/rpc';
 import { authorityNumber, describeCertificate, type KeyPair } from '@holdfast/rpc/certificates';
 import { unsealKey } from '@holdfast/rpc/sealed-key';
 import type { Log, Workers } from '@holdfast/runtime';
@@ -224,7 +224,7 @@ export class IdentityKeeper {
       const tls = { ...identity.tls, cert: await this.#certificateBy(next) };
       const client = new RpcClient({ address, clusterId: identity.clusterId, tls });
       const answer = await client
-        .call<MapAnswer>(RPC.map, mapQuestion(known), { deadlineMs: ANSWER_MS_MAX })
+        .call(RPC.map, mapQuestion(known), { deadlineMs: ANSWER_MS_MAX })
         .catch((error: unknown) => this.#compareWith(address).then(() => Promise.reject(error)))
         .finally(() => client.close());
       const newer = updatedMap(known, answer);

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createToken } from '@holdfast/control/access/tokens';
 import { HoldfastError, type PeerNumber } from '@holdfast/protocol';
-import { type JoinAnswer, RPC, RpcClient } from '@holdfast/rpc';
+import { RPC, RpcClient } from '@holdfast/rpc';
 import { certificateDigest, createRequest, describeCertificate } from '@holdfast/rpc/certificates';
 import { freePorts } from '@holdfast/rpc/testing/free-ports';
 import { WireClient } from '@holdfast/wire';
@@ -156,7 +156,7 @@ describe('join', () => {
     const message = { token: tokens.client, request, role: 'client', name, facts };
     const stranger = new RpcClient({ address, clusterId, tls: { ca } });
     const attack = async (): Promise<unknown> => {
-      const { cert } = await stranger.call<JoinAnswer>(RPC.join, message);
+      const { cert } = await stranger.call(RPC.join, message);
       const member = new RpcClient({ address, clusterId, tls: { ca, cert, key } });
       return member.call(RPC.view, { view: 'tokens' }).finally(() => member.close());
     };

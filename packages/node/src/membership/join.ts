@@ -390,7 +390,7 @@ async function ask(found: Found, message: JoinRequest): Promise<JoinAnswer> {
     tls: { ca: found.ca },
   });
   try {
-    return await client.call<JoinAnswer>(RPC.join, message, { deadlineMs: ANSWER_MS_MAX });
+    return await client.call(RPC.join, message, { deadlineMs: ANSWER_MS_MAX });
   } finally {
     client.close();
   }

@@ -6,7 +6,18 @@ import type { Rounds, Workers } from '@holdfast/runtime';
 import type { AddressBook } from '@holdfast/shard/system/address-book';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import { shapeOf } from '@holdfast/wire/shape';
-import { fellowMembers, type GenerationKeeper, GREETING } from './generation-keeper.ts';
+import {
+  fellowMembers,
+  type GenerationGreeting,
+  type GenerationKeeper,
+  GREETING,
+} from './generation-keeper.ts';
+
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    meet: GenerationGreeting;
+  }
+}
 
 /** Milliseconds between two meetings while something is committed. A peer that goes back by less may not be noticed. */
 const ROUND_MS = 2_000;

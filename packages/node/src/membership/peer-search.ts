@@ -1,6 +1,6 @@
 /** Finds the cluster when no address of the map answers any more: at seeds that the operator names, and by discovery. */
 import { membersOf, type PeerNumber, SYSTEM_SHARD } from '@holdfast/protocol';
-import { type MapAnswer, type Peers, peerAddressesAt, RPC } from '@holdfast/rpc';
+import { type Peers, peerAddressesAt, RPC } from '@holdfast/rpc';
 import type { Log } from '@holdfast/runtime';
 import type { AddressBook, PeerAddresses } from '@holdfast/shard/system/address-book';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
@@ -54,11 +54,7 @@ async function ask(
   const client = peers.at(addresses.grpcAddress);
   try {
     const sinceEpoch = map.current?.epoch ?? 0;
-    const answer = await client.call<MapAnswer>(
-      RPC.map,
-      { sinceEpoch },
-      { deadlineMs: ANSWER_MS_MAX },
-    );
+    const answer = await client.call(RPC.map, { sinceEpoch }, { deadlineMs: ANSWER_MS_MAX });
     if (answer.map !== undefined) map.offer(answer.map);
     if (answer.peer !== undefined && book.note(answer.peer, addresses))
       log.info({ event: `${source}.found`, peer: answer.peer, ...addresses });

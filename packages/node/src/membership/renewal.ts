@@ -1,7 +1,7 @@
 /** Certificates are renewed when a third of their life is left. */
 import { createHash } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
-import { type MapAnswer, type RenewAnswer, RPC, RpcClient, splitAddress } from '@holdfast/rpc';
+import { RPC, RpcClient, splitAddress } from '@holdfast/rpc';
 import {
   describeCertificate,
   isDueForRenewal,
@@ -102,12 +102,12 @@ async function renewThrough(
   { dataDirectory, tls }: { readonly dataDirectory: string; readonly tls: TlsMaterial },
   now: number,
 ): Promise<boolean> {
-  const authority = (await peer.call<MapAnswer>(RPC.map, { sinceEpoch: 0 })).map?.authority;
+  const authority = (await peer.call(RPC.map, { sinceEpoch: 0 })).map?.authority;
   const task = authority && clientTask(tls, authority);
   if (authority && task === 'distrust') await trustOnly(dataDirectory, authority.cert);
   if (task !== 'certificate' && !isDueForRenewal(tls.cert, now)) return false;
   const request = await renewalRequest(tls.key);
-  const { cert } = await peer.call<RenewAnswer>(RPC.renew, { request });
+  const { cert } = await peer.call(RPC.renew, { request });
   if (authority && issuerOf(authority.cert, cert) !== undefined)
     await trustAlso(dataDirectory, tls.ca, authority.cert);
   else if (task === 'certificate' || issuerOf(tls.ca, cert) === undefined)

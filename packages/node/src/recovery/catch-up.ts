@@ -85,7 +85,7 @@ export class PeerCatchUp {
       const next = known.filter(({ number }) => !asked.has(number) && asked.add(number));
       if (next.length === 0) return answers;
       const more = await mapInParallel(next, ASKED_MAX, (peer) =>
-        callPeer<PeerSurvey>(this.#parts, peer, RPC.survey, {}).catch(() => undefined),
+        callPeer(this.#parts, peer, RPC.survey, {}).catch(() => undefined),
       );
       answers.push(...more.filter((answer) => answer !== undefined));
       known = trustedMap(answers)?.peers ?? [];

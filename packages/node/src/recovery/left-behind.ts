@@ -27,7 +27,6 @@ import {
   writeRecoveryNote,
 } from '../membership/incarnation.ts';
 import { CLUSTER_INCARNATION } from '../membership/recovery-note.ts';
-import type { PeerSurvey } from './plan.ts';
 import { readSplit, writeSplit } from './split-note.ts';
 
 /** Milliseconds for a peer to answer, and between two rounds. */
@@ -101,7 +100,7 @@ async function isSplitElsewhere(
   const answers = await mapInParallel(asked, ASKED_MAX, async (peer) => {
     try {
       const how = { deadlineMs: ANSWER_MS_MAX };
-      const { split, replicas } = await peers.to(peer).call<PeerSurvey>(RPC.survey, {}, how);
+      const { split, replicas } = await peers.to(peer).call(RPC.survey, {}, how);
       return isSame(cluster, split) || replicas.some(({ leader }) => leader !== 0);
     } catch {
       return false;

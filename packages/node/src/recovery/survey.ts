@@ -1,10 +1,10 @@
 /** Asks all peers what they have. It needs no quorum. */
 import { codeOf, HoldfastError, type PeerNumber, type PeerRecord } from '@holdfast/protocol';
-import { type Peers, RPC } from '@holdfast/rpc';
+import { type Peers, RPC, type RpcAnswer } from '@holdfast/rpc';
 import { mapInParallel, pause } from '@holdfast/runtime';
 import type { AddressBook } from '@holdfast/shard/system/address-book';
 import { probePort } from '@holdfast/wire';
-import { findingsOf, isUnfinished, type PeerSurvey, type RecoveryFindings } from './plan.ts';
+import { findingsOf, isUnfinished, type RecoveryFindings } from './plan.ts';
 import type { Survivor } from './survivor.ts';
 
 /** What {@link surveyCluster} works with. */
@@ -59,22 +59,22 @@ export async function askAll(parts: SurveyParts): Promise<RecoveryFindings> {
     if (next.length === 0) return found;
     for (const { number } of next) asked.add(number);
     const more = await mapInParallel(next, ASKED_MAX, (peer) =>
-      callPeer<PeerSurvey>(parts, peer, RPC.survey, {}).catch((error) => unlessSilent(peer, error)),
+      callPeer(parts, peer, RPC.survey, {}).catch((error) => unlessSilent(peer, error)),
     );
     answers.push(...more.filter((answer) => answer !== undefined));
   }
 }
 
 /** Calls a peer on a new connection: a kept one that has failed would wait before it tries again. */
-export async function callPeer<T>(
+export async function callPeer<Path extends string>(
   parts: Pick<SurveyParts, 'peers' | 'book'>,
   peer: PeerAddress,
-  path: string,
+  path: Path,
   request: unknown,
-): Promise<T> {
+): Promise<RpcAnswer<Path>> {
   const client = parts.peers.at(addressOf(parts, peer), peer.number);
   try {
-    return await client.call<T>(path, request, { deadlineMs: ANSWER_MS_MAX });
+    return await client.call(path, request, { deadlineMs: ANSWER_MS_MAX });
   } finally {
     client.close();
   }

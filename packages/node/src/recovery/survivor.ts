@@ -15,6 +15,12 @@ import { lackingBytesForCopy } from './kept-copy.ts';
 import { type PeerSurvey, type ReplicaSurvey, registryChangeOf } from './plan.ts';
 import { readSplit } from './split-note.ts';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    survey: PeerSurvey;
+  }
+}
+
 /** What {@link Survivor} works with. */
 export interface SurvivorParts {
   readonly self: PeerNumber;

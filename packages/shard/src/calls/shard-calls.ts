@@ -14,13 +14,19 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type Peers, RPC, type RpcServer } from '@holdfast/rpc';
+import { type Peers, RPC, type RpcAnswer, type RpcServer } from '@holdfast/rpc';
 import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/runtime';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { AskReplica, ReplicaQuestion, ReplicaReply } from '../gc/replica-answers.ts';
 import type { MapCache } from '../system/map-cache.ts';
 import { CircuitBreaker } from './circuit-breaker.ts';
+
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    replica: ReplicaReply;
+  }
+}
 
 /** Milliseconds for all tries: of what no host can hold up, and of what may wait until a holder's time is over. */
 const WAIT_MS = 15_000;
@@ -103,7 +109,10 @@ export type QueryShard = <V extends View>(
 export type RunHere = (request: RunRequest, signal?: AbortSignal) => Promise<OperationAnswer>;
 
 /** Looks at a volume of a shard that this peer leads. Throws the view's refusals, NOT_LEADER, an outage. */
-export type QueryHere = (request: QueryRequest, signal?: AbortSignal) => Promise<unknown>;
+export type QueryHere = (
+  request: QueryRequest,
+  signal?: AbortSignal,
+) => Promise<ViewAnswers[View['view']]>;
 
 /** What a peer does for others in the shards that it leads. */
 export interface ShardCalls {
@@ -129,7 +138,7 @@ export interface ShardCallerOptions {
 export function serveShards(
   server: RpcServer,
   calls: ShardCalls,
-  status: (how: { readonly isBrief: boolean }) => Promise<unknown>,
+  status: (how: { readonly isBrief: boolean }) => Promise<RpcAnswer<typeof RPC.shards>>,
 ): void {
   server.handle(RPC.shards, ['node'], shapeOf(BRIEFLY), ({ request }) => status(request));
   server.handle(RPC.run, ['node'], shapeOf(RUN), ({ request }) => {
@@ -153,7 +162,7 @@ export function serveShards(
 export function shardRunner(options: ShardCallerOptions): RunInShard {
   return (shard, volume, operation, timeNs) => {
     const request = { shard, volume, operation, ...(timeNs !== undefined && { timeNs }) };
-    return withLeader<RunRequest, OperationAnswer>(options, request, {
+    return withLeader(options, request, {
       here: options.here.run,
       path: RPC.run,
       tryMs: TRY_MS,
@@ -165,7 +174,7 @@ export function shardRunner(options: ShardCallerOptions): RunInShard {
 /** Pauses volumes wherever their shard is led. */
 export function shardPauser(options: ShardCallerOptions): PauseInShard {
   return (shard, volume, timeNs, to) =>
-    withLeader<PauseRequest, OperationAnswer>(
+    withLeader(
       options,
       { shard, volume, timeNs, to },
       { here: options.here.pause, path: RPC.pause, tryMs: TRY_MS, waitMs: RECALL_WAIT_MS },
@@ -175,21 +184,17 @@ export function shardPauser(options: ShardCallerOptions): PauseInShard {
 /** Looks at volumes wherever their shard is led. */
 export function shardQuerier(options: ShardCallerOptions): QueryShard {
   return <V extends View>(shard: ShardId, volume: VolumeNumber, view: V) => {
-    const here = options.here.look as (
-      request: QueryRequest,
-      signal?: AbortSignal,
-    ) => Promise<ViewAnswers[V['view']]>;
     return withLeader(
       options,
       { shard, volume, view },
       {
-        here,
+        here: options.here.look,
         path: RPC.look,
         tryMs: LOOK_TRY_MS,
         // Nobody holds a snapshot.
         waitMs: view.at === undefined ? RECALL_WAIT_MS : WAIT_MS,
       },
-    );
+    ) as Promise<ViewAnswers[V['view']]>;
   };
 }
 
@@ -202,25 +207,25 @@ export function replicaAsker(options: ShardCallerOptions): AskReplica {
   return (peer, question) => {
     if (peer === 0) {
       const call = { here: atOnce, path: RPC.replica, tryMs: REPLICA_MS, waitMs: WAIT_MS };
-      return withLeader<ReplicaQuestion, ReplicaReply>(options, question, call);
+      return withLeader(options, question, call);
     }
     if (peer === self) return atOnce(question);
     const how = { deadlineMs: REPLICA_MS, signal: stopping };
-    return breaker.call(peer, () => peers.to(peer).call<ReplicaReply>(RPC.replica, question, how));
+    return breaker.call(peer, () => peers.to(peer).call(RPC.replica, question, how));
   };
 }
 
 /** Makes a call on the leader of a shard, here or by gRPC. Throws what it throws, or an outage after `waitMs`. */
-export function withLeader<Request extends { readonly shard: ShardId }, Answer>(
+export function withLeader<Request extends { readonly shard: ShardId }, Path extends string>(
   options: ShardCallerOptions,
   request: Request,
   call: {
-    readonly here: (request: Request, signal?: AbortSignal) => Promise<Answer>;
-    readonly path: string;
+    readonly here: (request: Request, signal?: AbortSignal) => Promise<RpcAnswer<Path>>;
+    readonly path: Path;
     readonly tryMs: number;
     readonly waitMs: number;
   },
-): Promise<Answer> {
+): Promise<RpcAnswer<Path>> {
   const { self, raft, map, peers, stopping } = options;
   const search: LeaderSearch = {
     leader: () => raft.leaderOf(request.shard),
@@ -230,7 +235,7 @@ export function withLeader<Request extends { readonly shard: ShardId }, Answer>(
   return followLeader(search, (leader) =>
     leader === self
       ? call.here(request, stopping)
-      : peers.to(leader).call<Answer>(call.path, request, {
+      : peers.to(leader).call(call.path, request, {
           deadlineMs: call.tryMs,
           signal: stopping,
         }),

@@ -11,6 +11,12 @@ import { type Peers, RPC } from '@holdfast/rpc';
 import type { Rounds, Workers } from '@holdfast/runtime';
 import { type DigestValue, sameDigest } from '@holdfast/state-store';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    digests: DigestsAnswer;
+  }
+}
+
 /**
  * Log entries between kept digests, and how many are kept. Their product is how far replicas can be
  * apart and still be compared.
@@ -105,7 +111,7 @@ async function compareOnce(options: ComparisonOptions, signal: AbortSignal): Pro
 
 async function ask({ peers }: ComparisonOptions, peer: PeerNumber): Promise<DigestsAnswer> {
   try {
-    return await peers.to(peer).call<DigestsAnswer>(RPC.digests, {}, { deadlineMs: ANSWER_MS_MAX });
+    return await peers.to(peer).call(RPC.digests, {}, { deadlineMs: ANSWER_MS_MAX });
   } catch {
     return []; // it is asked again
   }

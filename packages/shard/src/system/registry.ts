@@ -20,11 +20,11 @@ import {
 } from '@holdfast/registry';
 import {
   commandOf,
-  type MapAnswer,
   type Peers,
   type RegistryView,
   type RegistryViewAnswers,
   RPC,
+  type RpcAnswer,
 } from '@holdfast/rpc';
 import { BoundedWait, followLeader, type LeaderSearch } from '@holdfast/runtime';
 import type { MapCache } from './map-cache.ts';
@@ -96,7 +96,7 @@ export class Registry {
     const command = commandOf(change, id, Date.now());
     return this.#withLeader(
       () => this.executeHere(command),
-      (leader) => this.#ask<RegistryAnswer>(leader, RPC.execute, { command }),
+      (leader) => this.#ask(leader, RPC.execute, { command }),
     );
   }
 
@@ -116,20 +116,28 @@ export class Registry {
   }
 
   /** Runs `here` on the leader, and has any other peer call the leader's `path`. Throws as {@link view}. */
-  askLeader<T>(here: () => Promise<T>, path: string, request: unknown): Promise<T> {
-    return this.#withLeader(here, (leader) => this.#ask<T>(leader, path, request));
+  askLeader<Path extends string>(
+    here: () => Promise<RpcAnswer<Path>>,
+    path: Path,
+    request: unknown,
+  ): Promise<RpcAnswer<Path>> {
+    return this.#withLeader(here, (leader) => this.#ask(leader, path, request));
   }
 
-  #ask<T>(leader: PeerNumber, path: string, request: unknown): Promise<T> {
+  #ask<Path extends string>(
+    leader: PeerNumber,
+    path: Path,
+    request: unknown,
+  ): Promise<RpcAnswer<Path>> {
     const { peers, stopping } = this.#options;
-    return peers.to(leader).call<T>(path, request, { deadlineMs: TRY_MS, signal: stopping });
+    return peers.to(leader).call(path, request, { deadlineMs: TRY_MS, signal: stopping });
   }
 
   /** A linearizable look, from any peer. Throws an outage after the bounded wait. */
   async view<V extends RegistryView>(view: V): Promise<RegistryViewAnswers[V['view']]> {
     return this.#withLeader<RegistryViewAnswers[V['view']]>(
       () => this.viewHere(view),
-      (leader) => this.#ask(leader, RPC.view, view),
+      async (leader) => (await this.#ask(leader, RPC.view, view)) as RegistryViewAnswers[V['view']],
     );
   }
 
@@ -142,7 +150,7 @@ export class Registry {
         // Any peer gives out its map. Only one that leads answers a view, when it has applied all.
         await this.#ask(leader, RPC.view, { view: 'token', id: '' } satisfies RegistryView);
         const sinceEpoch = map.current?.epoch ?? 0;
-        const answer = await this.#ask<MapAnswer>(leader, RPC.map, { sinceEpoch });
+        const answer = await this.#ask(leader, RPC.map, { sinceEpoch });
         if (answer.map !== undefined) map.offer(answer.map);
       },
       waitMs,

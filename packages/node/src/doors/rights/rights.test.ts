@@ -279,7 +279,7 @@ describe('a client', () => {
 
   test('keeps its rights when it renews its certificate', async () => {
     const { request } = await createRequest();
-    const { cert } = await shop.rpc.call<{ cert: string }>(RPC.renew, { request });
+    const { cert } = await shop.rpc.call(RPC.renew, { request });
     expect(identityIn(cert)).toMatchObject({ serial: shop.serial, rights: { grants: GRANTS } });
   });
 
