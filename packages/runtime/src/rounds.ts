@@ -58,6 +58,14 @@ export class Rounds {
     return this;
   }
 
+  /**
+   * A time of performance.now since which nothing has changed, as far as {@link restUnless} tells. A round that only reads
+   * what changes need not repeat work that it began later.
+   */
+  get unchangedSinceMs(): number {
+    return this.#hasChanged ? Number.POSITIVE_INFINITY : this.#changedAtMs;
+  }
+
   /** Begins, after what a stop before has left under way, and then `delayMs` milliseconds. */
   start(delayMs = 0): void {
     this.#stopper?.abort();

@@ -34,6 +34,7 @@ const LOOK_MS = 5_000;
 export class LeftVolumesWatch {
   readonly #parts: LeftVolumesWatchParts;
   readonly #rounds: Rounds;
+  #searchedAtMs = Number.NEGATIVE_INFINITY;
   #found: readonly VolumeRecord[] = [];
 
   constructor(parts: LeftVolumesWatchParts) {
@@ -70,6 +71,8 @@ export class LeftVolumesWatch {
   /** Answers the milliseconds until the next search. Does not reject. */
   async search(signal: AbortSignal, failed: OnFailure): Promise<number> {
     const { queryStale, queryShard } = this.#parts;
+    if (this.#searchedAtMs >= this.#rounds.unchangedSinceMs) return REST_MS;
+    this.#searchedAtMs = performance.now();
     const found: VolumeRecord[] = [];
     let readMs = 0;
     const unchecked = (error: unknown): undefined => {

@@ -28,6 +28,8 @@ interface Job {
 interface Rest {
   untilMs: number;
   leftBytes: number;
+  /** When its last search began, by performance.now, unless that has left work. */
+  searchedAtMs?: number;
 }
 
 /**
@@ -46,7 +48,12 @@ export class Repacker {
   constructor(options: InlineMoverOptions, limits: InlineLimits) {
     this.#options = options;
     this.#limits = limits;
-    this.#rounds = options.workers.add('repack', limits.repackMs, this.#round.bind(this));
+    this.#rounds = options.workers.add(
+      'repack',
+      limits.repackMs,
+      this.#round.bind(this),
+      'local-shards',
+    );
     this.#pace = new RateLimiter(limits.bytesPerSecond, { burstMs: 1_000 });
   }
 
@@ -57,6 +64,13 @@ export class Repacker {
   /** Ends at once: what is under way is given up. */
   stop(): Promise<void> {
     return this.#rounds.stop();
+  }
+
+  /** Whether every tree was searched since the shard last changed, and no chunk was too young then. */
+  get #isDone(): boolean {
+    const settledAtMs = this.#rounds.unchangedSinceMs + (this.#limits.youngSeconds + 1) * 1000;
+    const isSearched = ({ searchedAtMs = 0 }: Rest): boolean => searchedAtMs > settledAtMs;
+    return this.#rests.size > 0 && this.#rests.values().every(isSearched);
   }
 
   /** Bytes were written to a tree. */
@@ -81,6 +95,8 @@ export class Repacker {
       // In an outage each tree fails for the same reason.
       if (++failures === 1) this.#options.onError?.(shard, error);
     };
+    if (this.#isDone) return repackMs;
+    const beganMs = performance.now();
     for (const [tree, { untilMs, leftBytes }] of this.#rests)
       if (untilMs <= now() || leftBytes <= 0) this.#rests.delete(tree);
     let restMs = repackMs;
@@ -88,13 +104,14 @@ export class Repacker {
     while (tree !== undefined && !signal.aborted) {
       if (!this.#rests.has(tree)) {
         // What is written during the search counts towards the next one.
-        const rest = { untilMs: Number.POSITIVE_INFINITY, leftBytes: wastedBytesMin };
+        const rest: Rest = { untilMs: Number.POSITIVE_INFINITY, leftBytes: wastedBytesMin };
         this.#rests.set(tree, rest);
         this.#records = 0;
         const hasMore = await this.#repack(tree, rest, signal).catch(failed);
         if (hasMore === true) restMs = intervalMs;
         rest.untilMs = hasMore ? 0 : now() + Math.max(repackMs, this.#records * restMsPerRecord);
         await pause(lookPauseMs, signal);
+        if (hasMore === false) rest.searchedAtMs = beganMs;
       }
       tree = await treeAfter(state, tree).catch(failed);
     }
