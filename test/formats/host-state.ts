@@ -8,7 +8,10 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { MountCounts } from '../../packages/attachment/src/mount-counts.ts';
-import { noteStaleFiles, staleFilesOf } from '../../packages/fuse-mount/src/fencing/stale-files.ts';
+import {
+  noteStaleFiles,
+  readStaleFiles,
+} from '../../packages/fuse-mount/src/fencing/stale-files.ts';
 import { OpenHandles } from '../../packages/fuse-mount/src/inodes/handles.ts';
 import { DeferredRelease } from '../../packages/fuse-mount/src/locks/deferred-release.ts';
 import { LockOwners } from '../../packages/fuse-mount/src/locks/lock-owners.ts';
@@ -119,7 +122,7 @@ export async function readHostState(root: string): Promise<string[]> {
     `locks: ${locks.mayHold(NODE, OWNER)}, flock ${locks.mayHoldFlock(12)}, open ${locks.mayKeep(12)}`,
     ...released,
     ...pagesIn(mount, []).load(NODE).map(pageText),
-    `stale files: ${staleFilesOf(root, '/data', NODE.volume)}`,
+    `stale files: ${readStaleFiles(root, '/data')(NODE.volume)}`,
     ...(await catalogue.list()).value.map(
       ({ name }) => `volume ${name}: ${mounts.count(name)} mount`,
     ),

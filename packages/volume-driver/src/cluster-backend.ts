@@ -28,13 +28,13 @@ export interface FillStarter {
 export class ClusterBackend extends ClusterUses implements VolumeBackend {
   readonly #client: ClusterClient;
   readonly #fills: FillStarter;
-  readonly #staleFiles: (volume: VolumeNumber) => number;
+  readonly #staleFiles: () => (volume: VolumeNumber) => number;
 
-  /** `staleFiles`: how many files of a volume programs of this host have open that are stale. */
+  /** `staleFiles`: reads how many files of each volume programs of this host have open that are stale. */
   constructor(
     client: ClusterClient,
     fills: FillStarter,
-    staleFiles: (volume: VolumeNumber) => number,
+    staleFiles: () => (volume: VolumeNumber) => number,
   ) {
     super(client);
     this.#client = client;
@@ -43,7 +43,9 @@ export class ClusterBackend extends ClusterUses implements VolumeBackend {
   }
 
   async list(signal?: AbortSignal): Promise<readonly VolumeInfo[]> {
-    return (await this.#client.volumes.list(signal)).map((volume) => this.#describe(volume));
+    const volumes = await this.#client.volumes.list(signal);
+    const staleFiles = this.#staleFiles();
+    return volumes.map((volume) => this.#describe(volume, staleFiles));
   }
 
   async get(name: string, signal?: AbortSignal): Promise<VolumeInfo | undefined> {
@@ -51,8 +53,8 @@ export class ClusterBackend extends ClusterUses implements VolumeBackend {
     return volume === undefined ? undefined : this.#describe(volume);
   }
 
-  #describe(volume: VolumeRecord): VolumeInfo {
-    const files = this.#staleFiles(volume.number);
+  #describe(volume: VolumeRecord, staleFiles = this.#staleFiles()): VolumeInfo {
+    const files = staleFiles(volume.number);
     const info = describe(volume);
     if (files === 0) return info;
     return { ...info, status: { ...info.status, void: staleFilesText(files) } };

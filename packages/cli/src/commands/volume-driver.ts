@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { type ClientIdentity, ClusterClient, loadIdentity } from '@holdfast/client';
-import { staleFilesOf } from '@holdfast/fuse-mount/stale-files';
+import { readStaleFiles } from '@holdfast/fuse-mount/stale-files';
 import { routeOfClient } from '@holdfast/history/reports/reporter';
 import { requireMember } from '@holdfast/host/data-directory';
 import {
@@ -15,7 +15,7 @@ import { watchLeftImports } from '@holdfast/host/left-imports';
 import { identityOfMount } from '@holdfast/host/mounts/mount-identity';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
-import { codeOf, type VolumeNumber } from '@holdfast/protocol';
+import { codeOf } from '@holdfast/protocol';
 import { Workers } from '@holdfast/runtime';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
@@ -64,8 +64,7 @@ export function addVolumeDriver(program: Command): void {
         report: (event, fields) => log.warn({ event, ...fields }),
       });
       const fills = new FillProcesses(dataDirectory, options.engine);
-      const staleFiles = (volume: VolumeNumber): number =>
-        staleFilesOf(mountsDirectory(), resolve(dataDirectory), volume);
+      const staleFiles = () => readStaleFiles(mountsDirectory(), resolve(dataDirectory));
       const isOfRun = options.socket === innerDriverSocket();
       const isForEngine = isOfRun || dirname(options.socket) === dirname(DRIVER_SOCKET);
       const workers = new Workers(log);

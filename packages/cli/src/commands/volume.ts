@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { AdminAnswer } from '@holdfast/api/client';
 import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { ShownVolume } from '@holdfast/api/shapes/volume';
-import { staleFilesOf, staleFilesText } from '@holdfast/fuse-mount/stale-files';
+import { readStaleFiles, staleFilesText } from '@holdfast/fuse-mount/stale-files';
 import { mountsDirectory } from '@holdfast/host/mounts/mount-target';
 import {
   askAnew,
@@ -129,7 +129,7 @@ function addInspect(volume: Command): void {
       const { copyChanges, nodes } = await admin('GET /v1/status');
       const copying = copyChanges.find(({ volume: changed }) => changed === name);
       const { number } = found;
-      const voidFiles = staleFilesOf(mountsDirectory(), resolve(dataDirectory), number);
+      const voidFiles = readStaleFiles(mountsDirectory(), resolve(dataDirectory))(number);
       const completeness = await completenessOf(admin, name);
       // A shard that has just not answered is not asked again: the other facts are still wanted.
       const sharedMemory =

@@ -27,22 +27,20 @@ export function noteStaleFiles(
 }
 
 /**
- * How many stale files of a volume are open through a host's mounts, whose state is in `mountsDirectory`. Also 0 if the caller
- * may not read that.
+ * Reads how many stale files are open through a host's mounts, whose state is in `mountsDirectory`. The answer tells it for each
+ * volume; also 0 if the caller may not read that.
  */
-export function staleFilesOf(
+export function readStaleFiles(
   mountsDirectory: string,
   dataDirectory: string,
-  volume: VolumeNumber,
-): number {
-  const counts = unlessMissing(() => readdirSync(mountsDirectory), []).map((mount) => {
+): (volume: VolumeNumber) => number {
+  const counts = unlessMissing(() => readdirSync(mountsDirectory), []).flatMap((mount) => {
     const path = join(mountsDirectory, mount, STATE_FILE.staleFiles);
     const text = unlessMissing(() => readFileSync(path, 'utf8'), undefined);
-    if (text === undefined) return 0;
-    const content = JSON.parse(text) as Content;
-    return content.dataDirectory === dataDirectory ? (content.volumes[String(volume)] ?? 0) : 0;
+    const content = text === undefined ? undefined : (JSON.parse(text) as Content);
+    return content?.dataDirectory === dataDirectory ? [content.volumes] : [];
   });
-  return counts.reduce((sum, count) => sum + count, 0);
+  return (volume) => counts.reduce((sum, volumes) => sum + (volumes[String(volume)] ?? 0), 0);
 }
 
 function unlessMissing<T, U>(read: () => T, otherwise: U): T | U {
