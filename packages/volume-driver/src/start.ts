@@ -155,7 +155,7 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
   const outbox = new EventOutbox();
   const log = notingEvents(options.log, outbox, host);
   const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  const { workers = new Workers(log) } = options;
+  const { workers = new Workers(log), patienceMs = PATIENCE_MS } = options;
   const quorum = new QuorumWatch(backend, { workers });
   const copies = [...new Set([runtimeDirectory, stateDirectory])].map((directory) =>
     join(directory, CATALOGUE_FILE),
@@ -175,7 +175,6 @@ function assemble(options: VolumeDriverOptions, local: LocalEngine | undefined):
     workers,
   });
   const { mountRoot, mounts } = attachments;
-  const { patienceMs = PATIENCE_MS } = options;
   const populating = new Populating({ backend, mountRoot, engine: local?.engine, host, log });
   const projects = local && new ProjectNotes({ ...local, engine: local.api, backend, workers });
   const driver = new VolumeDriver({

@@ -12,9 +12,8 @@ import { type Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import { HeldContainers, type HeldContainersOptions } from './held-containers.ts';
 import { mentionsHooks } from './labels.ts';
 
-/** Milliseconds until the next look after a call that has failed, and while no volume is in use. */
+/** Milliseconds between two looks while no volume is in use, and after a call that has failed. */
 const IDLE_MS = 500;
-const UNUSED_MS = 1_000;
 /** Milliseconds that a snapshot waits for the engine to tell its containers. */
 const LIST_MS = 10_000;
 
@@ -70,7 +69,7 @@ export class HookAgent {
 
   async #poll(stopped: AbortSignal): Promise<number> {
     const { cluster, containers, host } = this.#options;
-    if (this.#runs.size === 0 && !containers.hasVolumes()) return UNUSED_MS;
+    if (this.#runs.size === 0 && !containers.hasVolumes()) return IDLE_MS;
     const news = new AbortController();
     this.#news = news;
     const runs = Array.from(this.#runs.values(), ({ told }) => told);

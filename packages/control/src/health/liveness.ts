@@ -95,11 +95,11 @@ export class Liveness {
       await this.#options.execute({ op: 'set-peer-state', peer: number, state, from });
   }
 
-  /** Milliseconds since the last heartbeat of each peer that sent one to this leader. */
+  /** Milliseconds since the last sign of each peer that this leader has heard. */
   silences(): readonly PeerSilence[] {
     const now = this.#options.now();
     return [...this.#signs]
-      .filter(([, at]) => at > this.#since)
+      .filter(([peer]) => this.#lastSign(peer) > this.#since)
       .map(([peer]) => ({ peer, silentMs: Math.max(0, Math.round(now - this.#lastSign(peer))) }));
   }
 
@@ -136,6 +136,8 @@ export class Liveness {
       return [];
     }
     this.watch(peers);
+    // A heartbeat may have come just before `begin`, and the next one is far off.
+    for (const { number } of peers) this.#signs.getOrInsert(number, this.#since);
     const { downAfterMs, outAfterMs } = this.#options;
     const now = this.#options.now();
     return peers.flatMap((peer): RegistryChange[] => {

@@ -114,7 +114,7 @@ it.each([
   async (_name, level, termAt, weightAt, count) => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    const call = vi.fn(async () => ({ epoch: 1 }));
+    const call = vi.fn<() => Promise<object>>(async () => ({ epoch: 1 }));
     const current = { epoch: 1, level, shards: [], peers: [{ number: SELF, state: 'up' }] };
     const heartbeat = new HeartbeatSender({
       self: SELF,
