@@ -172,6 +172,19 @@ describe('a chunk store on a disk that lies', () => {
     await expectWhole(whole);
   });
 
+  it('leaves the disk alone for the rest of the week when it has read all', async () => {
+    const files = new SegmentFiles(whole, 4);
+    const index = await ChunkIndex.open(join(whole, 'index'));
+    const parts = scrubbed(index, files);
+    const add = vi.spyOn(parts.workers, 'add');
+    new Scrub(parts);
+    const restMs = await add.mock.lastCall?.[2](new AbortController().signal, () => {});
+    await index.close();
+    await files.close();
+    expect(parts.onRead).toHaveBeenCalledTimes(kept.length);
+    expect(restMs).toBeGreaterThan(0.99 * parts.periodMs);
+  });
+
   it('finds what rots in its index while it runs, also where no record is read from', async () => {
     const [files, index] = [
       new SegmentFiles(whole, 4),

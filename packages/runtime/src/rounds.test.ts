@@ -125,6 +125,16 @@ describe('rounds that rest', () => {
     expect(seconds).toHaveLength(300);
   });
 
+  it('know since when nothing has changed', async () => {
+    const { rounds, change } = resting();
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(rounds.unchangedSinceMs).toBe(0);
+    change();
+    expect(rounds.unchangedSinceMs).toBeGreaterThanOrEqual(5_000);
+    await vi.advanceTimersByTimeAsync(600_000);
+    expect(rounds.unchangedSinceMs).toBe(6_000);
+  });
+
   it('listen only while they are started', async () => {
     const { rounds, listeners } = resting();
     rounds.start();

@@ -7,7 +7,6 @@ import { type Log, type Workers, withDeadline } from '@holdfast/runtime';
 import type { AddressBook } from '@holdfast/shard/system/address-book';
 import type { MapCache } from '@holdfast/shard/system/map-cache';
 import { nothing } from '@holdfast/wire/shape';
-import type { Service } from '../teardown.ts';
 import type { CallBackResult, OwnReach } from './own-reach.ts';
 
 /** Milliseconds between two rounds: while all is well, and else. */
@@ -88,7 +87,10 @@ export interface ReachWatchParts extends Pick<ReachParts, 'peers'> {
 }
 
 /** Asks round after round, once started. While all is well, one peer that gets through is enough, and they take turns. */
-export function watchOwnReach(parts: ReachWatchParts, reach: OwnReach): Service {
+export function watchOwnReach(
+  parts: ReachWatchParts,
+  reach: OwnReach,
+): { start(): void; close(): Promise<void> } {
   const { self, map, workers, log } = parts;
   let turn = 0;
   const rounds = workers.add('own-reach', CALM_MS, async (signal) => {
