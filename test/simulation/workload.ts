@@ -37,6 +37,11 @@ export class SimulatedClients {
     });
   }
 
+  /** One more client proposes from now on, at the pace of the present settings. */
+  addWriter(): void {
+    this.#schedule('propose');
+  }
+
   /** Nothing more at all. */
   stop(): void {
     this.#isStopped = true;

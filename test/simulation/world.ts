@@ -162,6 +162,8 @@ class World {
     // Sometimes no client helps: what was lost must be noticed without new entries behind it.
     this.#isSilent = this.#random.chance(0.3);
     if (this.#isSilent) this.#workload.stop();
+    // The next proposal of a world that idles may lie beyond its end.
+    else if (this.#ground.mayIdle) this.#workload.addWriter();
   }
 
   /** One leader, all its living members with its log and its state, no change half done. */
