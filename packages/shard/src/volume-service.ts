@@ -34,6 +34,7 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import { type BackgroundOptions, BackgroundWork } from './background-work.ts';
 import type { PauseRequest } from './calls/shard-calls.ts';
 import { toldAsOutage } from './clones/base-outage.ts';
@@ -101,7 +102,7 @@ export class VolumeService {
   readonly #now: () => number;
   readonly #nowNs: () => bigint;
   readonly #stopListening: () => void;
-  #sweeping: NodeJS.Timeout | undefined;
+  readonly #sweeps: Rounds;
   #leadership = 0;
   #beginning: Promise<void> = Promise.resolve();
 
@@ -138,11 +139,13 @@ export class VolumeService {
     this.#delegator = this.#makeDelegator();
     this.#callbacks = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
+    const { workers = new Workers() } = options;
+    this.#sweeps = workers.add('session-leases', SWEEP_MS, async () => this.#sweep());
     const look = toldAsOutage(options.queryBase);
     this.#base = { state, memory: new BaseMemory(), look };
     const clocks = { now: this.#now, nowNs: this.#nowNs };
     const led = { shard: shard.shard, state, look, propose: this.#propose.bind(this), ...clocks };
-    this.#background = new BackgroundWork(led, options);
+    this.#background = new BackgroundWork(led, { ...options, workers });
     this.#stopListening = shard.onApplied((command, answer) => {
       this.leases.applied(command, answer);
       this.#background.applied(command, answer);
@@ -214,16 +217,18 @@ export class VolumeService {
     }
     if (leadership !== this.#leadership) return;
     this.leases.lead();
-    this.#sweeping = setInterval(() => {
-      this.leases.sweep();
-      this.blocked.sweep();
-    }, SWEEP_MS);
-    this.#sweeping.unref();
+    this.#sweeps.start(SWEEP_MS);
     this.#background.start();
   }
 
+  #sweep(): number {
+    const restMs = this.leases.sweep();
+    this.blocked.sweep();
+    return restMs;
+  }
+
   #stopLeading(): void {
-    clearInterval(this.#sweeping);
+    void this.#sweeps.stop();
     this.leases.resign();
     this.#recalls.release();
     this.#pauses.forget();
@@ -543,9 +548,10 @@ export class VolumeService {
     o: SessionHeartbeat,
   ): Promise<{ leaseMs: number; intentPeers: readonly number[] }> {
     // A leader that was deposed during a stall must not renew a lease that its successor has ended.
-    await this.#options.raft.readBarrier(this.#id);
+    const [arrivedAt, canWait] = [this.#now(), this.leases.isRoutine(session, channel, o)];
+    await this.#options.raft.readBarrier(this.#id, { canWait });
     await this.#beginning;
-    await this.leases.heard(session, channel, o);
+    await this.leases.heard(session, channel, o, arrivedAt);
     this.blocked.heard(session);
     const intentPeers = intentLogsOf(this.#shard.state, session).peers;
     return { leaseMs: this.#options.leaseMs ?? LIMITS.sessionLeaseMs, intentPeers };

@@ -30,6 +30,7 @@ import {
   type SessionId,
   type ShardId,
   type View,
+  type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
@@ -381,7 +382,7 @@ export class VolumeShards {
   async look(
     { shard, volume, view }: { shard: ShardId; volume: VolumeNumber; view: View },
     signal?: AbortSignal,
-  ): Promise<unknown> {
+  ): Promise<ViewAnswers[View['view']]> {
     return this.service(shard).view({ session: INTERNAL_SESSION, volume, view }, signal);
   }
 
@@ -494,6 +495,8 @@ export class VolumeShards {
   #bound(connection: WireRequest['connection']): void {
     if (this.#connections.has(connection)) return;
     this.#connections.add(connection);
+    // A reset that comes after a long silence may be that of a host which has booted again.
+    connection.watchClosely();
     connection.onClose(() => this.#left(connection));
   }
 

@@ -39,7 +39,6 @@ export class Flattener {
   readonly #rounds: Rounds;
   /** Undefined while this peer does not lead. */
   #planner: FlattenPlanner | undefined;
-  #gathering: NodeJS.Timeout | undefined;
 
   constructor(options: FlattenerOptions) {
     this.#options = options;
@@ -55,8 +54,6 @@ export class Flattener {
   /** Stops after the current step. */
   stop(): Promise<void> {
     this.#planner = undefined;
-    clearTimeout(this.#gathering);
-    this.#gathering = undefined;
     return this.#rounds.stop();
   }
 
@@ -64,10 +61,7 @@ export class Flattener {
   applied({ operation: { op } }: Command): void {
     if (this.#planner === undefined || !(MAKE_TREES.has(op) || CHANGE_BASES.has(op))) return;
     this.#planner.lookAgain(MAKE_TREES.has(op));
-    this.#gathering ??= setTimeout(() => {
-      this.#gathering = undefined;
-      this.#rounds.wake();
-    }, GATHER_MS).unref();
+    this.#rounds.wakeIn(GATHER_MS);
   }
 
   async #round(): Promise<number> {

@@ -8,8 +8,14 @@
 import type { ShardHost } from '@holdfast/consensus';
 import type { PeerNumber, ShardId } from '@holdfast/protocol';
 import { type Peers, RPC } from '@holdfast/rpc';
-import { pause } from '@holdfast/runtime';
+import type { Rounds, Workers } from '@holdfast/runtime';
 import { type DigestValue, sameDigest } from '@holdfast/state-store';
+
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    digests: DigestsAnswer;
+  }
+}
 
 /**
  * Log entries between kept digests, and how many are kept. Their product is how far replicas can be
@@ -74,19 +80,19 @@ export interface ComparisonOptions {
   readonly digests: () => DigestsAnswer;
   /** Called when a majority of the voters has a different state than this peer. */
   readonly onOutvoted: (shard: ShardId, index: number) => void;
-  readonly signal: AbortSignal;
+  readonly workers: Workers;
 }
 
-/** Compares periodically until the signal is aborted. */
-export async function compareStates(options: ComparisonOptions): Promise<void> {
-  const { signal } = options;
-  while (!signal.aborted) {
-    await pause(COMPARE_MS, signal);
-    if (!signal.aborted) await compareOnce(options);
-  }
+/** Compares periodically, until the answer is stopped. */
+export function compareStates(options: ComparisonOptions): Rounds {
+  const rounds = options.workers.add('state-comparison', COMPARE_MS, (signal) =>
+    compareOnce(options, signal).then(() => COMPARE_MS),
+  );
+  rounds.start(COMPARE_MS);
+  return rounds;
 }
 
-async function compareOnce(options: ComparisonOptions): Promise<void> {
+async function compareOnce(options: ComparisonOptions, signal: AbortSignal): Promise<void> {
   const { self, raft, digests, onOutvoted } = options;
   const votersOf = (shard: ShardId): readonly number[] =>
     raft.status(shard)?.membership.voters ?? [];
@@ -95,6 +101,7 @@ async function compareOnce(options: ComparisonOptions): Promise<void> {
   const answers = await Promise.all(
     [...others].map(async (peer) => new Map(await ask(options, peer as PeerNumber))),
   );
+  if (signal.aborted) return;
   for (const [shard, mine] of digests()) {
     const theirs = answers.map((answer) => answer.get(shard) ?? []);
     const index = outvotedAt(mine, theirs, votersOf(shard).length);
@@ -104,7 +111,7 @@ async function compareOnce(options: ComparisonOptions): Promise<void> {
 
 async function ask({ peers }: ComparisonOptions, peer: PeerNumber): Promise<DigestsAnswer> {
   try {
-    return await peers.to(peer).call<DigestsAnswer>(RPC.digests, {}, { deadlineMs: ANSWER_MS_MAX });
+    return await peers.to(peer).call(RPC.digests, {}, { deadlineMs: ANSWER_MS_MAX });
   } catch {
     return []; // it is asked again
   }
