@@ -5,7 +5,8 @@
  * | offset | bytes | what                                                                                  |
  * | 0      | 8     | the segment's mark, which is its name. No client knows it, so no payload can forge it |
  * | 8      | 4     | CRC-32 of [12, 40)                                                                    |
- * | 12     | 8     | number of the log on this peer, of which the last two bytes are zeros                 |
+ * | 12     | 6     | number of the log on this peer                                                        |
+ * | 18     | 2     | records of that log before this one in the same write; 0 also if that is unknown      |
  * | 20     |       | a frame: see frame.ts                                                                 |
  *
  * A frame at position 0 is the log's heading, with the JSON of `[shard, session, epoch, owner]`.
@@ -24,12 +25,12 @@ export function recordBytes(frameBytes: number): number {
   return Math.ceil((RECORD_HEAD_BYTES + frameBytes) / SECTOR_BYTES) * SECTOR_BYTES;
 }
 
-/** Writes a record at an offset, except for its mark. Returns where it ends. */
-export function putRecord(target: Buffer, at: number, log: number, frame: Uint8Array): number {
+/** Writes a record, except for its mark. Returns where it ends. */
+export function putRecord(target: Buffer, { at, log, earlier, frame }: SoundRecord): number {
   const frameAt = at + RECORD_HEAD_BYTES;
   const end = at + recordBytes(frame.length);
   target.writeUIntLE(log, at + 12, 6);
-  target.writeUInt16LE(0, at + 18);
+  target.writeUInt16LE(earlier, at + 18);
   target.set(frame, frameAt);
   target.fill(0, frameAt + frame.length, end);
   target.writeUInt32LE(crc32(target.subarray(at + 12, frameAt + FRAME_HEAD_BYTES)), at + 8);
@@ -40,7 +41,9 @@ export function putRecord(target: Buffer, at: number, log: number, frame: Uint8A
 export interface SoundRecord {
   readonly at: number;
   readonly log: number;
-  /** A view of the segment's bytes. */
+  /** Records of its log that were before it in the same write. */
+  readonly earlier: number;
+  /** A view of the segment's bytes, when it was read. */
   readonly frame: Buffer;
 }
 
@@ -52,6 +55,7 @@ export function* recordsIn(bytes: Buffer, mark: Buffer): Generator<SoundRecord> 
     if (bytes.readUInt32LE(at + 8) !== crc32(bytes.subarray(at + 12, at + headBytes))) continue;
     const frameAt = at + RECORD_HEAD_BYTES;
     const frame = bytes.subarray(frameAt, frameAt + frameBytesAt(bytes, frameAt));
-    if (isSound(frame)) yield { at, log: bytes.readUIntLE(at + 12, 6), frame };
+    if (!isSound(frame)) continue;
+    yield { at, log: bytes.readUIntLE(at + 12, 6), earlier: bytes.readUInt16LE(at + 18), frame };
   }
 }

@@ -145,6 +145,22 @@ describe('an intent log', () => {
     expect(taken()).toEqual(expected);
   });
 
+  it.each([
+    { what: 'a torn write', later: 0, isEndKnown: false, expected: [1] },
+    { what: 'damage if it was acknowledged', later: 0, isEndKnown: true, expected: [1, -2] },
+    { what: 'damage if another write follows', later: 1, isEndKnown: false, expected: [1, -2] },
+  ])('takes a gap within one write for $what', ({ later, isEndKnown, expected }) => {
+    const writer = new Writer().add();
+    const ends = disk.readEnds();
+    for (const bytes of [100, 100]) writer.queue(bytes);
+    store.flush();
+    writer.add(later);
+    if (!isEndKnown) disk.ends = ends;
+    for (const segment of disk.segments.values()) segment[segment.indexOf(intentOf(2, 100))] = 0;
+    restart();
+    expect(taken()).toEqual(expected);
+  });
+
   it('ends with a damaged entry when no trace is left of its last writes, however many logs come and go', () => {
     const writer = new Writer().add(2);
     const before = [...disk.segments].map(([name, bytes]) => [name, Buffer.from(bytes)] as const);
@@ -297,11 +313,10 @@ it('has all that was acknowledged and is not settled, whenever the power is cut'
       }
       disk.tear = undefined;
       restart();
-      for (const { id, settled, acknowledged, sent } of all) {
+      for (const { id, settled, acknowledged } of all) {
         const found = taken(id);
         for (let index = settled; index <= acknowledged; index++) expect(found).toContain(index);
-        // Only the entries of the torn write can leave a gap.
-        expect(acknowledged < sent || found.every((index) => index >= 0)).toBe(true);
+        expect(found.filter((index) => index < 0)).toEqual([]);
       }
     }
   });

@@ -59,6 +59,7 @@ interface Queued {
 class Block {
   readonly buffer: Buffer;
   readonly records: Queued[] = [];
+  readonly #counts = new Map<KeptLog, number>();
   end = 0;
 
   constructor(bytes: number) {
@@ -67,8 +68,16 @@ class Block {
 
   add(log: KeptLog, frame: Buffer): void {
     const { index, settled } = positionOf(frame);
+    const earlier = this.#counts.get(log) ?? 0;
+    this.#counts.set(log, earlier + 1);
     this.records.push({ log, start: this.end, bytes: frame.length, index, settled });
-    this.end = putRecord(this.buffer, this.end, log.number, frame);
+    this.end = putRecord(this.buffer, { at: this.end, log: log.number, earlier, frame });
+  }
+
+  clear(): void {
+    this.records.length = 0;
+    this.#counts.clear();
+    this.end = 0;
   }
 }
 
@@ -183,8 +192,7 @@ export class IntentStore {
       for (const { log } of queued.records) this.#seal(log);
       this.#options.onFailure?.(error);
     } finally {
-      queued.records.length = 0;
-      queued.end = 0;
+      queued.clear();
     }
     return true;
   }
