@@ -9,7 +9,7 @@ import { LocalPeer, until } from '../demo/local-cluster.ts';
 import { startTestS3, type TestS3 } from '../s3/server.ts';
 import { isAllArchived } from './archived-bytes.ts';
 import { holdfast } from './command-line.ts';
-import { LoopDisk } from './loop-disk.ts';
+import { cutPower, VolatileDisk } from './power/volatile-disk.ts';
 
 const CHUNKS = 24;
 const CONTENT = randomBytes(CHUNKS * 2 ** 20);
@@ -36,7 +36,7 @@ const STEPS = {
 
 describe.each(['is killed', 'loses its power'])('the only peer, which %s at each step', (crash) => {
   let root: string;
-  let disk: LoopDisk;
+  let disk: VolatileDisk;
   let peer: LocalPeer;
   let s3: TestS3;
   const archivedBytes = async () => (await peer.status()).nodes[0]?.disks?.[0]?.archivedBytes;
@@ -47,7 +47,7 @@ describe.each(['is killed', 'loses its power'])('the only peer, which %s at each
 
   beforeAll(async () => {
     root = mkdtempSync('/var/tmp/holdfast-');
-    disk = new LoopDisk(join(root, 'disk'), '2G');
+    disk = new VolatileDisk(join(root, 'disk'), 2048);
     s3 = await startTestS3({ bucket: 'cold', accessKeyId: 'id', secretAccessKey: 'secret' });
     peer = new LocalPeer(root, 1, {
       port: await freePorts(),
@@ -95,7 +95,7 @@ describe.each(['is killed', 'loses its power'])('the only peer, which %s at each
 
   async function crashNow(): Promise<void> {
     if (crash === 'is killed') return peer.killNode();
-    disk.cutPower();
+    cutPower([disk.path]);
     await peer.killNode();
     disk.remount();
   }

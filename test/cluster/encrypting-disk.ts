@@ -1,10 +1,9 @@
 /** A small ext4 on a loop device that can encrypt, and whose raw bytes can be searched. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { forgetKeySource } from '../../packages/encryption/src/key-source.ts';
 import { keyStateOf } from '../../packages/encryption/src/locked.ts';
-import { replaceByCopy } from './loop-disk.ts';
 
 /** It is mounted from the start. */
 export class EncryptingDisk {
@@ -30,7 +29,9 @@ export class EncryptingDisk {
     // A file system that lives on elsewhere is left clean only by this.
     execFileSync('mount', ['-o', 'remount,ro', this.path]);
     execFileSync('umount', [this.path]);
-    replaceByCopy(this.#image);
+    // A mount namespace that was made meanwhile keeps it alive, and the same image would give that one again.
+    execFileSync('cp', ['--sparse=always', this.#image, `${this.#image}.new`]);
+    renameSync(`${this.#image}.new`, this.#image);
     this.#mount(mode);
   }
 

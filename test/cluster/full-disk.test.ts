@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, constants, mkdirSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
 import { appendFile, mkdir, open, readFile, rm, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   type LocalCluster,
@@ -13,8 +12,8 @@ import {
   until,
 } from '../demo/local-cluster.ts';
 import { Probe } from '../posix/support/probe.ts';
+import { failDisk } from './loop-disk.ts';
 
-const CUT = fileURLToPath(new URL('../lab/power-cut.pl', import.meta.url));
 const DISK = '256m';
 const FILE_BYTES = 2 << 20;
 const SMALL_BYTES = 16_000;
@@ -229,7 +228,7 @@ describe('a peer whose disk is full', () => {
     putOnDisk(chunkDisk, join(cluster.root, 'image'));
     failing.startNode();
     await failing.ready();
-    execFileSync('perl', [CUT, chunkDisk]);
+    failDisk(chunkDisk);
     const readiness = async (): Promise<string> =>
       (await fetch(`http://127.0.0.1:${failing.port + 4}/readyz`)).text();
     await until('it to notice', async () => {

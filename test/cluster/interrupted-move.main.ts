@@ -8,8 +8,8 @@ import { open } from 'node:fs/promises';
 import { ChunkIndex } from '../../packages/chunk-store/src/chunk-index.ts';
 import { SegmentFiles } from '../../packages/chunk-store/src/segment-files.ts';
 import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench.ts';
-import { cutPower } from './loop-disk.ts';
 import { KINDS, move } from './move-kinds.ts';
+import { cutPower, SEED } from './power/volatile-disk.ts';
 
 const [directory = '', name = '', last, ...mountPoints] = process.argv.slice(2);
 const kind = KINDS[name];
@@ -27,7 +27,7 @@ function countCalls(methods: object, ...names: readonly string[]): void {
     Reflect.set(methods, name, async function (this: unknown, ...args: unknown[]) {
       const result = await method.apply(this, args);
       if (++steps < Number(last)) return result;
-      for (const path of mountPoints) cutPower(path);
+      cutPower(mountPoints, SEED + steps);
       return process.kill(process.pid, 'SIGKILL');
     });
   }

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DiskSet } from '../../packages/chunk-store/src/index.ts';
 import { stubIn } from '../../packages/chunk-store/src/stubs.ts';
 import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench.ts';
-import { LoopDisk } from './loop-disk.ts';
 import { BYTES, CHUNK, KINDS, MADE_AT, type MoveKind, move } from './move-kinds.ts';
+import { VolatileDisk } from './power/volatile-disk.ts';
 
 const MOVE = join(import.meta.dirname, 'interrupted-move.main.ts');
 
@@ -21,11 +21,11 @@ function isWhole(set: DiskSet, { exchange }: MoveKind): Promise<boolean> {
 
 describe.each(['is killed', 'loses its power'])('a peer that %s', (how) => {
   let root: string;
-  let disks: [LoopDisk, LoopDisk];
+  let disks: VolatileDisk[];
 
   beforeAll(() => {
     root = mkdtempSync('/var/tmp/holdfast-moves-');
-    disks = [new LoopDisk(join(root, 'ssd'), '256M'), new LoopDisk(join(root, 'hdd'), '256M')];
+    disks = ['ssd', 'hdd'].map((name) => new VolatileDisk(join(root, name), 256));
   });
   afterAll(() => {
     for (const disk of disks) disk.unmount();

@@ -1,19 +1,19 @@
-/** A disk for tests: ext4 on a loop device, which can hang and lose its power. */
+/** A disk for tests: ext4 on a loop device, which can hang and fail. For power cuts, see power/volatile-disk.ts. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, renameSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const CUT = fileURLToPath(new URL('../lab/power-cut.pl', import.meta.url));
 
-/** What was not flushed to an ext4 file system is lost, and all fails until it is mounted again. */
-export function cutPower(mountPoint: string): void {
+/** Shuts an ext4 file system down: everything fails until it is mounted again. */
+export function failDisk(mountPoint: string): void {
   execFileSync('perl', [CUT, mountPoint]);
 }
 
-/** A mount namespace that was made meanwhile keeps an unmounted file system alive, and the same image would give that one again. */
-export function replaceByCopy(image: string): void {
-  execFileSync('cp', ['--sparse=always', image, `${image}.new`]);
-  renameSync(`${image}.new`, image);
+/** Makes an ext4 with blocks of 4 KiB and no reserve in a file of zeros. */
+export function makeExt4(image: string): void {
+  const options = ['-b', '4096', '-m', '0', '-E', 'lazy_itable_init=1,lazy_journal_init=1'];
+  execFileSync('mkfs.ext4', ['-q', '-F', ...options, image]);
 }
 
 /** It is mounted at `path` from the start, and its image lies beside that. */
@@ -25,15 +25,7 @@ export class LoopDisk {
     this.path = path;
     mkdirSync(path, { recursive: true });
     execFileSync('truncate', ['-s', size, `${path}.image`]);
-    execFileSync('mkfs.ext4', [
-      '-q',
-      '-F',
-      '-m',
-      '0',
-      '-E',
-      'lazy_journal_init=1',
-      `${path}.image`,
-    ]);
+    makeExt4(`${path}.image`);
     this.mount();
   }
 
@@ -45,18 +37,6 @@ export class LoopDisk {
   unmount(): void {
     spawnSync('fsfreeze', ['-u', this.path]);
     spawnSync('umount', ['-l', this.path]);
-  }
-
-  /** See {@link cutPower}. */
-  cutPower(): void {
-    cutPower(this.path);
-  }
-
-  /** Mounts what has reached the image, as after a boot. */
-  remount(): void {
-    execFileSync('umount', ['-l', this.path]);
-    replaceByCopy(`${this.path}.image`);
-    this.mount();
   }
 
   /** Writes wait until {@link thaw}. */

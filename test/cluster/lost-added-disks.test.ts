@@ -12,7 +12,7 @@ import {
   startLocalCluster,
   until,
 } from '../demo/local-cluster.ts';
-import { cutPower, LoopDisk } from './loop-disk.ts';
+import { failDisk, LoopDisk } from './loop-disk.ts';
 
 /** Milliseconds between two files, which leave the processors to the peers. */
 const PACE_MS = 250;
@@ -92,7 +92,7 @@ describe('a host that loses one of its disks under load', () => {
 
   it('goes on when its SSD fails, and uses a new one in its place', async () => {
     await underLoad(async () => {
-      cutPower(disks.ssd.path);
+      failDisk(disks.ssd.path);
       await untilState(disks.ssd, 'failed');
     });
     await expectLoss(disks.ssd, 'failed');

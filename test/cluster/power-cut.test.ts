@@ -7,54 +7,36 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Acknowledger } from '../applications/processes.ts';
 import { type LocalCluster, startLocalCluster, until } from '../demo/local-cluster.ts';
+import { cutPower, VolatileDisk } from './power/volatile-disk.ts';
 
 const run = promisify(execFile);
 const WRITER = fileURLToPath(new URL('./acknowledged-writer.ts', import.meta.url));
 const FIRST_SECONDS = fileURLToPath(new URL('first-seconds.ts', import.meta.url));
-const CUT = fileURLToPath(new URL('../lab/power-cut.pl', import.meta.url));
-const DISK_BYTES = '4G';
+const DISK_MEBIBYTES = 4096;
 const HOSTS = [0, 1, 2];
-
-/** Makes an ext4 file system in a file and mounts it. */
-async function makeDisk(image: string, directory: string): Promise<void> {
-  mkdirSync(directory, { recursive: true });
-  await run('truncate', ['-s', DISK_BYTES, image]);
-  const lazy = ['-E', 'lazy_itable_init=1,lazy_journal_init=1'];
-  await run('mkfs.ext4', ['-q', '-F', ...lazy, image]);
-  await plugIn(image, directory);
-  await run('rmdir', [join(directory, 'lost+found')]);
-}
-
-/** Not before the last mount of it is gone: a namespace of another test may have a copy for a moment. */
-async function plugIn(image: string, directory: string): Promise<void> {
-  await until('the end of the last mount', async () => {
-    const { stdout } = await run('losetup', ['-j', image]);
-    return stdout === '';
-  });
-  await run('mount', ['-o', 'loop', image, directory]);
-}
 
 describe('a power cut right after the first start', () => {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-first-seconds-'));
-  const [image, disk] = [join(root, 'image'), join(root, 'disk')];
-  beforeAll(() => makeDisk(image, disk));
-  afterAll(async () => {
-    await run('umount', [disk]);
+  let disk: VolatileDisk;
+  beforeAll(() => {
+    disk = new VolatileDisk(join(root, 'disk'), DISK_MEBIBYTES);
+  });
+  afterAll(() => {
+    disk.unmount();
     rmSync(root, { recursive: true });
   });
 
   it('leaves databases that open', async () => {
     for (const name of ['first', 'second']) {
       // The directory itself is durable, as `holdfast init` makes it; what is in it is new.
-      mkdirSync(join(disk, name));
-      await run('sync', ['-f', disk]);
-      const peer = new Acknowledger(process.execPath, [FIRST_SECONDS, join(disk, name)]);
+      mkdirSync(join(disk.path, name));
+      await run('sync', ['-f', disk.path]);
+      const peer = new Acknowledger(process.execPath, [FIRST_SECONDS, join(disk.path, name)]);
       await peer.atLeast(1);
-      await run('perl', [CUT, disk]);
+      cutPower([disk.path]);
       await peer.kill();
-      await run('umount', [disk]);
-      await plugIn(image, disk);
-      const again = new Acknowledger(process.execPath, [FIRST_SECONDS, join(disk, name)]);
+      disk.remount();
+      const again = new Acknowledger(process.execPath, [FIRST_SECONDS, join(disk.path, name)]);
       await again.atLeast(1);
       await again.kill();
     }
@@ -63,31 +45,31 @@ describe('a power cut right after the first start', () => {
 
 describe('a power cut of all hosts at once', () => {
   let cluster: LocalCluster;
-  const disk = (host: number): string => join(cluster.root, `h${host + 1}`, 'data');
-  const image = (host: number): string => join(cluster.root, `h${host + 1}`, 'disk');
+  const disks: VolatileDisk[] = [];
 
   beforeAll(async () => {
     cluster = await startLocalCluster({ peers: 0 });
-    for (const host of HOSTS) await makeDisk(image(host), disk(host));
+    for (const host of HOSTS) {
+      const path = join(cluster.root, `h${host + 1}`, 'data');
+      disks.push(new VolatileDisk(path, DISK_MEBIBYTES));
+      await run('rmdir', [join(path, 'lost+found')]);
+    }
     await cluster.grow(HOSTS.length);
     await cluster.volume('v');
   });
   afterAll(async () => {
     for (const peer of cluster.peers) await peer.stop();
-    for (const host of HOSTS) await run('umount', [disk(host)]).catch(() => undefined);
+    for (const disk of disks) disk.unmount();
     await cluster?.close();
   });
 
-  /** What is not on the disks now never gets there. */
-  async function cutPower(): Promise<void> {
-    await Promise.all(HOSTS.map((host) => run('perl', [CUT, disk(host)])));
+  async function powerFails(): Promise<void> {
+    cutPower(disks.map(({ path }) => path));
     await Promise.all(cluster.peers.map((peer) => peer.killNode()));
-    // Mounts keep segments open for a second after they have read from them.
-    for (const host of HOSTS) await run('umount', ['--lazy', disk(host)]);
   }
 
   async function powerIsBack(mount = async (): Promise<void> => {}): Promise<void> {
-    for (const host of HOSTS) await plugIn(image(host), disk(host));
+    for (const disk of disks) disk.remount();
     for (const peer of cluster.peers) peer.startNode();
     await Promise.all(cluster.peers.map((peer) => peer.ready()));
     await mount();
@@ -118,7 +100,7 @@ describe('a power cut of all hosts at once', () => {
       (name, host) => new Acknowledger(process.execPath, [WRITER, on(host, name)]),
     );
     await Promise.all(writers.map((writer) => writer.atLeast(25 * round)));
-    await cutPower();
+    await powerFails();
     // A call under way is waited for, so that they end when there is a quorum again.
     const ended = writers.map((writer) => writer.kill());
     await powerIsBack();
@@ -147,7 +129,7 @@ describe('a power cut of all hosts at once', () => {
     });
     append();
     process.kill(daemon, 'SIGSTOP');
-    await cutPower();
+    await powerFails();
     await writer.loseMount();
     await powerIsBack(() => writer.startMount());
     expect(await run('cat', [path])).toMatchObject({ stdout: synced });

@@ -6,11 +6,11 @@ import { DirectorySource } from '@holdfast/file-tree';
 import { expect, it, onTestFinished } from 'vitest';
 import { MemoryStore } from '../../packages/backup/src/testing/memory-store.ts';
 import { restoreToDirectory } from '../../packages/volume-jobs/src/backup/backup-volume.ts';
-import { LoopDisk } from './loop-disk.ts';
+import { cutPower, VolatileDisk } from './power/volatile-disk.ts';
 
 it("a restore into a host's directory that goes on after a power cut gives every byte", async () => {
   const root = fs.mkdtempSync(join(tmpdir(), 'holdfast-restore-cut-'));
-  const disk = new LoopDisk(join(root, 'disk'), '32M');
+  const disk = new VolatileDisk(join(root, 'disk'), 32);
   onTestFinished(() => {
     disk.unmount();
     fs.rmSync(root, { recursive: true });
@@ -36,7 +36,7 @@ it("a restore into a host's directory that goes on after a power cut gives every
     if (files === 0) return;
     // Any sync commits the journal, with the size and times of all files.
     fs.writeFileSync(join(disk.path, 'other'), 'x', { flush: true });
-    disk.cutPower();
+    cutPower([disk.path]);
     throw new Error('the power is cut');
   };
   const first = restoreToDirectory(repository, request, { ...report, onProgress: cut });
