@@ -34,6 +34,7 @@ export interface IntentDisk {
   read(name: string, at: number, bytes: number): Buffer;
   /** Durable when it returns. */
   write(name: string, at: number, bytes: Uint8Array): void;
+  /** Durable when it returns: the numbers of its logs may be given again. */
   remove(name: string): void;
   /** The file of ends.ts; empty if there is none. */
   readEnds(): Buffer;
@@ -145,6 +146,7 @@ export class IntentDirectory implements IntentDisk {
   remove(name: string): void {
     if (this.#written?.name === name) this.close();
     rmSync(this.#pathOf(name), { force: true });
+    syncDirectory(this.#path);
   }
 
   readEnds(): Buffer {

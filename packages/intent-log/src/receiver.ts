@@ -23,14 +23,14 @@ export interface HandedSocket {
 export class IntentReceiver {
   readonly #store: IntentStore;
   readonly #sockets = new Map<number, Socket>();
-  readonly #onSlow: () => void;
+  readonly #onFlush: (isSlow: boolean) => void;
   readonly #flushes = new SlowSyncs();
   #isFlushDue = false;
 
-  /** `onSlow`: a flush has taken much longer than usual. */
-  constructor(store: IntentStore, onSlow: () => void) {
+  /** `onFlush`: frames were handled. `isSlow`: their flush has taken much longer than usual. */
+  constructor(store: IntentStore, onFlush: (isSlow: boolean) => void) {
     this.#store = store;
-    this.#onSlow = onSlow;
+    this.#onFlush = onFlush;
   }
 
   /** Lets a socket write to a log. Closes it, and throws, if IntentStore.attach refuses. */
@@ -64,6 +64,6 @@ export class IntentReceiver {
   readonly #flush = (): void => {
     this.#isFlushDue = false;
     const startMs = performance.now();
-    if (this.#store.flush() && this.#flushes.took(performance.now() - startMs)) this.#onSlow();
+    this.#onFlush(this.#store.flush() && this.#flushes.took(performance.now() - startMs));
   };
 }

@@ -19,6 +19,13 @@ export interface SegmentsOptions {
   readonly cut: ReadonlySet<string>;
 }
 
+/** What the logs still need. */
+export interface SegmentNeeds {
+  readonly names: ReadonlySet<string>;
+  /** The next start must still see that a segment has lost its end. */
+  readonly keepsCut: boolean;
+}
+
 /** Appends blocks to one segment at a time. */
 export class Segments {
   readonly #options: SegmentsOptions;
@@ -41,20 +48,28 @@ export class Segments {
     return end + bytes <= this.#options.segmentBytes;
   }
 
-  /**
-   * Goes on in a segment that is not `needed`. `keepsCut`: the next start must still see that a segment has lost its end.
-   * Throws OVERLOADED if none is left and none can be made, and the disk's errors.
-   */
-  roll(needed: ReadonlySet<string>, { keepsCut }: { readonly keepsCut: boolean }): void {
+  /** Goes on in a segment that is not needed. Throws OVERLOADED if none is left and none can be made, and the disk's errors. */
+  roll(needs: SegmentNeeds): void {
     this.#current = undefined;
-    const free = this.#names.difference(needed);
-    const [name = this.#create(), ...spare] = free.difference(this.#options.cut);
-    const cut = keepsCut ? [] : free.intersection(this.#options.cut);
-    for (const one of [...spare.slice(SPARE_SEGMENTS_MAX), ...cut]) {
-      this.#options.disk.remove(one);
-      this.#names.delete(one);
-    }
+    const [name = this.#create()] = this.#names.difference(needs.names.union(this.#options.cut));
+    this.#removeFree(needs, name, SPARE_SEGMENTS_MAX);
     this.#current = { name, mark: Buffer.from(name, 'hex'), end: 0 };
+  }
+
+  /** Removes all segments that are not needed, but the one that is written next. Throws the disk's errors. */
+  shrink(needs: SegmentNeeds): void {
+    const name = this.#current?.name;
+    this.#removeFree(needs, name, name === undefined ? 1 : 0);
+  }
+
+  #removeFree(needs: SegmentNeeds, written: string | undefined, spares: number): void {
+    const free = this.#names.difference(needs.names);
+    const whole = [...free.difference(this.#options.cut)].filter((name) => name !== written);
+    const cut = needs.keepsCut ? [] : free.intersection(this.#options.cut);
+    for (const name of [...whole.slice(spares), ...cut]) {
+      this.#options.disk.remove(name);
+      this.#names.delete(name);
+    }
   }
 
   #create(): string {

@@ -200,6 +200,24 @@ describe('an intent log', () => {
     expect(taken(later)).toEqual([1]);
   });
 
+  it('keeps at rest only the segments that it needs, and then one', () => {
+    const slow = new Writer(OTHER).add();
+    const busy = new Writer().add(80);
+    const settle = ({ send, sent }: Writer) => send(frameOf({ index: 0, settled: sent + 1 }));
+    const afterRest = (): number => {
+      store.shrink();
+      return disk.segments.size;
+    };
+    expect(afterRest()).toBe(6);
+    settle(busy);
+    expect(afterRest()).toBe(2);
+    settle(slow);
+    expect(afterRest()).toBe(1);
+    busy.add();
+    restart();
+    expect([taken(), taken(OTHER)]).toEqual([[81], []]);
+  });
+
   it('ends when the disk fails, and the next one is written elsewhere', () => {
     const writer = new Writer().add();
     disk.tear = () => false;
@@ -292,6 +310,7 @@ it('has all that was acknowledged and is not settled, whenever the power is cut'
     count: fc.nat(3),
     kept: fc.nat(12),
     tells: fc.boolean(),
+    rests: fc.boolean(),
   });
   const life = fc.tuple(fc.array(step, { size: 'large' }), fc.func(fc.boolean()));
   const property = fc.property(fc.array(life, { maxLength: 4 }), (lives) => {
@@ -303,10 +322,11 @@ it('has all that was acknowledged and is not settled, whenever the power is cut'
       const shards = [1, 2, 3].map((one) => (all.length + one) as ShardId);
       const writers = shards.map((shard) => new Writer({ ...ID, shard }));
       all.push(...writers);
-      for (const [at, { by, count, kept, tells }] of steps.entries()) {
+      for (const [at, { by, count, kept, tells, rests }] of steps.entries()) {
         const writer = writers[by] as Writer;
         writer.settled = Math.max(writer.settled, writer.sent + 1 - kept);
         if (tells) writer.send(frameOf({ index: 0, settled: writer.settled }));
+        if (rests) store.shrink();
         if (at === steps.length - 1) disk.tear = () => survives(sector++);
         for (let done = 0; done < count; done++) writer.queue();
         store.flush();

@@ -7,7 +7,7 @@ import { FRAME_BYTES_MAX, FRAME_HEAD_BYTES, isSound, positionOf } from './frame.
 import { type EntryPlace, KeptLog } from './kept-log.ts';
 import { putRecord, RECORD_HEAD_BYTES, recordBytes } from './record.ts';
 import { recoverLogs } from './recovery.ts';
-import { inBlocks, Segments } from './segments.ts';
+import { inBlocks, type SegmentNeeds, Segments } from './segments.ts';
 
 /** Bytes of a segment. The headings of all logs, and the most that is written at once, fit into one. */
 const SEGMENT_BYTES = 8 * 2 ** 20;
@@ -198,14 +198,35 @@ export class IntentStore {
   }
 
   #roll(): void {
+    this.#segments.roll(this.#needs());
+    this.#writeHeadings();
+  }
+
+  /** Gives back the segments that no log needs, spare ones too. Call it when the work has ended. */
+  shrink(): void {
+    if (this.#segments.names.size <= 1) return;
+    this.flush();
+    try {
+      // They tell the disk what was settled since the last entries.
+      this.#writeHeadings();
+      this.#segments.shrink(this.#needs());
+    } catch (error) {
+      this.#options.onFailure?.(error);
+    }
+  }
+
+  #needs(): SegmentNeeds {
     const logs = [...this.#all()];
-    const needed = new Set(logs.values().flatMap((log) => log.segments()));
-    this.#segments.roll(needed, { keepsCut: logs.some(({ isCut }) => isCut) });
-    if (logs.length === 0) return;
-    const headings = logs.map((log) => [log, log.heading] as const);
+    const names = new Set(logs.values().flatMap((log) => log.segments()));
+    return { names, keepsCut: logs.some(({ isCut }) => isCut) };
+  }
+
+  /** They always fit into a segment that was just begun. */
+  #writeHeadings(): void {
+    const headings = [...this.#all()].map((log) => [log, log.heading] as const);
     const block = new Block(headings.reduce((sum, [, { length }]) => sum + recordBytes(length), 0));
     for (const [log, heading] of headings) block.add(log, heading);
-    this.#write(block);
+    if (block.end > 0 && this.#segments.hasSpace(inBlocks(block.end))) this.#write(block);
   }
 
   #write({ buffer, end, records }: Block): void {

@@ -6,6 +6,9 @@ import { IntentReceiver } from './receiver.ts';
 import { IntentStore } from './store.ts';
 import type { ThreadCall, ThreadCalls, ThreadMessage, ThreadOptions } from './thread.ts';
 
+/** Milliseconds without a frame or a call after which the work has ended. */
+const REST_MS = 30_000;
+
 const port = parentPort as MessagePort;
 const tell = (message: ThreadMessage): void => port.postMessage(message);
 const { directory, reserveBytes } = workerData as ThreadOptions;
@@ -14,7 +17,11 @@ const store = new IntentStore({
   reserveBytes,
   onFailure: (error) => tell({ failure: toWireError(error) }),
 });
-const receiver = new IntentReceiver(store, () => tell('slow'));
+const rest = setTimeout(() => store.shrink(), REST_MS).unref();
+const receiver = new IntentReceiver(store, (isSlow) => {
+  rest.refresh();
+  if (isSlow) tell('slow');
+});
 
 const CALLS: ThreadCalls = {
   sessions: () => store.sessions,
@@ -26,6 +33,7 @@ const CALLS: ThreadCalls = {
 };
 
 port.on('message', ({ call, name, values }: ThreadCall) => {
+  rest.refresh();
   try {
     tell({ call, result: Reflect.apply(CALLS[name], undefined, values) });
   } catch (error) {

@@ -54,6 +54,8 @@ export const intentLog: Workload = {
         if (round % 3 === 0) slow([900], { settles: true });
         first.store.flush();
       }
+      busy([100], { settles: true });
+      first.store.shrink();
     }
     using second = openStore(directory);
     const late = await begin(second.store, history, 3);
