@@ -9,7 +9,7 @@ import {
   membershipOf,
 } from '@holdfast/raft';
 import type { GroupLog } from './group-log.ts';
-import type { CompactionLimits } from './log-compaction.ts';
+import type { CompactionLimits, CompactionTail } from './log-compaction.ts';
 import { MembershipChange } from './membership-change.ts';
 import type { GroupMessage } from './raft-codec.ts';
 import type { RaftTransport } from './raft-transport.ts';
@@ -466,8 +466,8 @@ export class ConsensusDriver implements ShardHost {
   }
 
   /** A group's old entries hold up the log: see WalOptions.onPinned. */
-  compactNow(shard: ShardId): void {
-    this.#replicas.get(shard)?.compact({ tailEntries: 0, tailBytes: 0 });
+  compactNow(shard: ShardId, tail: CompactionTail): void {
+    this.#replicas.get(shard)?.compact(tail);
   }
 
   /** Stops all groups. The log is the caller's to close, the transport too. */

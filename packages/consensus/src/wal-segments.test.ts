@@ -13,6 +13,12 @@ function onFatal(error: Error): never {
   throw error;
 }
 
+/** MiB of each file. */
+async function sizesIn(directory: string): Promise<number[]> {
+  const names = (await readdir(directory)).sort();
+  return Promise.all(names.map(async (name) => (await stat(join(directory, name))).size / MIB));
+}
+
 it('a log goes on in smaller files while a disk has little free space, and says so before it is full', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-wal-'));
   let freeBytes = 1024 * MIB;
@@ -29,16 +35,65 @@ it('a log goes on in smaller files while a disk has little free space, and says 
         mustSync: true,
       });
     await wal.freeBytes();
-    const sizes = async (): Promise<number[]> => {
-      const names = (await readdir(directory)).sort();
-      return Promise.all(names.map(async (name) => (await stat(join(directory, name))).size / MIB));
-    };
-    await expect.poll(sizes).toEqual([4, 16, 16]);
+    await expect.poll(() => sizesIn(directory)).toEqual([4, 16, 16]);
     expect([wal.isScarce, wal.isFull]).toEqual([true, false]);
     await wal.close();
   } finally {
     await rm(directory, { recursive: true });
   }
+});
+
+it('a log gets large files only under lasting work, and is small again when that has ended', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const directory = await mkdtemp(join(tmpdir(), 'holdfast-wal-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const disk = { ...directoryDisk(directory), freeBytes: () => Promise.resolve(2 ** 40) };
+  const membership = membershipOf([1]);
+  const wal: Wal = await Wal.open({
+    disk,
+    onFatal,
+    segmentBytes: 24 * MIB,
+    onPinned: (group, { tailBytes }) =>
+      setImmediate(() => {
+        const index = wal.groups.get(group)!.indexBelow(tailBytes);
+        wal.compact(group, { index, term: 1, membership });
+      }),
+  });
+  const append = async (group: number, bytes: number, count = 1): Promise<void> => {
+    for (let done = 0; done < count; done++) {
+      const index = wal.groups.get(group)!.lastIndex() + 1;
+      const entry = { index, term: 1, kind: 'normal', data: new Uint8Array(bytes) } as const;
+      await wal.append({ group, entries: [entry], mustSync: true });
+    }
+  };
+  const sizes = () => sizesIn(directory);
+  for (const group of [1, 2]) await wal.create(group, membership);
+  await append(1, 3 * MIB, 2);
+  await expect.poll(async () => (await sizes()).slice(-2)).toEqual([16, 16]);
+  await append(1, 3 * MIB, 12);
+  await append(2, 100_000, 10);
+  await expect.poll(async () => (await sizes()).slice(-2)).toEqual([24, 24]);
+  const whileTrickling = async (): Promise<number[]> => {
+    await vi.advanceTimersByTimeAsync(30_000);
+    await append(1, 0);
+    return sizes();
+  };
+  await expect.poll(whileTrickling).toEqual([16, 16]);
+  const timersLater = async (): Promise<number> => {
+    await vi.advanceTimersByTimeAsync(30_000);
+    return vi.getTimerCount();
+  };
+  await expect.poll(timersLater).toBe(0);
+  await wal.abandon();
+  const again = await Wal.open({ disk, onFatal });
+  expect(
+    again.groups
+      .get(2)
+      ?.writtenEntries()
+      .map(({ index }) => index),
+  ).toEqual([9, 10]);
+  await again.close();
 });
 
 it('a log takes entries while an old file is being removed, and removes one at a time', async () => {

@@ -10,10 +10,12 @@ export function isNoSpace(error: unknown): boolean {
   return code === 'ENOSPC' || code === 'EDQUOT';
 }
 
-/** A new log begins with a small segment and each is larger than the one before: a new peer starts at once. */
+/** Little, so that a new peer starts at once. */
 const FIRST_SEGMENT_BYTES = 4 * 1024 * 1024;
-const GROWTH = 4;
-/** On a disk without space for many segments each is only as large as the largest entries need. */
+/**
+ * As large as the largest entries need. Segments get their full size only when so much was written without a rest, so that
+ * short bursts do not write many times their bytes in zeros; and only on a disk with space for SEGMENTS_MIN of them.
+ */
 const SMALL_SEGMENT_BYTES = 16 * 1024 * 1024;
 const SEGMENTS_MIN = 16;
 
@@ -49,6 +51,8 @@ export class SegmentSet {
   #spare: { readonly file: LogFile; readonly length: number } | undefined;
   #making: Promise<void> | undefined;
   #removing: Promise<void> | undefined;
+  /** Bytes of the segments that were begun since the last rest. */
+  #begunBytes = 0;
   /** A spare could not be made. */
   #hasNoSpare = false;
   /** Others have nearly filled the disk. */
@@ -149,6 +153,7 @@ export class SegmentSet {
     // Not earlier: until it is the present segment, the next spare would get its name.
     this.#spare = undefined;
     this.#segments.push({ header, file });
+    this.#begunBytes += length;
     this.end = SEGMENT_HEADER_BYTES;
     return true;
   }
@@ -165,14 +170,38 @@ export class SegmentSet {
     this.prepare().catch(this.#options.onError);
   }
 
-  async #make(): Promise<void> {
+  /** Whether there is one segment and its spare, both small. */
+  get isSmall(): boolean {
+    const isSpareSmall = this.#making === undefined && !isLarge(this.#spare);
+    return this.count <= 1 && isSpareSmall && !isLarge(this.current?.header);
+  }
+
+  /** Whether the present segment is large, and a small one is ready to follow. */
+  get mayRollToShrink(): boolean {
+    const hasSmallSpare = this.#spare !== undefined && !isLarge(this.#spare);
+    // The next spare needs its space before the large segment is given back.
+    return isLarge(this.current?.header) && hasSmallSpare && !this.isScarce;
+  }
+
+  /** The work has ended: the next segments are small, and so is the spare. Do not call it during {@link roll}. */
+  async rested(): Promise<void> {
+    this.#begunBytes = 0;
+    const spare = this.#spare;
+    if (spare === undefined || !isLarge(spare) || this.#isClosed) return;
+    this.#spare = undefined;
+    this.#making = this.#make(spare.file);
+    await this.#making;
+  }
+
+  async #make(replaced?: LogFile): Promise<void> {
     const { disk, segmentBytes, reserveBytes } = this.#options;
     const name = segmentName((this.current?.header.number ?? 0) + 1);
-    const wanted = this.current ? GROWTH * this.current.header.length : FIRST_SEGMENT_BYTES;
-    let length = Math.min(segmentBytes, wanted);
     try {
+      if (replaced !== undefined) await this.#remove(replaced, name);
       const freeBytes = await disk.freeBytes();
-      if (freeBytes < SEGMENTS_MIN * length) length = Math.min(length, SMALL_SEGMENT_BYTES);
+      const isBusy = this.#begunBytes >= segmentBytes && freeBytes >= SEGMENTS_MIN * segmentBytes;
+      const small = this.current ? SMALL_SEGMENT_BYTES : FIRST_SEGMENT_BYTES;
+      const length = isBusy ? segmentBytes : Math.min(segmentBytes, small);
       if (freeBytes < length + reserveBytes) throw noSpace();
       this.#spare = { file: await disk.create(name, length), length };
       this.#hasNoSpare = false;
@@ -212,13 +241,13 @@ export class SegmentSet {
     await this.#removing;
     const segment = this.#segments.shift();
     if (segment === undefined) return;
-    this.#removing = this.#remove(segment);
+    this.#removing = this.#remove(segment.file, segmentName(segment.header.number));
     this.#removing.catch(this.#options.onError);
   }
 
-  async #remove({ file, header }: Segment): Promise<void> {
+  async #remove(file: LogFile, name: string): Promise<void> {
     await file.close();
-    await this.#options.disk.remove(segmentName(header.number));
+    await this.#options.disk.remove(name);
   }
 
   /** Nothing waits any longer for space. */
@@ -235,6 +264,10 @@ export class SegmentSet {
     for (const { file } of this.#segments) await file.close();
     this.#segments = [];
   }
+}
+
+function isLarge(segment: { readonly length: number } | undefined): boolean {
+  return segment !== undefined && segment.length > SMALL_SEGMENT_BYTES;
 }
 
 /** Writes the beginning of a file. False: no space, as on a disk that copies on write. */

@@ -5,6 +5,7 @@ import { emptyWhenIdle } from '@holdfast/memory/idle';
 import { HoldfastError, ownBytes } from '@holdfast/protocol';
 import type { Entry, HardState, Membership, SnapshotMeta } from '@holdfast/raft';
 import { GroupLog, type RecordPlace } from './group-log.ts';
+import type { CompactionTail } from './log-compaction.ts';
 import { directoryDisk, type LogDisk, type LogFile } from './log-disk.ts';
 import { noteFailure } from './wal-failure.ts';
 import {
@@ -28,6 +29,7 @@ import {
   WalQueue,
 } from './wal-queue.ts';
 import { corrupt, entryOf, evictAbove, type Recovered, recover } from './wal-recovery.ts';
+import { RestWatch } from './wal-rest.ts';
 import { isNoSpace, SegmentSet } from './wal-segments.ts';
 
 /** Options of {@link Wal.open}. */
@@ -46,13 +48,15 @@ export interface WalOptions {
   readonly scarceBytes?: number;
   /** Milliseconds between attempts while the disk is full. 1000. */
   readonly retryMs?: number;
+  /** Milliseconds with hardly a write after which the log shrinks to one small segment and its spare. 30,000. */
+  readonly restMs?: number;
   /**
    * The disk failed: what was written is unknown, nothing may be acknowledged, the process must
    * stop. Called once; every append since and later rejects with DISK_FAILED.
    */
   readonly onFatal: (error: HoldfastError) => void;
-  /** A group's old entries keep a segment that all others have done with: it should be compacted. */
-  readonly onPinned?: (group: number) => void;
+  /** A group's old entries keep a segment that all others have done with: it should be compacted to `tail`. */
+  readonly onPinned?: (group: number, tail: CompactionTail) => void;
   /** After each flush: what it carried and how long it took. */
   readonly onFlush?: (flush: { records: number; bytes: number; seconds: number }) => void;
 }
@@ -71,6 +75,9 @@ export interface WalRequest {
 
 /** With no more segments than these, and space on the disk, old ones are only given back when a new one is begun. */
 const USUAL_SEGMENTS_MAX = 3;
+/** What a group keeps at rest, so that a peer which restarts just then does not need the whole state. */
+const RESTING_TAIL = { tailEntries: 4096, tailBytes: 256 * 1024 };
+const NO_TAIL = { tailEntries: 0, tailBytes: 0 };
 const OPEN_PLACES = new Set<string>();
 /** Bytes of a segment kept free for headers and for records that must share a batch. */
 const SEGMENT_SLACK_BYTES = 2048;
@@ -85,6 +92,7 @@ export class Wal {
   #segments!: SegmentSet;
   #nextBatch = 1;
   readonly #queue = new WalQueue();
+  readonly #rest: RestWatch;
   /** Resolves when all that was asked for is durable. */
   #tail: Promise<void> = Promise.resolve();
   #running: Promise<void> | undefined;
@@ -107,12 +115,14 @@ export class Wal {
       reserveBytes: 32 * 1024 * 1024,
       scarceBytes: 56 * 1024 * 1024,
       retryMs: 1000,
+      restMs: 30_000,
       onPinned: () => {},
       onFlush: () => {},
       ...options,
       segmentBytes,
       disk,
     };
+    this.#rest = new RestWatch(this.#options.restMs, () => this.#shrink());
   }
 
   /**
@@ -151,6 +161,7 @@ export class Wal {
     this.tornBytes = recovered.tornBytes;
     this.#segments.prepareAhead();
     this.#segments.lookAtSpace();
+    this.#rest.grew();
   }
 
   /** Groups that the log knows. */
@@ -259,9 +270,27 @@ export class Wal {
     this.#queue.later(log, { mark });
     // A log that has grown, or is short of space, must shrink, also when little is written from now on.
     const mustShrink = this.segmentCount > USUAL_SEGMENTS_MAX || this.isScarce;
-    if (!mustShrink || log.oldestEntrySegment() === oldest || this.#isClosed) return;
+    if (this.#rest.isResting || (mustShrink && log.oldestEntrySegment() !== oldest))
+      this.#cleanSoon();
+  }
+
+  #cleanSoon(): void {
+    if (this.#isClosed) return;
     this.#isCleaningDue = true;
     this.#running ??= this.#run();
+  }
+
+  /** Begins to give back what the work has left. Returns false if there is nothing. */
+  #shrink(): boolean {
+    if (this.#failure) return false;
+    // A batch may be taking the spare just now.
+    if (this.#running !== undefined) return true;
+    const isSmall = this.#segments.isSmall;
+    this.#segments.rested().then(
+      () => isSmall || this.#cleanSoon(),
+      (error: unknown) => this.#fail(error),
+    );
+    return !isSmall;
   }
 
   #enqueue(records: readonly QueuedRecord[]): Promise<void> {
@@ -270,6 +299,7 @@ export class Wal {
       return Promise.reject(new HoldfastError('SHUTTING_DOWN', 'the write-ahead log is closed'));
     }
     if (records.length === 0) return this.#tail;
+    this.#rest.wrote(bytesOf(records));
     this.#tail = new Promise<void>((resolve, reject) => {
       this.#waiting.add(reject);
       this.#queue.push(records, () => {
@@ -295,6 +325,7 @@ export class Wal {
         if (this.#queue.length > 0) await this.#writeBatch(this.#queue.take(this.#batchBytesMax));
         if (this.#segments.current?.header.number === segment && !this.#isCleaningDue) continue;
         this.#isCleaningDue = false;
+        if (this.#rest.isResting && this.#segments.mayRollToShrink) await this.#roll();
         await this.#clean();
       }
     } catch (error) {
@@ -307,12 +338,7 @@ export class Wal {
   /** Writes records as one batch and flushes it; then tells each its place, and who waited. */
   async #writeBatch(batch: readonly QueuedRecord[]): Promise<void> {
     const bytes = bytesOf(batch);
-    while (!this.#segments.hasSpace(BATCH_HEADER_BYTES + bytes)) {
-      if (!(await this.#segments.roll(this.#nextBatch))) {
-        throw new HoldfastError('ENOSPC', 'the disk of the write-ahead log is full');
-      }
-      this.#segments.prepareAhead();
-    }
+    while (!this.#segments.hasSpace(BATCH_HEADER_BYTES + bytes)) await this.#roll();
     const { header, file } = this.#segments.current!;
     const start = this.#segments.end;
     const parts: Uint8Array[] = [
@@ -334,6 +360,14 @@ export class Wal {
     tellPlaces(batch, header.number, start + BATCH_HEADER_BYTES);
     this.#segments.lookAtSpace();
     this.#evict();
+  }
+
+  async #roll(): Promise<void> {
+    if (!(await this.#segments.roll(this.#nextBatch))) {
+      throw new HoldfastError('ENOSPC', 'the disk of the write-ahead log is full');
+    }
+    this.#segments.prepareAhead();
+    this.#rest.grew();
   }
 
   /** A disk that has no space even for blocks it promised (copy on write) is waited for: nothing was acknowledged. */
@@ -358,8 +392,8 @@ export class Wal {
    * little; a group with much is asked to compact.
    */
   async #clean(): Promise<void> {
-    const newest = this.#segments.current!.header.number;
-    for (let oldest = this.#segments.oldest!; oldest.header.number < newest;) {
+    const newest = this.#segments.current?.header.number ?? 0;
+    for (let oldest = this.#segments.oldest; oldest && oldest.header.number < newest;) {
       const { number } = oldest.header;
       for (const log of this.#groups.values()) {
         if (log.oldestSegment() !== number) continue;
@@ -372,7 +406,7 @@ export class Wal {
         }
         const batch = this.#rewrite(log, number);
         if (batch === undefined) {
-          this.#options.onPinned(log.group);
+          this.#options.onPinned(log.group, this.#tailToKeep);
           return;
         }
         await this.#writeBatch(batch);
@@ -381,16 +415,27 @@ export class Wal {
       for (const batch of this.#queue.takeAll(this.#batchBytesMax)) await this.#writeBatch(batch);
       if (this.#isClosed) return;
       await this.#segments.removeOldest();
-      oldest = this.#segments.oldest!;
+      oldest = this.#segments.oldest;
     }
+  }
+
+  get #rewrittenBytesMax(): number {
+    return Math.min(this.#options.batchBytesMax, this.#options.segmentBytes / 8);
+  }
+
+  /** The tail must be small enough to be written again. */
+  get #tailToKeep(): CompactionTail {
+    const fits = 2 * RESTING_TAIL.tailBytes <= this.#rewrittenBytesMax;
+    return this.#rest.isResting && fits ? RESTING_TAIL : NO_TAIL;
   }
 
   /** One batch that makes all of the group's records in a segment invalid; undefined when that is too much. */
   #rewrite(log: GroupLog, segment: number): QueuedRecord[] | undefined {
     const state = [markRecord(log, log.snapshot()), hardStateRecord(log, log.hardState)];
     if (log.oldestEntrySegment() > segment) return state;
-    const bytesMax = Math.min(this.#options.batchBytesMax, this.#options.segmentBytes / 8);
-    if (log.bytesAbove(0) > bytesMax) return undefined;
+    const bytesMax = this.#rewrittenBytesMax;
+    // At rest, the entries of all groups must fit into one small segment.
+    if (log.bytesAbove(0) > (2 * this.#tailToKeep.tailBytes || bytesMax)) return undefined;
     // Entries on disk only: queued ones follow by themselves. All in one batch, or a crash between
     // the reset and the entries would lose them.
     const entries = log.writtenEntries().map((entry) => entryRecord(log, entry, true));
@@ -453,6 +498,7 @@ export class Wal {
   async abandon(): Promise<void> {
     this.#isClosed = true;
     this.#stopEmptying?.();
+    this.#rest.stop();
     this.#queue.clear();
     this.#rejectAll(new HoldfastError('SHUTTING_DOWN', 'the write-ahead log is closed'));
     this.#segments.stop();

@@ -69,14 +69,14 @@ export async function openConsensus(parts: ConsensusParts): Promise<Consensus> {
   for (const path of [walDirectory, spoolDirectory])
     await mkdir(path, { recursive: true, mode: 0o700 });
   // The log may clean itself while it is opened, when no shard can be compacted yet.
-  const logEvents = new EventEmitter<{ pinned: [ShardId] }>();
+  const logEvents = new EventEmitter<{ pinned: Parameters<ConsensusDriver['compactNow']> }>();
   const wal = await openLog({
     directory: walDirectory,
     scarceBytes: (await diskReserve(walDirectory)).forMetadata,
     isOnlyCopy: () => isAlone(incarnation.plannedShards ?? map.current?.shards, identity.number),
     onMended: (files) => log.warn({ event: 'log.mended', files }),
     onFatal,
-    onPinned: (group) => logEvents.emit('pinned', group as ShardId),
+    onPinned: (group, tail) => logEvents.emit('pinned', group as ShardId, tail),
     onFlush: (flush) => {
       consensusMetrics.onFlush(flush);
       parts.meter.flush(flush.seconds);
@@ -112,7 +112,7 @@ export async function openConsensus(parts: ConsensusParts): Promise<Consensus> {
     isLeaving: (shard) => leadership.isLeaving(shard),
     needsFullFollower: (shard) => leadership.needsFullFollower(shard),
   });
-  logEvents.on('pinned', (shard) => raft.compactNow(shard));
+  logEvents.on('pinned', (shard, tail) => raft.compactNow(shard, tail));
   teardown.add('consensus', () => raft.close());
   const { leadership, spaceHere } = leadershipOf(parts, wal, raft);
   return { wal, transport, raft, leadership, leaderDiskSpace: spaceHere };
