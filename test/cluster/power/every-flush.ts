@@ -17,7 +17,8 @@ import { type Flush, WORKLOADS } from './workloads.ts';
 import { type DiskWrite, survivors } from './write-cache.ts';
 
 const WORKLOAD = join(import.meta.dirname, 'workload.main.ts');
-const DISK_MEBIBYTES = 128;
+/** With less, no second copies are kept. */
+const DISK_MEBIBYTES = 2048;
 
 /** What was wrong after one power cut. */
 export interface Outcome {

@@ -10,7 +10,7 @@ const SEGMENT_BYTES = 32 * 1024;
 
 const idOf = (session: number): IntentLogId => ({
   shard: 1 as ShardId,
-  session: session as SessionId,
+  session: String(session).padStart(16, '0') as SessionId,
   epoch: 1,
 });
 
@@ -69,7 +69,7 @@ export const intentLog: Workload = {
     using opened = openStore(directory);
     const { store } = opened;
     const found: Record<string, string> = {};
-    for (const [, session] of store.sessions) {
+    for (const session of store.sessions.map(([, id]) => Number(id))) {
       found[`log ${session}`] = 'there';
       for (const { index, intent } of store.take(idOf(session), 1))
         found[`entry ${index} of log ${session}`] =

@@ -1,12 +1,26 @@
 /** Groups vote, append, replace entries, compact and go, through several segments and a restart. */
-import { Wal } from '../../../packages/consensus/src/wal.ts';
+
+import { join } from 'node:path';
+import { openLog } from '../../../packages/consensus/src/second-log.ts';
+import type { Wal } from '../../../packages/consensus/src/wal.ts';
+import { makeDirectory } from '../../../packages/durable/src/files.ts';
 import { bytesFor, digestOf, type History, type Workload } from './history.ts';
 
 const membership = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [] };
 const [BUSY, IDLE, DROPPED] = [1, 2, 3];
 
-const openLog = (disk: string): Promise<Wal> =>
-  Wal.open({ disk, segmentBytes: 32 * 1024, reserveBytes: 0, scarceBytes: 0, onFatal() {} });
+async function open(root: string, isOnlyCopy: boolean): Promise<Wal> {
+  const directory = join(root, 'wal');
+  await makeDirectory(directory);
+  return openLog({
+    directory,
+    segmentBytes: 32 * 1024,
+    isOnlyCopy: () => isOnlyCopy,
+    onMended() {},
+    onFatal() {},
+  });
+}
+
 const entryName = (group: number, index: number): string => `entry ${index} of group ${group}`;
 
 /** The steps of a workload on an open log. */
@@ -61,9 +75,10 @@ class Steps {
   }
 }
 
-export const raftLog: Workload = {
+/** `isOnlyCopy`: the log keeps a second copy. */
+export const raftLog = (isOnlyCopy: boolean): Workload => ({
   async run(directory, history) {
-    const first = new Steps(await openLog(directory), history);
+    const first = new Steps(await open(directory, isOnlyCopy), history);
     await Promise.all([BUSY, IDLE, DROPPED].map((group) => first.create(group)));
     await Promise.all([first.vote(BUSY, 1, 1), first.vote(IDLE, 1, 2)]);
     await Promise.all([first.append(BUSY, [100, 9000]), first.append(IDLE, [700, 50])]);
@@ -76,14 +91,14 @@ export const raftLog: Workload = {
       first.compact(BUSY);
     }
     await first.wal.abandon();
-    const second = new Steps(await openLog(directory), history);
+    const second = new Steps(await open(directory, isOnlyCopy), history);
     await second.append(IDLE, [600]);
     await second.append(BUSY, [20_000]);
     await second.wal.close();
   },
 
   async recover(directory) {
-    const wal = await openLog(directory);
+    const wal = await open(directory, isOnlyCopy);
     try {
       const found: Record<string, string> = {};
       for (const [group, log] of wal.groups) {
@@ -97,4 +112,4 @@ export const raftLog: Workload = {
       await wal.close();
     }
   },
-};
+});

@@ -12,7 +12,7 @@ const [name = '', directory = '', trace = '', flush] = process.argv.slice(2);
 
 function takeOut({ file, text }: Flush): void {
   const target = new URL(`../../../packages/${file}`, import.meta.url);
-  const parts = readFileSync(target, 'utf8').split(text);
+  const parts = readFileSync(target, 'utf8').split(new RegExp(text));
   if (parts.length !== 2) throw new Error(`'${text}' must be in ${file} exactly once`);
   registerHooks({
     load(url, context, nextLoad) {
