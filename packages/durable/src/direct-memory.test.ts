@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { addressOf } from '@holdfast/linux/memory';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { DirectMemory } from './direct-memory.ts';
 
 it('begins as far into a page as the write into a block, whatever it held before', () => {
@@ -12,5 +12,19 @@ it('begins as far into a page as the write into a block, whatever it held before
       expect(Number(addressOf(joined) % 4096n)).toBe(position % 4096);
       expect(joined.equals(Buffer.concat(parts))).toBe(true);
     }
+  }
+});
+
+it('lets go of a large buffer when only small writes follow', () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const memory = new DirectMemory();
+  const isLarge = (): boolean => memory.joined([Buffer.alloc(512)], 0).buffer.byteLength >= 2 ** 24;
+  for (let burst = 0; burst < 2; burst++) {
+    memory.joined([Buffer.alloc(16 * 2 ** 20)], 0);
+    vi.advanceTimersByTime(6_000);
+    expect(isLarge()).toBe(true);
+    vi.advanceTimersByTime(6_000);
+    expect(isLarge()).toBe(false);
   }
 });

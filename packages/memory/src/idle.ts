@@ -15,10 +15,10 @@ const GROWTH_BYTES = 16 * 2 ** 20;
 const SHRUNK_HEAP_BYTES_MAX = 96 * 2 ** 20;
 const FREEING_MS = 500;
 
-const caches = new Set<() => void>();
+const caches = new Set<() => unknown>();
 
-/** Has `empty` called whenever this process gives memory back. Returns the function that ends this. */
-export function emptyWhenIdle(empty: () => void): () => void {
+/** Has `empty` called, and awaited, whenever this process gives memory back. Returns the function that ends this. */
+export function emptyWhenIdle(empty: () => unknown): () => void {
   caches.add(empty);
   return () => void caches.delete(empty);
 }
@@ -42,6 +42,14 @@ export class IdleWatch {
   }
 }
 
+/** Empties the caches, collects the garbage, and returns what is free to the kernel. */
+export function giveMemoryBack(): Promise<void> {
+  return trimMalloc(async () => {
+    for (const empty of caches) await empty();
+    await collectGarbage();
+  });
+}
+
 /** Call once in a process that runs for long. It does not keep the process from ending. */
 export function giveMemoryBackWhenIdle(): void {
   // With an arena for each thread, memory that one has freed is of no use to the others.
@@ -51,9 +59,7 @@ export function giveMemoryBackWhenIdle(): void {
   const look = async (): Promise<void> => {
     const { user, system } = process.cpuUsage(before);
     if (watch.looked((user + system) / 1000 / LOOK_MS, process.memoryUsage.rss())) {
-      for (const empty of caches) empty();
-      await collectGarbage();
-      trimMalloc();
+      await giveMemoryBack();
       watch.gaveBack(process.memoryUsage.rss());
     }
     before = process.cpuUsage();
