@@ -98,7 +98,7 @@ async function readAll(directory: string, written: Written): Promise<{ wasDamage
     });
     const atOpen = damages.length;
     const states = await Promise.all(SHARDS.map((shard) => LevelState.open(store, shard)));
-    for (const state of states) await state.inspect(() => Promise.resolve());
+    for (const state of states) await state.verify();
     if (damages.length > atOpen) {
       if (before > 0) throw new Error(`the second copy is no better: ${damages.at(-1)}`);
       await store.giveUp();

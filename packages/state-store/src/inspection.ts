@@ -7,8 +7,9 @@ import type { Level, Iterator as LevelIterator } from 'level';
 import { type Head, headKey, PREFIX_BYTES, prefixOf } from './level-keys.ts';
 import { StateDigest, sameDigest } from './state-digest.ts';
 
-/** Records that are read at a time. */
-const PAGE_RECORDS = 512;
+/** The most that is read at a time. Each page waits for a thread, and for a turn of the event loop. */
+const PAGE_RECORDS = 2_048;
+const PAGE_BYTES = 256 * 1024;
 
 /**
  * Reads every record of `shard`, and compares their digest with the one in its head. Returns the
@@ -61,7 +62,13 @@ function beginInspection(
     if (sealed === undefined) return undefined;
     const { incarnation, digest } = decode<Head>(unseal(key, sealed));
     const [gte, lt] = [prefixOf(shard, incarnation), prefixOf(shard, incarnation + 1)];
-    const range = { gte: keyFromText(gte), lt: keyFromText(lt), fillCache: false, snapshot };
+    const range = {
+      gte: keyFromText(gte),
+      lt: keyFromText(lt),
+      fillCache: false,
+      highWaterMarkBytes: PAGE_BYTES,
+      snapshot,
+    };
     return { digest, iterator: database.iterator(range) };
   });
 }

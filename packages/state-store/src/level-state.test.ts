@@ -1,4 +1,5 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ShardId } from '@holdfast/protocol';
@@ -46,6 +47,18 @@ async function textsOf(pairs: AsyncIterable<[Uint8Array, Uint8Array]>): Promise<
 }
 
 describe('level state', () => {
+  it("has nothing in LevelDB's write buffer when memory was given back", async () => {
+    const store = await openStore();
+    const state = await LevelState.open(store, ONE);
+    state.put(bytes('a'), bytes('1'));
+    state.setApplied(1);
+    await store.flush();
+    await store.giveMemoryBack();
+    const logs = (await readdir(directory)).filter((name) => name.endsWith('.log'));
+    expect(logs.map((name) => statSync(join(directory, name)).size)).toEqual([0]);
+    expect(await textsOf(state.scan(bytes(''), END, 9))).toEqual(['a=1']);
+  });
+
   it('shows changes at once, and after a crash exactly those of whole entries that were flushed', async () => {
     const store = await openStore();
     const state = await LevelState.open(store, ONE);

@@ -249,6 +249,11 @@ export class LevelState implements StateWriter, StateScanner {
     this.#seals.clear();
   }
 
+  /** See LevelStore.verify. */
+  verify(): Promise<void> {
+    return this.#store.verify(this.shard);
+  }
+
   /** See LevelStore.inspect. */
   inspect(rest: (bytes: number) => Promise<void>): Promise<boolean> {
     return this.#store.inspect(this.shard, rest);

@@ -29,8 +29,10 @@ import {
   sealOf,
   setAside,
 } from '@holdfast/durable';
+import { emptyWhenIdle } from '@holdfast/memory/idle';
 import { keyFromText } from '@holdfast/metadata';
 import { encode, HoldfastError, newerFormat, type ShardId } from '@holdfast/protocol';
+import { type CheckTimes, noteChecks, notedChecks } from './checked-note.ts';
 import { EnospcRetry, hadNoSpace } from './enospc-retry.ts';
 import { inspectShard } from './inspection.ts';
 import { EMPTY_HEAD, HEAD_VERSION, type Head, headKey, prefixOf } from './level-keys.ts';
@@ -39,6 +41,7 @@ import { SecondCopy } from './second-copy.ts';
 import { StagedChanges } from './staged-changes.ts';
 import {
   clearDurably,
+  emptyWriteBuffer,
   headIn,
   openDatabase,
   openReaching,
@@ -96,6 +99,9 @@ export class LevelStore {
   readonly #open = new Set<ShardId>();
   /** Open shards whose records on disk have not been checked yet. */
   readonly #unseen = new Set<ShardId>();
+  /** The checks of the last run that no {@link verify} has taken over yet, and those that count for this one. */
+  #noted: CheckTimes = new Map();
+  readonly #checked: CheckTimes = new Map();
   #staged = new StagedChanges();
   /** Callbacks that stage further changes just before the next write. */
   readonly #later = new Set<() => void>();
@@ -109,6 +115,7 @@ export class LevelStore {
   /** Resolves when a damaged database has been replaced. */
   #renewed: Promise<void> = Promise.resolve();
   #failure: HoldfastError | undefined;
+  readonly #stopEmptying = emptyWhenIdle(() => this.giveMemoryBack());
 
   private constructor(path: string, database: StateDatabase, options: LevelStoreOptions) {
     this.#path = path;
@@ -127,8 +134,13 @@ export class LevelStore {
   static async open(path: string, options: LevelStoreOptions = {}): Promise<LevelStore> {
     try {
       const { onDamage, logBegins } = { ...DEFAULTS, ...options };
-      const open = (): Promise<StateDatabase> => openReaching(path, logBegins);
-      return new LevelStore(path, await openSoundLevel(path, { open, onDamage }), options);
+      const open = async (): Promise<LevelStore> => {
+        const noted = await notedChecks(path);
+        const store = new LevelStore(path, await openReaching(path, logBegins), options);
+        store.#noted = noted;
+        return store;
+      };
+      return await openSoundLevel(path, { open, onDamage });
     } catch (cause) {
       const message = `the metadata in ${path} cannot be opened: ${failureText(cause)}`;
       throw new HoldfastError('DISK_FAILED', message, { cause });
@@ -152,6 +164,8 @@ export class LevelStore {
   damaged(problem: string): void {
     if (this.#isDamaged) return;
     this.#isDamaged = true;
+    this.#noted.clear();
+    this.#checked.clear();
     this.#options.onDamage(problem);
   }
 
@@ -209,6 +223,14 @@ export class LevelStore {
     return !this.#isDamaged;
   }
 
+  /** Frees LevelDB's write buffer, which the next start then need not replay either. Never rejects. */
+  async giveMemoryBack(): Promise<void> {
+    // LevelDB stops for good when a table finds no space.
+    if (!(await this.hasAmpleSpace()) || this.#isDamaged || this.#isClosed || this.#failure) return;
+    // After a failure LevelDB refuses the next batch, which reports it.
+    await emptyWriteBuffer(this.#database).catch(() => {});
+  }
+
   /** See EnospcRetry. */
   hasAmpleSpace(): Promise<boolean> {
     return this.#freeSpace.isAmple();
@@ -219,13 +241,28 @@ export class LevelStore {
     await this.#renewed;
     if (this.#isClosed) return true;
     const problem = await inspectShard(this.#database, shard, rest);
+    if (problem === undefined) this.#checked.set(shard, Date.now());
+    else this.#checked.delete(shard);
     if (problem === undefined || this.#isClosed) {
-      const wasUnseen = this.#unseen.delete(shard);
-      if (wasUnseen) this.makeDurable().catch((cause: unknown) => this.#fail(cause));
+      this.#seen(shard);
       return true;
     }
     this.damaged(`shard ${shard}: ${problem}`);
     return false;
+  }
+
+  /** As {@link inspect} at full speed, unless the shard was found sound not long ago: see checked-note.ts. */
+  async verify(shard: ShardId): Promise<void> {
+    const checkedAtMs = this.#noted.get(shard);
+    if (checkedAtMs === undefined) return void (await this.inspect(shard, () => Promise.resolve()));
+    this.#noted.delete(shard);
+    this.#checked.set(shard, checkedAtMs);
+    this.#seen(shard);
+  }
+
+  #seen(shard: ShardId): void {
+    const wasUnseen = this.#unseen.delete(shard);
+    if (wasUnseen) this.makeDurable().catch((cause: unknown) => this.#fail(cause));
   }
 
   /** Scrubs the tables on disk, including parts that no record is read from. Reports damage. */
@@ -488,12 +525,16 @@ export class LevelStore {
     } catch (error) {
       if (!hadNoSpace(error)) throw error;
     }
+    const wasOpen = !this.#isClosed;
     await this.abandon();
+    if (wasOpen && !this.#failure && !this.#isDamaged && this.#checked.size > 0)
+      await noteChecks(this.#path, this.#checked);
   }
 
   /** Closes as a killed process would: what is staged is lost, and comes again from the Raft log. */
   async abandon(): Promise<void> {
     this.#isClosed = true;
+    this.#stopEmptying();
     this.#freeSpace.close();
     clearTimeout(this.#timer);
     await this.#written;

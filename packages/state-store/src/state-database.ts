@@ -29,6 +29,15 @@ export function openDatabase(path: string): Promise<StateDatabase> {
   });
 }
 
+/** Has LevelDB make a table of what it keeps in memory. It does that before it compacts any range, and no key is in this one. */
+export async function emptyWriteBuffer(database: StateDatabase): Promise<void> {
+  // On Node.js, `level` is classic-level, but its types have only what browsers can do too.
+  const classic = database as unknown as {
+    compactRange(from: Uint8Array, to: Uint8Array): Promise<void>;
+  };
+  await classic.compactRange(Uint8Array.of(0xff), Uint8Array.of(0xff));
+}
+
 /** Deletes the keys of [gte, lt); durable when it resolves. Level's `clear` is not, even after a later flush. */
 export async function clearDurably(
   database: StateDatabase,

@@ -31,7 +31,7 @@ async function openState(directory: string, onDamage = (_: string): void => {}) 
   });
   const state = await LevelState.open(store, 1 as ShardId);
   await state.inspect(async () => {});
-  return { state, [Symbol.asyncDispose]: () => store.close() };
+  return { store, state, [Symbol.asyncDispose]: () => store.close() };
 }
 
 function apply(state: LevelState, index: number): Promise<number> {
@@ -48,8 +48,9 @@ export const stateStore: Workload = {
   async run(directory, history) {
     for (const first of [1, 11]) {
       await using opened = await openState(directory);
-      const { state } = opened;
+      const { store, state } = opened;
       await history.change(expectedAt(first), () => apply(state, first));
+      await store.giveMemoryBack();
       await history.change(expectedAt(first + 5), () =>
         state.install(first + 5, packPairs(streamAt(first + 5))),
       );
