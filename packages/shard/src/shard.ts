@@ -132,9 +132,9 @@ export class VolumeShard implements StateMachine {
     }
   }
 
-  /** Checks the whole state now, without throttling. */
-  async verify(): Promise<void> {
-    await this.state.inspect(() => Promise.resolve());
+  /** See LevelStore.verify. */
+  verify(): Promise<void> {
+    return this.state.verify();
   }
 
   /** For comparison with other replicas, the present state last. */
