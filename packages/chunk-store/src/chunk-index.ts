@@ -72,8 +72,16 @@ export interface IndexedBatch {
   readonly end: number;
 }
 
+/** Is shown all that an index has. What it has seen counts only when the reading has ended without an error. */
+export interface IndexVisitor {
+  place(chunk: ChunkId, place: ChunkPlace): void;
+  marker(chunk: ChunkId, marker: DeletionMarker): void;
+}
+
 /** Places that are read at a time. */
 const PAGE = 256;
+/** The most that is read at a time when all is read. */
+const BULK = { entries: 2_048, highWaterMarkBytes: 256 * 1024 };
 
 const CHUNK = 'c/';
 const MARKER = 'g/';
@@ -300,20 +308,29 @@ export class ChunkIndex {
   }
 
   /** Reads all that is stored. Throws an index failure when it is not what was written. */
-  async verify(): Promise<void> {
+  async verify(visitor?: IndexVisitor): Promise<void> {
+    const { highWaterMarkBytes } = BULK;
     const iterators: LevelIterator<unknown, string, Uint8Array>[] = [];
     try {
       const stored = atOneMoment(this.#level, (snapshot) => {
         for (const prefix of [CHUNK, MARKER])
-          iterators.push(this.#level.iterator({ gt: prefix, lt: `${prefix}g`, snapshot }));
+          iterators.push(
+            this.#level.iterator({ gt: prefix, lt: `${prefix}g`, snapshot, highWaterMarkBytes }),
+          );
         return this.#level.getSync(TALLY, { snapshot });
       });
       const tally = stored === undefined ? NOTHING : opened<Tally>(TALLY, stored);
       let found = NOTHING;
       for (const entries of iterators) {
-        for await (const [key, value] of entries) {
-          unseal(key, value);
-          found = counted(found, value, 1);
+        const nextPage = () => entries.nextv(BULK.entries);
+        for (let page = await nextPage(); page.length > 0; page = await nextPage()) {
+          for (const [key, sealed] of page) {
+            const value = unseal(key, sealed);
+            found = counted(found, sealed, 1);
+            if (key.startsWith(CHUNK))
+              visitor?.place(key.slice(CHUNK.length) as ChunkId, decode(value));
+            else visitor?.marker(key.slice(MARKER.length) as ChunkId, decode(value));
+          }
         }
       }
       if (found.count !== tally.count || found.seals !== tally.seals) {

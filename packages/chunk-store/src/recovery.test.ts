@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import { type ChunkId, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import { Registry } from 'prom-client';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ChunkIndex } from './chunk-index.ts';
 import { encodeHead, RECORD_ALIGNMENT, recordBytes } from './record.ts';
 import { ChunkStore } from './store.ts';
@@ -46,6 +46,26 @@ describe('the end of the segment that grew', () => {
     await store.write(chunk, bytes);
     return { chunk, bytes };
   }
+
+  it('is read at a start with one pass over the index, and with two if that lacks records', async () => {
+    const [kept, deleted] = [await add(), await add()];
+    await store.delete([deleted.chunk]);
+    const countsOf = () => [
+      store.digests.of(7 as PartitionId),
+      store.figures.liveBytes(),
+      store.figures.deadBytes(),
+    ];
+    const counts = countsOf();
+    using passes = vi.spyOn(ChunkIndex.prototype, 'verify');
+    await store.close();
+    await open();
+    expect([passes.mock.calls.length, ...countsOf()]).toEqual([1, ...counts]);
+    await store.close();
+    dropIndex();
+    await open();
+    expect([passes.mock.calls.length, ...countsOf()]).toEqual([3, ...counts]);
+    expect(store.length(kept.chunk)).toBe(3_000);
+  });
 
   function dropIndex(): void {
     rmSync(join(directory, 'index'), { recursive: true });

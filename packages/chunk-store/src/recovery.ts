@@ -1,32 +1,36 @@
 /** Brings the index up to date at a start, from what the segments hold. */
+import { isDeepStrictEqual } from 'node:util';
 import type { ChunkId } from '@holdfast/protocol';
+import { type Census, takeCensus } from './census.ts';
 import type { ChunkIndex, ChunkPlace, DeletionMarker, IndexChange } from './chunk-index.ts';
-import type { PartitionDigests } from './digests.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
-import { encodeGap, formOf, RECORD_ALIGNMENT, storedLength } from './record.ts';
+import { encodeGap, formOf, RECORD_ALIGNMENT } from './record.ts';
 import { type FoundRecord, hasRemains, type Scan, scanSegment } from './scan.ts';
 import type { SegmentFiles } from './segment-files.ts';
-import type { SegmentSpace } from './segment-space.ts';
 
 /** What {@link recover} works with; all but the files is brought up to date by it. */
 export interface RecoveryParts {
   readonly files: SegmentFiles;
   readonly index: ChunkIndex;
-  readonly space: SegmentSpace;
-  readonly digests: PartitionDigests;
   readonly damaged: Set<ChunkId>;
   readonly segmentBytes: number;
   readonly onDamage: (fields: Readonly<Record<string, unknown>>) => void;
+}
+
+/** The counts of a store, and the place where writing goes on. */
+export interface RecoveredStore extends Pick<Census, 'space' | 'digests'> {
+  readonly segment: number;
+  readonly offset: number;
 }
 
 /** Chunks of one batch of the index while it is rebuilt. */
 const BATCH_RECORDS = 10_000;
 
 /**
- * Brings the index up to what the segments hold (all of it when it was lost) and answers where
- * writing goes on. Segments are read in order, so that a later record of a chunk wins.
+ * Checks the index, and brings it up to what the segments hold (all of it when it was lost). Segments are read in order,
+ * so that a later record of a chunk wins.
  */
-export async function recover(parts: RecoveryParts): Promise<{ segment: number; offset: number }> {
+export async function recover(parts: RecoveryParts): Promise<RecoveredStore> {
   const { files, index } = parts;
   let segments = await files.list();
   if (segments.length === 0) {
@@ -35,7 +39,8 @@ export async function recover(parts: RecoveryParts): Promise<{ segment: number; 
   } else await files.forgetCached(segments.at(-1) ?? 1);
   const sizes = new Map<number, number>();
   for (const segment of segments) sizes.set(segment, await usedBytes(files, segment));
-  const forgotten = await forgetMissing(index, sizes);
+  const before = await takeCensus(index, sizes);
+  let isChanged = await forgetMissing(index, before);
   const last = segments.at(-1) ?? 1;
   let end = 0;
   const lost: Lost[] = [];
@@ -53,16 +58,20 @@ export async function recover(parts: RecoveryParts): Promise<{ segment: number; 
       end = scan.end;
       await tidy(parts, segment, scan);
     }
-    await replay(parts, segment, scan.records, displaced);
+    if (await replay(parts, segment, scan.records, displaced)) isChanged = true;
   }
-  await account(parts, sizes, last, end);
+  const { space, digests, cut } = isChanged ? await takeCensus(index, sizes) : before;
+  for (const [segment, size] of sizes)
+    space.dead(segment, Math.max(0, (segment === last ? end : size) - space.of(segment).live));
+  for (const chunk of cut)
+    if (parts.damaged.size < CHUNK_STORE_LIMITS.damagedMax) parts.damaged.add(chunk);
   await note(parts, lost);
-  const vanishedChunks = forgotten.filter(
+  const vanishedChunks = before.missing.filter(
     (chunk) => !index.get(chunk) && !index.marker(chunk),
   ).length;
   if (vanishedChunks > 0)
     parts.onDamage({ vanishedChunks, during: 'the start: segments are missing or too short' });
-  return { segment: last, offset: end };
+  return { space, digests, segment: last, offset: end };
 }
 
 /** A place where records are missing that had been there. */
@@ -105,33 +114,41 @@ async function tidy(
 
 /**
  * Applies the records of a segment to the index. An older record of a chunk overwrites its entry, and only that entry knows a
- * changed number of copies. So `displaced` keeps the entry until the newer record is read.
+ * changed number of copies. So `displaced` keeps the entry until the newer record is read. Returns whether the index has changed.
  */
 async function replay(
   { index, damaged }: RecoveryParts,
   segment: number,
   records: readonly FoundRecord[],
   displaced: Map<ChunkId, ChunkPlace>,
-): Promise<void> {
+): Promise<boolean> {
   let changes = new Map<ChunkId, IndexChange>();
+  let isChanged = false;
+  const write = async (): Promise<void> => {
+    const news = [...changes.values()].filter(
+      (one) => !isDeepStrictEqual(one, entryOf(index, one.chunk)),
+    );
+    changes = new Map();
+    isChanged ||= news.length > 0;
+    await index.write(news);
+  };
   for (const record of records) {
     const { chunk } = record.head;
-    const present = changes.get(chunk) ?? {
-      chunk,
-      ...known('place', index.get(chunk)),
-      ...known('marker', index.marker(chunk)),
-    };
+    const present = changes.get(chunk) ?? entryOf(index, chunk);
     // A damaged record must not hide a sound one of before; alone, it says which chunk is bad here.
     if (record.isWhole || present.place === undefined) {
       changes.set(chunk, stateAfter(record, segment, present, displaced));
       if (record.isWhole) damaged.delete(chunk);
       else if (damaged.size < CHUNK_STORE_LIMITS.damagedMax) damaged.add(chunk);
     }
-    if (changes.size < BATCH_RECORDS) continue;
-    await index.write([...changes.values()]);
-    changes = new Map();
+    if (changes.size >= BATCH_RECORDS) await write();
   }
-  await index.write([...changes.values()]);
+  await write();
+  return isChanged;
+}
+
+function entryOf(index: ChunkIndex, chunk: ChunkId): IndexChange {
+  return { chunk, ...known('place', index.get(chunk)), ...known('marker', index.marker(chunk)) };
 }
 
 /** Remembers the chunks that the index knows in places that were lost: repair gets them from others. */
@@ -188,51 +205,14 @@ export function markerOf(
 
 /**
  * An index from before a compaction may name segments that are gone, and fsck may have removed or cut one. Repair fetches
- * what a store does not list. Returns the chunks that were forgotten.
+ * what a store does not list. Returns whether anything was forgotten.
  */
-async function forgetMissing(
-  index: ChunkIndex,
-  sizes: ReadonlyMap<number, number>,
-): Promise<ChunkId[]> {
-  const chunks: ChunkId[] = [];
+async function forgetMissing(index: ChunkIndex, census: Census): Promise<boolean> {
+  const lost = [...census.missing, ...census.missingMarkers].map((chunk) => ({ chunk }));
   // Or a segment that is put back would count as read, and as dead.
-  const scanned = new Map<number, number>();
-  for await (const [chunk, { segment, offset }] of index.all()) {
-    if (offset >= (sizes.get(segment) ?? 0)) chunks.push(chunk);
-    if (!sizes.has(segment)) scanned.set(segment, 0);
-  }
-  const lost: IndexChange[] = chunks.map((chunk) => ({ chunk }));
-  for await (const [chunk, marker] of index.markers()) {
-    if (!sizes.has(marker.segment)) lost.push({ chunk });
-  }
+  const scanned = new Map(census.missingSegments.values().map((segment) => [segment, 0]));
   await index.write(lost, { scanned });
-  return chunks;
-}
-
-/** Counts live and dead bytes of each segment, and takes the digests. */
-async function account(
-  { index, space, digests, damaged }: RecoveryParts,
-  sizes: ReadonlyMap<number, number>,
-  last: number,
-  end: number,
-): Promise<void> {
-  for (const segment of sizes.keys()) space.dead(segment, 0);
-  for await (const [chunk, place] of index.all()) {
-    space.addCopy(place);
-    digests.changed(chunk, undefined, place.copies);
-    const isCut =
-      place.offset + RECORD_ALIGNMENT + storedLength(place) > (sizes.get(place.segment) ?? 0);
-    if (isCut && damaged.size < CHUNK_STORE_LIMITS.damagedMax) damaged.add(chunk);
-  }
-  for await (const [, marker] of index.markers()) {
-    // One whose chunk's record is gone is needed no more: dead, as the rest of the segment.
-    space.addMarker(marker);
-    space.retain(marker);
-  }
-  for (const [segment, size] of sizes) {
-    const used = segment === last ? end : size;
-    space.dead(segment, Math.max(0, used - space.of(segment).live));
-  }
+  return lost.length > 0;
 }
 
 /** Bytes of a segment that may hold records; what was set aside and never used counts as dead. */

@@ -23,6 +23,8 @@ export interface FoundRecord {
 
 /** Bytes read at once while looking for the next record after a damaged one. */
 const SEARCH_BYTES = 1 << 20;
+/** Bytes that are read ahead. */
+const AHEAD_BYTES = 32 * 1024;
 
 /** Space that holds no whole record, in front of one that does. */
 export interface Gap {
@@ -64,11 +66,12 @@ export async function scanSegment(
   { isGrowing = false, flushedUpTo = 0, witness }: ScanOptions,
 ): Promise<Scan> {
   const { size } = await file.stat();
+  const window = new ReadWindow(file, witness);
   const records: FoundRecord[] = [];
   const gaps: Gap[] = [];
   let offset = from;
   while (offset < size) {
-    const found = await recordAt(file, offset, size, witness);
+    const found = await recordAt(window, offset, size);
     if (typeof found === 'number') {
       offset += found;
       continue;
@@ -104,15 +107,46 @@ function tornGaps(records: readonly FoundRecord[], gaps: readonly Gap[]): Gap[] 
   return gaps.filter(({ next }) => next > lastFirst);
 }
 
+/** Reads ahead, or each small record would take two system calls on another thread. */
+class ReadWindow {
+  readonly #file: FileHandle;
+  readonly #witness: string;
+  #start = 0;
+  #bytes = Buffer.alloc(0);
+
+  constructor(file: FileHandle, witness: string) {
+    this.#file = file;
+    this.#witness = witness;
+  }
+
+  /** Fewer bytes if the file ends earlier. Bad sectors read as zeros. */
+  async read(offset: number, length: number): Promise<Buffer> {
+    if (!this.#has(offset, length) && length < AHEAD_BYTES) await this.#readAhead(offset);
+    if (this.#has(offset, length))
+      return this.#bytes.subarray(offset - this.#start, offset - this.#start + length);
+    const bytes = Buffer.alloc(length);
+    return bytes.subarray(0, await readAroundBadSectors(this.#file, bytes, offset, this.#witness));
+  }
+
+  #has(offset: number, length: number): boolean {
+    return offset >= this.#start && offset + length <= this.#start + this.#bytes.length;
+  }
+
+  /** A failure may be of bytes that are not wanted yet. Their own read tells what it means. */
+  async #readAhead(offset: number): Promise<void> {
+    const bytes = Buffer.alloc(AHEAD_BYTES);
+    const read = await this.#file.read(bytes, 0, bytes.length, offset).catch(() => undefined);
+    [this.#start, this.#bytes] = [offset, bytes.subarray(0, read?.bytesRead ?? 0)];
+  }
+}
+
 /** The record at an offset; a number: of bytes that hold none. */
 async function recordAt(
-  file: FileHandle,
+  window: ReadWindow,
   offset: number,
   size: number,
-  witness: string,
 ): Promise<FoundRecord | number | undefined> {
-  const bytes = Buffer.alloc(RECORD_ALIGNMENT);
-  await readAroundBadSectors(file, bytes, offset, witness);
+  const bytes = Buffer.concat([await window.read(offset, RECORD_ALIGNMENT)], RECORD_ALIGNMENT);
   const head = decodeHead(bytes);
   if (head === undefined) {
     refuseNewerHead(bytes);
@@ -121,9 +155,8 @@ async function recordAt(
   if (head.kind === 'tombstone') return { head, offset, isWhole: true };
   const length = storedLength(head);
   if (offset + RECORD_ALIGNMENT + length > size) return { head, offset, isWhole: false };
-  const payload = Buffer.alloc(length);
-  const bytesRead = await readAroundBadSectors(file, payload, offset + RECORD_ALIGNMENT, witness);
-  return { head, offset, isWhole: bytesRead === length && isWhole(payload, head) };
+  const payload = await window.read(offset + RECORD_ALIGNMENT, length);
+  return { head, offset, isWhole: payload.length === length && isWhole(payload, head) };
 }
 
 /** Offset of the next head that is sound, if any. */

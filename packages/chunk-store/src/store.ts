@@ -17,7 +17,7 @@ import { ChunkIndex, type ChunkPlace } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { CopyCheck } from './copy-check.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
-import { PartitionDigests } from './digests.ts';
+import type { PartitionDigests } from './digests.ts';
 import { FreeSpace, type SpaceUse, type StoreDisk, type StoreSpace } from './free-space.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
@@ -31,7 +31,7 @@ import { RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
 import { Scrub } from './scrub.ts';
 import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
-import { SegmentSpace } from './segment-space.ts';
+import type { SegmentSpace } from './segment-space.ts';
 import {
   type Appended,
   isNoSpace,
@@ -238,15 +238,12 @@ export class ChunkStore {
         added?.readThreads,
       ),
       index: await ChunkIndex.open(join(state, INDEX_NAME), added?.witness),
-      space: new SegmentSpace(),
-      digests: new PartitionDigests(),
       damaged: new Set<ChunkId>(),
       holders: await HolderFile.open(state, onDamage),
     };
     try {
-      await parts.index.verify();
-      const end = await recover({ ...parts, segmentBytes, onDamage });
-      return new ChunkStore({ directory, options, ...parts, ...end });
+      const recovered = await recover({ ...parts, segmentBytes, onDamage });
+      return new ChunkStore({ directory, options, ...parts, ...recovered });
     } catch (error) {
       await parts.files.close();
       await parts.index.close();
