@@ -1,4 +1,4 @@
-/** `pnpm bench --growth`: what an operation costs as files, processes and peers become more, and a file larger. */
+/** `pnpm bench --growth`: what an operation costs as files, volumes, processes and peers become more, and a file larger. */
 
 import fs from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,8 @@ import { repeat } from '@holdfast/host/bench/repeat';
 import type { Figures } from '@holdfast/host/bench/workloads';
 import { command } from '../applications/processes.ts';
 import type { LocalCluster } from '../demo/local-cluster.ts';
-import { type Column, markdownTable } from './against/table.ts';
+import { type Cell, type Column, markdownTable } from './against/table.ts';
+import { byAge } from './age.ts';
 import { withCluster } from './cluster.ts';
 import { cpuOfAll } from './cpu.ts';
 import { measureLargeFile } from './large-file.ts';
@@ -19,13 +20,14 @@ const PAGE = Buffer.alloc(4096, 'y');
 const OPERATIONS = 2_000;
 
 /** The points of a curve: a title, and what was measured there. */
-type Points = AsyncIterable<readonly [string, Figures]>;
+type Points = AsyncIterable<readonly [string, Readonly<Record<string, Cell>>]>;
 
 /** Each measures a curve, with up to so many files. */
 export const CURVES: Readonly<Record<string, (filesMax: number) => Promise<string>>> = {
   directory: (filesMax) =>
     withCluster(3, (cluster) => tableOf(byFiles(cluster, filesMax, filesMax))),
   volume: (filesMax) => withCluster(3, (cluster) => tableOf(byFiles(cluster, filesMax, 100))),
+  age: (files) => withCluster(3, (cluster) => tableOf(byAge(cluster, files))),
   processes: () => withCluster(3, (cluster) => tableOf(byProcesses(cluster))),
   peers: () => tableOf(byPeers()),
   'file-size': () => withCluster(3, (cluster) => tableOf(byFileSize(cluster))),
