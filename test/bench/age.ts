@@ -42,7 +42,7 @@ export async function* byAge(
   yield [`and ${files.toLocaleString('en')} files`, aged];
 }
 
-export async function withClient(
+async function withClient(
   cluster: LocalCluster,
   use: (client: ClusterClient) => Promise<unknown>,
 ): Promise<void> {
@@ -72,7 +72,7 @@ async function untilQuiet(cluster: LocalCluster): Promise<number> {
   }
 }
 
-export async function measureAge(cluster: LocalCluster): Promise<Cells> {
+async function measureAge(cluster: LocalCluster): Promise<Cells> {
   await untilQuiet(cluster);
   const peer = cluster.peer(2);
   await peer.stopNode();
@@ -95,7 +95,7 @@ export async function measureAge(cluster: LocalCluster): Promise<Cells> {
 }
 
 /** Of a snapshot that alone has all files of a volume, until its records are gone. Chunks are deleted later. */
-export async function measureRemoval(cluster: LocalCluster, volume: string): Promise<Cells> {
+async function measureRemoval(cluster: LocalCluster, volume: string): Promise<Cells> {
   const peer = cluster.peer(0);
   await peer.holdfast('snapshot', 'create', `${volume}@large`);
   let files = 0;
@@ -114,7 +114,7 @@ export async function measureRemoval(cluster: LocalCluster, volume: string): Pro
 }
 
 /** Makes a volume if it is missing, and files in directories that are named by a prefix and a number. */
-export async function addFiles(
+async function addFiles(
   client: ClusterClient,
   volume: string,
   prefix: string,

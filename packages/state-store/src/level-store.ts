@@ -254,7 +254,10 @@ export class LevelStore {
   /** As {@link inspect} at full speed, unless the shard was found sound not long ago: see checked-note.ts. */
   async verify(shard: ShardId): Promise<void> {
     const checkedAtMs = this.#noted.get(shard);
-    if (checkedAtMs === undefined) return void (await this.inspect(shard, () => Promise.resolve()));
+    if (checkedAtMs === undefined) {
+      await this.inspect(shard, () => Promise.resolve());
+      return;
+    }
     this.#noted.delete(shard);
     this.#checked.set(shard, checkedAtMs);
     this.#seen(shard);
