@@ -1,8 +1,8 @@
 /** Brings the index up to date at a start, from what the segments hold. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ChunkId } from '@holdfast/protocol';
-import { type Census, takeCensus } from './census.ts';
 import type { ChunkIndex, ChunkPlace, DeletionMarker, IndexChange } from './chunk-index.ts';
+import { countIndex, type IndexCounts } from './index-counts.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { encodeGap, formOf, RECORD_ALIGNMENT } from './record.ts';
 import { type FoundRecord, hasRemains, type Scan, scanSegment } from './scan.ts';
@@ -18,7 +18,7 @@ export interface RecoveryParts {
 }
 
 /** The counts of a store, and the place where writing goes on. */
-export interface RecoveredStore extends Pick<Census, 'space' | 'digests'> {
+export interface RecoveredStore extends Pick<IndexCounts, 'space' | 'digests'> {
   readonly segment: number;
   readonly offset: number;
 }
@@ -39,7 +39,7 @@ export async function recover(parts: RecoveryParts): Promise<RecoveredStore> {
   } else await files.forgetCached(segments.at(-1) ?? 1);
   const sizes = new Map<number, number>();
   for (const segment of segments) sizes.set(segment, await usedBytes(files, segment));
-  const before = await takeCensus(index, sizes);
+  const before = await countIndex(index, sizes);
   let isChanged = await forgetMissing(index, before);
   const last = segments.at(-1) ?? 1;
   let end = 0;
@@ -60,7 +60,7 @@ export async function recover(parts: RecoveryParts): Promise<RecoveredStore> {
     }
     if (await replay(parts, segment, scan.records, displaced)) isChanged = true;
   }
-  const { space, digests, cut } = isChanged ? await takeCensus(index, sizes) : before;
+  const { space, digests, cut } = isChanged ? await countIndex(index, sizes) : before;
   for (const [segment, size] of sizes)
     space.dead(segment, Math.max(0, (segment === last ? end : size) - space.of(segment).live));
   for (const chunk of cut)
@@ -207,10 +207,10 @@ export function markerOf(
  * An index from before a compaction may name segments that are gone, and fsck may have removed or cut one. Repair fetches
  * what a store does not list. Returns whether anything was forgotten.
  */
-async function forgetMissing(index: ChunkIndex, census: Census): Promise<boolean> {
-  const lost = [...census.missing, ...census.missingMarkers].map((chunk) => ({ chunk }));
+async function forgetMissing(index: ChunkIndex, counts: IndexCounts): Promise<boolean> {
+  const lost = [...counts.missing, ...counts.missingMarkers].map((chunk) => ({ chunk }));
   // Or a segment that is put back would count as read, and as dead.
-  const scanned = new Map(census.missingSegments.values().map((segment) => [segment, 0]));
+  const scanned = new Map(counts.missingSegments.values().map((segment) => [segment, 0]));
   await index.write(lost, { scanned });
   return lost.length > 0;
 }

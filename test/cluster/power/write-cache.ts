@@ -9,7 +9,7 @@ export interface DiskWrite {
 
 const SECTOR_BYTES = 512;
 /** Of ext4. Its superblock is in the first one, and has a checksum and no journal, so that block is never torn. */
-export const BLOCK_BYTES = 4096;
+const BLOCK_BYTES = 4096;
 
 /**
  * The parts of unflushed writes that reach the medium, in the order in which they do. Seed 0 loses all of them. Other seeds

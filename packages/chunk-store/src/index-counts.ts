@@ -6,7 +6,7 @@ import { RECORD_ALIGNMENT, storedLength } from './record.ts';
 import { SegmentSpace } from './segment-space.ts';
 
 /** What an index says, beside the segments that there are. */
-export interface Census {
+export interface IndexCounts {
   /** The live bytes. No dead ones are counted yet. */
   readonly space: SegmentSpace;
   readonly digests: PartitionDigests;
@@ -20,12 +20,12 @@ export interface Census {
 }
 
 /** `sizes`: the bytes of each segment. Throws as ChunkIndex.verify. */
-export async function takeCensus(
+export async function countIndex(
   index: ChunkIndex,
   sizes: ReadonlyMap<number, number>,
-): Promise<Census> {
+): Promise<IndexCounts> {
   const [space, digests] = [new SegmentSpace(), new PartitionDigests()];
-  const census: Census = {
+  const counts: IndexCounts = {
     space,
     digests,
     missing: [],
@@ -37,18 +37,18 @@ export async function takeCensus(
   await index.verify({
     place(chunk, place) {
       const size = sizes.get(place.segment);
-      if (size === undefined) census.missingSegments.add(place.segment);
-      if (size === undefined || place.offset >= size) census.missing.push(chunk);
-      else if (place.offset + RECORD_ALIGNMENT + storedLength(place) > size) census.cut.push(chunk);
+      if (size === undefined) counts.missingSegments.add(place.segment);
+      if (size === undefined || place.offset >= size) counts.missing.push(chunk);
+      else if (place.offset + RECORD_ALIGNMENT + storedLength(place) > size) counts.cut.push(chunk);
       space.addCopy(place);
       digests.changed(chunk, undefined, place.copies);
     },
     marker(chunk, marker) {
-      if (!sizes.has(marker.segment)) census.missingMarkers.push(chunk);
+      if (!sizes.has(marker.segment)) counts.missingMarkers.push(chunk);
       // One whose chunk's record is gone is needed no more: dead, as the rest of the segment.
       space.addMarker(marker);
       space.retain(marker);
     },
   });
-  return census;
+  return counts;
 }
