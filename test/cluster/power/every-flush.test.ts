@@ -5,7 +5,7 @@ import { WORKLOADS } from './workloads.ts';
 /** For each flush. As many as wanted by hand: HOLDFAST_CUT_SEEDS=50, HOLDFAST_SEED to begin elsewhere. */
 const seeds = Number(process.env['HOLDFAST_CUT_SEEDS'] ?? 2);
 
-describe.each(Object.entries(WORKLOADS))(
+describe.concurrent.each(Object.entries(WORKLOADS))(
   'a power cut at each flush of %s',
   (name, { flush, tags = [] }) => {
     it('leaves all that was acknowledged, and nothing wrong', { tags }, async () => {
