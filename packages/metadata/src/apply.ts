@@ -248,7 +248,8 @@ function run(
   const { volume: home, operation, session, sequence } = command;
   // The leader names the tree in which it found the inline data, even if the volume now shows
   // another.
-  const isOfTree = operation.op === 'move-inline' && session === INTERNAL_SESSION;
+  const isMove = operation.op === 'move-inline' || operation.op === 'repack';
+  const isOfTree = isMove && session === INTERNAL_SESSION;
   const volume = isOfTree ? home : presentTree(transaction, home);
   const nowNs = command.timeNs;
   const { ordinal, origin, isHolder = false } = by;
@@ -363,6 +364,7 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'note-absence',
   'replay-intents',
   'reclaim',
+  'repack',
   'chunks-collected',
   'raise-gc-watermark',
   'enter-incarnation',
@@ -411,6 +413,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<Operation['op']> = new Set<Operation['op']>(
   'release-locks',
   'release-snapshot',
   'move-inline',
+  'repack',
   'resume-caching',
   'snapshot-before-outage',
 ]);

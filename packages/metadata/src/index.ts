@@ -26,8 +26,10 @@ export {
   type RegionUse,
   regionUses,
   treeAfter,
+  usedBytesOf,
 } from './content/chunk-use.ts';
 export { REGION_BYTES } from './content/content-editor.ts';
+export { type HeldRange, heldRanges, pinsText } from './content/held-ranges.ts';
 export {
   type InlineFile,
   type InlinePiece,

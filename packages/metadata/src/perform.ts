@@ -33,6 +33,7 @@ import {
   releaseForRemoteClone,
 } from './operations/remote-clones.ts';
 import { rename } from './operations/rename.ts';
+import { repack } from './operations/repack.ts';
 import { acknowledgeRollback, rollbackVolume } from './operations/rollback.ts';
 import {
   closeSession,
@@ -89,6 +90,7 @@ const OPERATIONS: {
   'write-extents': writeExtents,
   fallocate,
   'move-inline': moveInline,
+  repack,
   'set-xattr': forOwners(setXattr),
   'remove-xattr': forOwners(removeXattr),
   'note-accesses': noteAccesses,

@@ -98,7 +98,7 @@ export const LIMITS = {
   locksPerInodeMax: 4096,
   /** Chunks that a peer asks a shard about at a time. */
   knownChunksMax: 1024,
-  /** Ranges of one write-extents or move-inline. */
+  /** Ranges of one write-extents, move-inline or repack. */
   writeExtentsMax: 4096,
   /** Files of one note-accesses: bounds the time for which it holds up a shard. */
   accessesMax: 256,

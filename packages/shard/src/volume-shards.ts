@@ -122,6 +122,7 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'reclaim',
   'chunks-collected',
   'move-inline',
+  'repack',
   'snapshot-before-outage',
   'enter-incarnation',
 ]);

@@ -46,6 +46,8 @@ const INTENT_PEERS_MAX = 16;
 const BATCHES_MAX = 4_096;
 /** The highest tree number that fits in a key. Trees of rollbacks are numbered above volumes. */
 const TREES_MAX = 2 ** 24 - 1;
+/** Likewise of a region. */
+const REGION_MAX = 2 ** 40 - 1;
 
 const session = being('16 hex digits', (value) => typeof value === 'string' && isSessionId(value));
 
@@ -68,6 +70,7 @@ const lock = object({
 
 const isChunk = (value: unknown): boolean => typeof value === 'string' && isChunkId(value);
 const chunk = being('a chunk id', isChunk);
+const inChunk = whole(LIMITS.chunkBytesMax);
 const chunkOrNone = being("a chunk id or ''", (value) => value === '' || isChunk(value));
 
 const chunkSource: Shape = {
@@ -283,6 +286,19 @@ const OPERATIONS: {
     contentVersion: whole(Number.MAX_SAFE_INTEGER),
     extents,
     seen: optional(extents),
+  },
+  repack: {
+    op: FIELD_CHECKS.since(4, any),
+    content: ino,
+    region: whole(REGION_MAX),
+    from: whole(Number.MAX_SAFE_INTEGER),
+    to: optional(generation),
+    chunk,
+    chunkLength: inChunk,
+    copies: list(
+      object({ chunk, offset: inChunk, length: inChunk, at: inChunk }),
+      LIMITS.writeExtentsMax,
+    ),
   },
   'set-xattr': {
     asOwner,

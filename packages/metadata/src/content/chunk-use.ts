@@ -50,6 +50,12 @@ export function pinnedUpTo(state: StateReader, tree: VolumeNumber): number {
   return record?.isClosed === false ? record.newestPin : Number.POSITIVE_INFINITY;
 }
 
+/** The bytes that a tree's files take, without holes. 0 when it is gone. */
+export function usedBytesOf(state: StateReader, tree: VolumeNumber): number {
+  const bytes = state.get(volumeKey(tree));
+  return bytes === undefined ? 0 : VOLUME.decode(bytes).usedBytes;
+}
+
 /** See {@link ChunkUse.liveBytes}. */
 export function liveBytesOf(state: StateReader, tree: VolumeNumber, chunk: ChunkId): number {
   const bytes = state.get(chunkKey(tree, chunk));

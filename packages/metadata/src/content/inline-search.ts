@@ -28,6 +28,8 @@ const REGION_WIDTH = 5;
 
 /** A file that may have inline bytes. */
 export interface InlineFile {
+  /** The number under which its regions lie. */
+  readonly content: number;
   /** The current content version. Existing pieces have this version or an older one. */
   readonly contentVersion: number;
   /** Time of the command that changed it last. */
@@ -68,8 +70,8 @@ function inodeOf(state: StateReader, { volume, ino }: FileOfShard): InodeRecord 
 export function inlineFile(state: StateReader, file: FileOfShard): InlineFile | undefined {
   const inode = inodeOf(state, file);
   if (inode === undefined) return undefined;
-  const { contentVersion, ctimeNs, inlineBytes } = inode;
-  return { contentVersion, ctimeNs, inlineBytes };
+  const { content, contentVersion, ctimeNs, inlineBytes } = inode;
+  return { content, contentVersion, ctimeNs, inlineBytes };
 }
 
 /** First region at or after `from` with inline bytes, in settled state; costs the same for any file. */

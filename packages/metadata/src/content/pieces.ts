@@ -118,7 +118,7 @@ export function placed(pieces: readonly Piece[], piece: Piece): Piece[] {
 }
 
 /** Adds a piece at the end, or makes the last one longer. */
-function addJoined(pieces: Piece[], piece: Piece): void {
+export function addJoined(pieces: Piece[], piece: Piece): void {
   const last = pieces.at(-1);
   if (last === undefined || !continues(last, piece)) pieces.push(piece);
   else pieces[pieces.length - 1] = { ...last, length: last.length + piece.length };

@@ -17,6 +17,7 @@ const IN_TRASH: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'release-orphans',
   'release-locks',
   'move-inline',
+  'repack',
 ]);
 
 /** Throws ENOENT for a volume in the trash, unless `op` is allowed there. */

@@ -1,12 +1,20 @@
 /** Pins: generations of a volume that snapshots or clones still read. */
 import type { VolumeNumber } from '@holdfast/protocol';
-import { pinsKey } from '../format/keys.ts';
-import { PINS } from '../format/records.ts';
+import { pinsKey, snapshotKey, volumeKey } from '../format/keys.ts';
+import { PINS, SNAPSHOT, VOLUME } from '../format/records.ts';
 import type { Transaction } from '../state/transaction.ts';
 
 /** The pinned generations of a volume, ascending. */
 export function pinsOf(transaction: Transaction, volume: VolumeNumber): readonly number[] {
   return transaction.read(PINS, pinsKey(volume))?.generations ?? [];
+}
+
+/** Those of them that a clone, or the tree of a rollback, rests on. */
+export function clonedPinsOf(transaction: Transaction, volume: VolumeNumber): readonly number[] {
+  if (transaction.read(VOLUME, volumeKey(volume))?.cloneCount === 0) return [];
+  return pinsOf(transaction, volume).filter(
+    (pin) => transaction.read(SNAPSHOT, snapshotKey(volume, pin))?.clones.length !== 0,
+  );
 }
 
 /** Whether one of the pins, ascending, lies in [birth, death). */

@@ -94,6 +94,11 @@ export class Transaction {
     return record;
   }
 
+  /** Whether the state has a record of this key itself, and not only by inheritance. It ignores what is staged. */
+  isStored(key: Uint8Array): boolean {
+    return this.#state.get(key) !== undefined;
+  }
+
   /** Stages a record. Records that snapshots can see must be written through history.ts instead. */
   write<T>(type: RecordType<T>, key: Uint8Array, record: T): void {
     this.#stage(type, key, record);

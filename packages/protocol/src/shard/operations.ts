@@ -220,6 +220,29 @@ export type Operation =
        */
       readonly seen?: readonly ExtentWrite[];
     }
+  /**
+   * Says that `chunk` has copies of ranges of other chunks. A region's record and its older versions refer to the copies from now on,
+   * so snapshots keep sharing these bytes. Versions that a clone inherits stay as they are. Chunks never change, so this needs no
+   * condition. ENOENT if nothing refers to the ranges. Since feature level 4.
+   */
+  | {
+      readonly op: 'repack';
+      /** The number of a file's content, and which MiB of it. */
+      readonly content: number;
+      readonly region: number;
+      /** Only versions that lived in the generations [from, to) are looked at. Without `to`, up to the present. */
+      readonly from: number;
+      readonly to?: number;
+      readonly chunk: ChunkId;
+      readonly chunkLength: number;
+      /** `at`: where the copy is in `chunk`. */
+      readonly copies: readonly {
+        readonly chunk: ChunkId;
+        readonly offset: number;
+        readonly length: number;
+        readonly at: number;
+      }[];
+    }
   | AccessOperation
   | UseOperation
   | NoCacheOperation

@@ -36,8 +36,14 @@ export const INLINE_LIMITS = {
   /** The same while a volume's chunks take more than `bloatedTimes` what is used of them. So it never stays above twice that. */
   bloatedShare: 1 / 2,
   bloatedTimes: 1.7,
-  /** The same for a chunk that a snapshot keeps, and the share that present files show. It is lower, since the copy frees nothing yet. */
-  pinnedShare: 1 / 10,
+  /** Chunks that snapshots show are repacked while their unused bytes exceed this share of the files. It counts towards `bloatedTimes`. */
+  pinnedWasteShare: 0.35,
+  /** But not those of which this much is used: more than nine bytes would be copied for one that is freed. */
+  denseShare: 0.9,
+  /** Bytes of them that are copied after one search, which reads the records of all snapshots. */
+  pinnedBytesMax: 2 ** 30,
+  /** Pieces in all versions of the regions that are repacked into one chunk. Each takes every peer about half a microsecond. */
+  piecesPerChunk: 131_072,
   /**
    * References from regions to chunks, in all regions that are repacked into one chunk. The first change of a region
    * after a snapshot counts each of them again, which takes every peer about 20 µs.
@@ -47,7 +53,7 @@ export const INLINE_LIMITS = {
   youngSeconds: 3,
   /** Unused bytes in such chunks from which on a volume is repacked. */
   wastedBytesMin: 4 * 2 ** 20,
-  /** Chunks that one search of a volume remembers (twice as many if it has snapshots), and bytes that are copied after it. */
+  /** Chunks that one search of a volume remembers, and bytes that are copied after it. */
   sparseChunksMax: 65_536,
   repackedBytesMax: 256 * 2 ** 20,
   /** Milliseconds between two searches of a volume: at least, and for each record that the last one read. */

@@ -1,18 +1,19 @@
 /** Writes bytes of files into chunks, and has the files refer to them. */
 import type { CopyPolicy } from '@holdfast/chunks';
-import { homeOf } from '@holdfast/metadata';
+import { homeOf, inlineFile, pinnedUpTo, type StateReader, shardLevel } from '@holdfast/metadata';
 import {
   type ChunkId,
   type CommandResult,
   gcWatermarkOf,
   HoldfastError,
+  type InodeNumber,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { interruptible, pause, type RateLimiter } from '@holdfast/runtime';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMetrics } from './metrics.ts';
 import type { InlineMoverOptions } from './options.ts';
-import { type MoveInline, Pack, type SeenBytes } from './pack.ts';
+import { type HeldBytes, type MoveInline, Pack, type Repack, type SeenBytes } from './pack.ts';
 
 /** Refusals of a proposal that say that it was not and never will be applied. */
 const NEVER_APPLIED: ReadonlySet<string> = new Set(['NOT_LEADER', 'OVERLOADED', 'ENOSPC']);
@@ -22,6 +23,8 @@ interface PackWriting {
   readonly limits: InlineLimits;
   readonly pace: RateLimiter;
   readonly movedBytes: InlineMetrics['movedBytes'];
+  /** No snapshot up to this generation shows the bytes that are added. Default: 0. */
+  readonly unpinnedAfter?: number;
   /** Ends the round: calls then reject with EINTR. */
   readonly signal: AbortSignal;
 }
@@ -44,11 +47,20 @@ export class Packer {
   }
 
   /** Adds bytes of a tree's file, after a {@link flush} if they do not fit. */
-  async add(tree: VolumeNumber, seen: SeenBytes): Promise<void> {
-    if (this.#pack?.volume === tree && this.#pack.add(seen)) return;
+  add(tree: VolumeNumber, seen: SeenBytes): Promise<void> {
+    return this.#add(tree, (pack) => pack.add(seen));
+  }
+
+  /** The same for bytes that snapshots show. Only if {@link canRepackPinned}. */
+  addHeld(tree: VolumeNumber, held: HeldBytes): Promise<void> {
+    return this.#add(tree, (pack) => pack.addHeld(held));
+  }
+
+  async #add(tree: VolumeNumber, addTo: (pack: Pack) => boolean): Promise<void> {
+    if (this.#pack?.volume === tree && addTo(this.#pack)) return;
     await this.flush();
     this.#pack = new Pack(tree, this.#how.limits);
-    this.#pack.add(seen);
+    addTo(this.#pack);
   }
 
   /** Writes the pack as a chunk, then refers to it. Throws in an outage. */
@@ -78,12 +90,17 @@ export class Packer {
 
   /** All commands are proposed in one turn: the chunk is not collected before the last of them. */
   async #refer(pack: Pack, chunk: ChunkId): Promise<void> {
-    const { propose, metrics, shard, chunks } = this.#options;
-    const operations = pack.operations(chunk);
+    const { propose, metrics, shard, chunks, state } = this.#options;
+    const { volume } = pack;
+    const operations = [...pack.operations(chunk), ...pack.repacks(chunk)];
+    const { unpinnedAfter = 0 } = this.#how;
+    const isPinned = canRepackPinned(state, volume) && pinnedUpTo(state, volume) > unpinnedAfter;
+    const contentOf = (ino: InodeNumber) => inlineFile(state, { volume, ino })?.content;
+    const followers = isPinned ? pack.followers(chunk, unpinnedAfter + 1, contentOf) : [];
     const outcomes = await Promise.allSettled(
-      operations.map((operation) => propose(operation, pack.volume)),
+      [...operations, ...followers].map((operation) => propose(operation, volume)),
     );
-    for (const [index, outcome] of outcomes.entries()) {
+    for (const [index, outcome] of outcomes.slice(0, operations.length).entries()) {
       if (outcome.status === 'rejected') continue;
       const result = outcome.value.ok ? 'moved' : 'refused';
       metrics.commands.inc({ shard, result });
@@ -97,8 +114,14 @@ export class Packer {
   }
 }
 
-function bytesOf(operation: MoveInline | undefined): number {
-  return operation?.extents.reduce((sum, { length }) => sum + length, 0) ?? 0;
+/** Whether a tree has snapshots, and its shard knows 'repack'. */
+export function canRepackPinned(state: StateReader, tree: VolumeNumber): boolean {
+  return pinnedUpTo(state, tree) > 0 && shardLevel(state) >= 4;
+}
+
+function bytesOf(operation: MoveInline | Repack | undefined): number {
+  const ranges = operation?.op === 'repack' ? operation.copies : (operation?.extents ?? []);
+  return ranges.reduce((sum, { length }) => sum + length, 0);
 }
 
 function isWithoutEffect(outcome: PromiseSettledResult<CommandResult>): boolean {

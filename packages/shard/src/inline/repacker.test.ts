@@ -1,10 +1,5 @@
-import { check, freedChunks, planReclaim, ReclaimPlaces } from '@holdfast/metadata';
-import {
-  type ChunkId,
-  INTERNAL_SESSION,
-  type InodeNumber,
-  type VolumeNumber,
-} from '@holdfast/protocol';
+import { check, freedChunks } from '@holdfast/metadata';
+import type { ChunkId, InodeNumber, VolumeNumber } from '@holdfast/protocol';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
 import { sparseChunks } from './sparse-chunks.ts';
@@ -44,16 +39,6 @@ async function untilMoves(count: number): Promise<void> {
   await world.mover.stop();
 }
 
-async function removeSnapshot(name: string): Promise<void> {
-  world.do({ op: 'remove-snapshot', name });
-  const places = new ReclaimPlaces();
-  await world.until(async () => {
-    const step = await planReclaim(world.state, 64, places);
-    if (step !== undefined) world.apply(world.command(step, 0 as VolumeNumber, INTERNAL_SESSION));
-    return step === undefined;
-  });
-}
-
 describe('the repacker', () => {
   it('copies only what is used of sparse chunks, and so frees them', async () => {
     const [a, b] = [overwritten('a', 2), overwritten('b', 3)];
@@ -71,29 +56,19 @@ describe('the repacker', () => {
     expect((await world.read(ino)).text).toBe('-----------------r!t');
   });
 
-  it('lets a chunk go with the snapshot that shows it, though there is a newer one', async () => {
-    const { ino, chunk } = overwritten('a', 1);
-    world.do({ op: 'create-snapshot', name: 'old' });
-    await untilMoves(1);
-    world.do({ op: 'create-snapshot', name: 'new' });
-    expect(await freedChunks(world.state, 0, 10)).toEqual([]);
-    await removeSnapshot('old');
-    expect(await freedChunks(world.state, 0, 10)).toMatchObject([{ chunk }]);
-    expect((await world.read(ino)).text).toBe('-------------------t');
-  });
-
   it('goes on when snapshots are taken meanwhile', async () => {
     world = new InlineWorld({ ...EAGER, filesPerChunk: 1 });
-    const files = ['a', 'b', 'c'].map((name) => ({ ino: overwritten(name, 2).ino }));
+    const files = ['a', 'b', 'c'].map((name) => overwritten(name, 2));
     world.onWritten = () => void world.do({ op: 'create-snapshot', name: `s${world.chunks.size}` });
-    await untilMoves(3);
-    expect(world.moves).toMatchObject(files);
+    await untilFreed(files[2]!.chunk);
+    // Those that a snapshot has come before would be kept by it.
+    expect(await freedChunks(world.state, 0, 10)).toHaveLength(3);
   });
 
   it('stops at a rollback', async () => {
     world = new InlineWorld({ ...EAGER, referencesPerChunk: 2 });
-    const [first] = ['a', 'b', 'c'].map((name) => overwritten(name, 1));
     world.do({ op: 'create-snapshot', name: 's' });
+    const [first] = ['a', 'b', 'c'].map((name) => overwritten(name, 1));
     let later: InodeNumber | undefined;
     world.onWritten = () => {
       world.onWritten = () => {};
@@ -101,8 +76,8 @@ describe('the repacker', () => {
       world.do({ op: 'acknowledge-rollback' });
       later = overwritten('later', 2).ino;
     };
-    await untilMoves(2);
-    expect(world.moves).toMatchObject([{ ino: first?.ino }, { ino: later }]);
+    await untilMoves(3);
+    expect(world.moves).toMatchObject([{ ino: first?.ino }, { op: 'repack' }, { ino: later }]);
     expect(world.deleted).toHaveLength(1);
   });
 
@@ -162,28 +137,7 @@ describe('chunks that are worth repacking', () => {
     expect(await chosen({ wastedBytesMin: 19 })).toEqual([]);
   });
 
-  it('are those that a snapshot shows in full and the files hardly, until they are copied', async () => {
-    const ino = world.file('a');
-    const chunk = world.writeChunk(ino, 0, Buffer.alloc(20));
-    world.do({ op: 'create-snapshot', name: 's' });
-    world.writeChunk(ino, 0, Buffer.alloc(19));
-    expect(await chosen()).toEqual([chunk]);
-    await untilMoves(1);
-    expect(await chosen()).toEqual([]);
-  });
-
-  it('all get their turn when a search cannot remember them all', async () => {
-    const waiting = new Set(Array.from({ length: 8 }, (_, i) => overwritten(`${i}`, 1).chunk));
-    world.do({ op: 'create-snapshot', name: 's' });
-    for (let search = 0; search < 1000 && waiting.size > 0; search++) {
-      const chunks = await chosen({ sparseChunksMax: 2 });
-      expect(chunks.length).toBeLessThanOrEqual(4);
-      for (const chunk of chunks) waiting.delete(chunk);
-    }
-    expect(waiting.size).toBe(0);
-  });
-
-  it('are not those that a snapshot would keep, if the files show a tenth', async () => {
+  it('are not those that a snapshot shows', async () => {
     overwritten('unchanged', 2);
     const { ino } = overwritten('changed', 2);
     world.do({ op: 'create-snapshot', name: 's' });

@@ -1,12 +1,14 @@
 /** Copies what is still used of sparse chunks into new ones, while this peer leads the shard. */
-import { pinnedUpTo, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
+import { pinnedUpTo, pinsText, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
 import { type ChunkId, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import { type OnFailure, pause, RateLimiter, type Rounds } from '@holdfast/runtime';
+import { LRUCache } from 'lru-cache';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
-import { Packer } from './packer.ts';
+import { canRepackPinned, Packer } from './packer.ts';
+import { type PinnedRange, pinnedRanges } from './pinned-chunks.ts';
 import { RegionReader } from './region-reader.ts';
-import { sparseChunks } from './sparse-chunks.ts';
+import { type SparseSearch, sparseChunks } from './sparse-chunks.ts';
 
 /** Records that are looked at without a pause. */
 const RECORDS_AT_ONCE = 128;
@@ -15,10 +17,12 @@ const READ_COST_BYTES = 32 * 1024;
 /** The same for each chunk of a region that a snapshot sees: a change of the region rewrites their records. */
 const REFERENCE_COST_BYTES = 4 * 1024;
 
+/** Trees whose snapshots are known to be in order. One that is forgotten costs a search. */
+const TREES_REMEMBERED = 16_384;
+
 /** The repacking of one tree. */
 interface Job {
   readonly tree: VolumeNumber;
-  readonly sparse: Set<ChunkId>;
   readonly reader: RegionReader;
   readonly packer: Packer;
   readonly signal: AbortSignal;
@@ -40,6 +44,11 @@ export class Repacker {
   readonly #pace: RateLimiter;
   readonly #rounds: Rounds;
   readonly #rests = new Map<VolumeNumber, Rest>();
+  /** By tree, the {@link pinsText} at which its snapshots' chunks were last put in order. They get emptier only when that changes. */
+  readonly #settledPins = new LRUCache<VolumeNumber, string>({
+    maxSize: TREES_REMEMBERED,
+    sizeCalculation: () => 1,
+  });
   /** Records that were looked at in the present tree. */
   #records = 0;
 
@@ -103,21 +112,92 @@ export class Repacker {
 
   /** Resolves to whether it copied so much that more may be waiting. */
   async #repack(tree: VolumeNumber, rest: Rest, signal: AbortSignal): Promise<boolean> {
-    const { state, nowNs, metrics } = this.#options;
+    const { state, nowNs } = this.#options;
+    if (this.#isClosed(tree)) return false;
     const limits = this.#limits;
-    const isClosed = () => pinnedUpTo(state, tree) === Number.POSITIVE_INFINITY;
-    if (isClosed()) return false;
     const second = Number(nowNs() / 1_000_000_000n);
     const slowly = <T>(records: AsyncIterable<T> | Iterable<T>) => this.#slowly(records, signal);
     const onCounted = (liveBytes: number): void => {
       rest.leftBytes += liveBytes * limits.writtenShare;
     };
-    const sparse = await sparseChunks({ state, tree, limits, second, slowly, onCounted });
-    if (sparse.size === 0) return false;
-    const how = { limits, signal, pace: this.#pace, movedBytes: metrics.repackedBytes };
+    const search = { state, tree, limits, second, slowly, onCounted };
+    const hasMore = await this.#repackUnpinned(search, signal);
+    // The rest is as long as the next search is costly, and that reads the snapshots only if they have changed.
+    const records = this.#records;
+    const hasMorePinned = await this.#repackPinned(search, signal);
+    this.#records = records;
+    return hasMore || hasMorePinned;
+  }
+
+  #isClosed(tree: VolumeNumber): boolean {
+    return pinnedUpTo(this.#options.state, tree) === Number.POSITIVE_INFINITY;
+  }
+
+  /** Undefined while the tree's copies cannot be written. */
+  async #jobFor(
+    tree: VolumeNumber,
+    signal: AbortSignal,
+    unpinnedAfter = 0,
+  ): Promise<Job | undefined> {
+    const movedBytes = this.#options.metrics.repackedBytes;
+    const how = { limits: this.#limits, signal, pace: this.#pace, movedBytes, unpinnedAfter };
     const packer = new Packer(this.#options, how);
-    if ((await packer.policyOf(tree)) === undefined) return false;
-    const job = { tree, sparse, packer, reader: new RegionReader(this.#options, how), signal };
+    if ((await packer.policyOf(tree)) === undefined) return undefined;
+    return { tree, packer, reader: new RegionReader(this.#options, how), signal };
+  }
+
+  async #repackPinned(search: SparseSearch, signal: AbortSignal): Promise<boolean> {
+    const { state, tree, limits } = search;
+    if (!canRepackPinned(state, tree)) return false;
+    const pins = pinsText(state, tree);
+    if (pins === this.#settledPins.get(tree)) return false;
+    const job = await this.#jobFor(tree, signal);
+    if (job === undefined) return false;
+    const { ranges, hasMore } = await pinnedRanges(search);
+    const unreadable = new Set<ChunkId>();
+    let pieces = 0;
+    for (const [index, range] of ranges.entries()) {
+      const last = ranges[index - 1];
+      const isSameLife = range.death === last?.death;
+      if (!isSameLife || range.region !== last.region || range.content !== last.content)
+        pieces += range.pieces;
+      if (!isSameLife || pieces > limits.piecesPerChunk) {
+        await job.packer.flush();
+        pieces = Math.min(range.pieces, limits.piecesPerChunk);
+      }
+      if (this.#isClosed(tree)) return false;
+      if (!unreadable.has(range.chunk) && !(await this.#copyHeld(range, job)))
+        unreadable.add(range.chunk);
+    }
+    await job.packer.flush();
+    // What cannot be read would be chosen again at once.
+    const goesOn = hasMore && unreadable.size === 0;
+    // The packer drops what it cannot write for lack of peers.
+    if (!goesOn && (await job.packer.policyOf(tree)) !== undefined)
+      this.#settledPins.set(tree, pins);
+    return goesOn;
+  }
+
+  /** Resolves to whether the range could be read. */
+  async #copyHeld(range: PinnedRange, { tree, reader, packer, signal }: Job): Promise<boolean> {
+    const { content, region, birth, death, chunk, chunkLength, offset, length } = range;
+    await this.#paced(READ_COST_BYTES, signal);
+    const source = { kind: 'chunk', chunk, chunkOffset: offset, chunkLength } as const;
+    const extents = [{ offset: 0, length, source }];
+    const bytes = await reader.read({ offset: 0, length, extents }).catch(throwOutage);
+    if (bytes === undefined) return false;
+    const life = { from: birth, ...(Number.isFinite(death) && { to: death }) };
+    await packer.addHeld(tree, { content, region, ...life, chunk, offset, bytes });
+    return true;
+  }
+
+  async #repackUnpinned(search: SparseSearch, signal: AbortSignal): Promise<boolean> {
+    const { state, tree, limits, slowly } = search;
+    const newestPin = pinnedUpTo(state, tree);
+    const sparse = await sparseChunks(search);
+    const job = sparse.size === 0 ? undefined : await this.#jobFor(tree, signal, newestPin);
+    if (job === undefined) return false;
+    const { packer } = job;
     let bytes = 0;
     let references = 0;
     for await (const use of slowly(regionUses(state, tree))) {
@@ -130,8 +210,8 @@ export class Repacker {
       }
       if (use.isPinned) await this.#paced(use.chunks.size * REFERENCE_COST_BYTES, signal);
       // After a rollback, the same number shows the files of another tree.
-      if (isClosed()) return false;
-      bytes += await this.#copy(use, job);
+      if (this.#isClosed(tree)) return false;
+      bytes += await this.#copy(use, sparse, job);
     }
     await packer.flush();
     return bytes >= limits.repackedBytesMax / 2;
@@ -140,7 +220,8 @@ export class Repacker {
   /** Resolves to the bytes that were copied. */
   async #copy(
     { ino, region }: RegionUse,
-    { tree, sparse, reader, packer, signal }: Job,
+    sparse: Set<ChunkId>,
+    { tree, reader, packer, signal }: Job,
   ): Promise<number> {
     const look = await reader.look({ file: { volume: tree, ino }, region }).catch(throwOutage);
     if (look === undefined) return 0;

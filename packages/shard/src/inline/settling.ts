@@ -35,7 +35,7 @@ export class Settling {
   /** Pieces up to this content version have settled; 0: none has since this was asked before. */
   settledUpTo(
     { volume, ino }: InodeOfShard,
-    { contentVersion, ctimeNs }: InlineFile,
+    { contentVersion, ctimeNs }: Omit<InlineFile, 'content'>,
     now: Moment,
   ): number {
     const key = `${volume}/${ino}`;

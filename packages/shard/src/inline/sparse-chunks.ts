@@ -1,4 +1,4 @@
-/** Chooses the chunks that are worth repacking. */
+/** Chooses the chunks that are worth repacking, among those that no snapshot shows. */
 import {
   type ChunkUse,
   chunkUses,
@@ -6,6 +6,7 @@ import {
   pinnedUpTo,
   regionUses,
   type StateSource,
+  usedBytesOf,
 } from '@holdfast/metadata';
 import { type ChunkId, madeAtOf, type VolumeNumber } from '@holdfast/protocol';
 import type { InlineLimits } from './limits.ts';
@@ -17,7 +18,7 @@ export interface SparseSearch {
   readonly limits: InlineLimits;
   /** Seconds since the epoch. */
   readonly second: number;
-  /** Told how many bytes of the tree's chunks are used. */
+  /** Told how many bytes of the tree's chunks its files use. */
   readonly onCounted?: (liveBytes: number) => void;
   /** Hands records on, slowly enough for clients not to notice. */
   readonly slowly: <T>(records: AsyncIterable<T> | Iterable<T>) => AsyncIterable<T>;
@@ -27,9 +28,9 @@ export interface SparseSearch {
 export async function sparseChunks(search: SparseSearch): Promise<Set<ChunkId>> {
   const { wastedBytesMin, repackedBytesMax } = search.limits;
   const chosen = new Set<ChunkId>();
-  const { sparse, sample, share } = await candidates(search);
-  if (sample.length === 0 && wastedBy(sparse) < wastedBytesMin) return chosen;
-  const worthwhile = await worthCopying([...sparse, ...sample], share, search);
+  const { sparse, share } = await candidates(search);
+  if (wastedBy(sparse) < wastedBytesMin) return chosen;
+  const worthwhile = await worthCopying(sparse, share, search);
   if (wastedBy(worthwhile) < wastedBytesMin) return chosen;
   worthwhile.sort((a, b) => a.liveBytes / a.length - b.liveBytes / b.length);
   let bytes = 0;
@@ -43,70 +44,53 @@ export async function sparseChunks(search: SparseSearch): Promise<Set<ChunkId>> 
 
 interface Candidates {
   readonly sparse: readonly ChunkUse[];
-  readonly sample: readonly ChunkUse[];
   /** A chunk is sparse when less than this is used. */
   readonly share: number;
 }
 
-/**
- * The chunks with few live bytes. Snapshots count among these bytes, so in a tree that has some, any other chunk may
- * be worth copying too. Of such a tree it also takes a random sample: each chunk gets its turn, whoever leads.
- */
+/** The chunks with few live bytes. */
 async function candidates(search: SparseSearch): Promise<Candidates> {
   const { state, tree, limits, second, slowly } = search;
-  const hasPins = pinnedUpTo(state, tree) > 0;
   const sparse: ChunkUse[] = [];
-  const sample: ChunkUse[] = [];
-  let seen = 0;
-  const all = { length: 0, liveBytes: 0 };
+  let [liveBytes, wastedBytes] = [0, 0];
   for await (const use of slowly(chunkUses(state, tree))) {
+    if (use.liveBytes === 0) continue;
+    liveBytes += use.liveBytes;
+    wastedBytes += Math.max(0, use.length - use.liveBytes);
     const isYoung = Math.abs(second - madeAtOf(use.chunk)) < limits.youngSeconds;
-    if (use.liveBytes > 0) all.length += use.length;
-    all.liveBytes += use.liveBytes;
-    if (use.liveBytes === 0 || isYoung) continue;
-    if (hasPins) {
-      // Reservoir sampling (Vitter 1985, algorithm R).
-      const place = ++seen <= limits.sparseChunksMax ? seen - 1 : Math.floor(Math.random() * seen);
-      if (place < limits.sparseChunksMax) sample[place] = use;
-    }
-    if (use.liveBytes < use.length * limits.bloatedShare) sparse.push(use);
+    if (!isYoung && use.liveBytes < use.length * limits.bloatedShare) sparse.push(use);
     // The newer half stays: snapshots keep old chunks, which would take the place of all others each time.
     if (sparse.length >= limits.sparseChunksMax)
       sparse.sort((a, b) => madeAtOf(b.chunk) - madeAtOf(a.chunk)).splice(sparse.length / 2);
   }
-  search.onCounted?.(all.liveBytes);
-  const isBloated = all.length > all.liveBytes * limits.bloatedTimes;
+  // Live bytes count once more for each snapshot, and hide the waste of their chunks.
+  const fileBytes = Math.min(liveBytes, usedBytesOf(state, tree));
+  const hiddenShare = pinnedUpTo(state, tree) > 0 ? limits.pinnedWasteShare : 0;
+  search.onCounted?.(fileBytes);
+  const isBloated = wastedBytes > fileBytes * (limits.bloatedTimes - 1 - hiddenShare);
   const share = isBloated ? limits.bloatedShare : limits.sparseShare;
-  return { sparse: sparse.filter((use) => use.liveBytes < use.length * share), sample, share };
+  return { sparse: sparse.filter((use) => use.liveBytes < use.length * share), share };
 }
 
-/** Those of which the present files show little enough. In the result, only these bytes count as live. */
+/** Those of which only the present files show anything, and little enough. */
 async function worthCopying(
   uses: readonly ChunkUse[],
-  sparseShare: number,
-  { state, tree, limits, slowly }: SparseSearch,
+  share: number,
+  { state, tree, slowly }: SparseSearch,
 ): Promise<ChunkUse[]> {
-  const tallies = new Map(
-    uses.map(({ chunk, length }) => [chunk, { length, shown: 0, unpinned: 0 }]),
-  );
-  for await (const { chunks, isPinned } of slowly(regionUses(state, tree))) {
-    for (const [chunk, bytes] of chunks) {
-      const tally = tallies.get(chunk);
-      if (tally === undefined) continue;
-      tally.shown += bytes;
-      if (!isPinned) tally.unpinned += bytes;
+  const unpinned = new Map(uses.map(({ chunk }) => [chunk, 0]));
+  for await (const { chunks, isPinned } of slowly(regionUses(state, tree)))
+    for (const [chunk, bytes] of isPinned ? [] : chunks) {
+      const before = unpinned.get(chunk);
+      if (before !== undefined) unpinned.set(chunk, before + bytes);
     }
-  }
-  const sparse = tallies
-    .entries()
-    .filter(([, { length, shown }]) => shown > 0 && shown < length * sparseShare);
   const found: ChunkUse[] = [];
-  for await (const [chunk, { length, shown, unpinned }] of slowly(sparse)) {
+  for await (const { chunk, length } of slowly(uses)) {
     // Read again: more may have been overwritten during the look.
     const liveBytes = liveBytesOf(state, tree, chunk);
-    const share = liveBytes > unpinned ? limits.pinnedShare : sparseShare;
-    if (liveBytes > 0 && shown < length * share)
-      found.push({ chunk, length, liveBytes: Math.min(shown, liveBytes) });
+    const isUnpinned = liveBytes <= (unpinned.get(chunk) ?? 0);
+    if (liveBytes > 0 && isUnpinned && liveBytes < length * share)
+      found.push({ chunk, length, liveBytes });
   }
   return found;
 }

@@ -75,6 +75,7 @@ const OPERATION_NEEDS: Readonly<Record<OperationName, VolumeRight | 'session' | 
   'resume-caching': 'never',
   'snapshot-before-outage': 'never',
   'move-inline': 'never',
+  repack: 'never',
   'expire-session': 'never',
   'note-absence': 'never',
   'replay-intents': 'never',

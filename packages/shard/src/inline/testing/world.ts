@@ -3,6 +3,7 @@ import {
   type ChunkId,
   type Command,
   type CommandResult,
+  FEATURE_LEVEL,
   HoldfastError,
   INTERNAL_SESSION,
   type InodeNumber,
@@ -29,6 +30,17 @@ const SESSION = 'a'.repeat(16) as SessionId;
 const POLICY = { replicas: 3, minReplicas: 2 };
 const OWNER = { uid: 0, gid: 0 };
 
+class WatchedWorkers extends Workers {
+  /** The names of those that have ended a round. */
+  readonly ended = new Set<string>();
+
+  override add(...[name, retryMs, round]: Parameters<Workers['add']>): ReturnType<Workers['add']> {
+    return super.add(name, retryMs, (...args) =>
+      round(...args).finally(() => this.ended.add(name)),
+    );
+  }
+}
+
 /** A shard in memory, two volumes, a place for chunks, and a mover whose clock stands still. */
 export class InlineWorld {
   readonly state = new MemoryState();
@@ -48,18 +60,21 @@ export class InlineWorld {
   onPropose: (command: Command) => Promise<CommandResult> = (command) =>
     Promise.resolve(this.apply(command));
   readonly mover: InlineMover;
+  readonly #workers = new WatchedWorkers();
   #sequence = 0;
   #counter = 0;
   #madeAt = 0;
 
-  constructor(limits: Partial<InlineLimits> = {}) {
+  constructor(limits: Partial<InlineLimits> = {}, level = FEATURE_LEVEL) {
     for (const volume of [ONE, TWO]) {
       const quotas = { quotaBytes: 0, quotaInodes: 0 };
       this.do({ op: 'init-volume', name: `v${volume}`, mode: 0o755, ...OWNER, ...quotas }, volume);
     }
     this.do({ op: 'open-session', host: 'h' }, 0 as VolumeNumber);
+    for (const op of ['prepare-level', 'raise-level'] as const)
+      this.apply(this.command({ op, level }, 0 as VolumeNumber, INTERNAL_SESSION));
     this.mover = new InlineMover({
-      workers: new Workers(),
+      workers: this.#workers,
       shard: SHARD,
       state: this.state,
       propose: (operation, volume) => {
@@ -155,12 +170,13 @@ export class InlineWorld {
   /** What a reader sees, and how many bytes of it are inline. */
   async read(
     ino: InodeNumber,
-    o: { volume?: VolumeNumber; offset?: number } = {},
+    o: { volume?: VolumeNumber; offset?: number; at?: number } = {},
   ): Promise<{ text: string; inline: number }> {
+    const at = o.at === undefined ? {} : { at: o.at };
     const { extents } = await view(this.state, {
       session: SESSION,
       volume: o.volume ?? ONE,
-      view: { view: 'extents', ino, offset: o.offset ?? 0, length: 4 * 2 ** 20 },
+      view: { view: 'extents', ino, offset: o.offset ?? 0, length: 4 * 2 ** 20, ...at },
     });
     let inline = 0;
     const parts = extents.map(({ length, source }) => {
@@ -184,6 +200,14 @@ export class InlineWorld {
   /** Runs the mover until something holds. */
   async until(holds: () => boolean | Promise<boolean>): Promise<void> {
     while (!(await holds())) await new Promise(setImmediate);
+  }
+
+  /** Runs the mover until no bytes are inline, and the repacker has been through all volumes. */
+  async repack(): Promise<void> {
+    this.#workers.ended.clear();
+    this.mover.start();
+    await this.until(async () => this.#workers.ended.has('repack') && (await this.isMoved()));
+    await this.mover.stop();
   }
 
   async isMoved(): Promise<boolean> {
