@@ -1,6 +1,6 @@
 /** Lists the snapshots of a volume, with the space that each takes. */
 import type { Admin, AdminAnswer } from '@holdfast/api/client';
-import { bytesText } from '@holdfast/protocol';
+import { bytesText, expiryOf } from '@holdfast/protocol';
 
 type Listed = AdminAnswer<'GET /v1/volumes/{volume}/snapshots'>['snapshots'][number];
 type Measured = AdminAnswer<'GET /v1/volumes/{volume}/snapshots/{name}'>['snapshot'];
@@ -32,7 +32,30 @@ export async function listSnapshots(
 /** One line of `holdfast snapshot ls`. */
 export function snapshotRow(snapshot: ShownSnapshot): string[] {
   const { name, createdAt, madeBy, usedBytes, clones } = snapshot;
-  return [name, createdAt, madeBy, bytesText(usedBytes), ownText(snapshot), String(clones)];
+  const expires = snapshot.expiresAt ?? (snapshot.isKept ? 'kept' : '-');
+  return [
+    name,
+    createdAt,
+    madeBy,
+    bytesText(usedBytes),
+    ownText(snapshot),
+    String(clones),
+    expires,
+  ];
+}
+
+/** The field of a result that says when its safety snapshot expires, if it does. `kept`: its name, with or without VOLUME@. */
+export function keptExpiry(kept: string | undefined): { readonly keptExpiresAt?: string } {
+  const keptExpiresAt = expiryOf({ name: kept?.split('@').at(-1) ?? '' });
+  return keptExpiresAt === undefined ? {} : { keptExpiresAt };
+}
+
+/** The same for people, below the line that names the snapshot. */
+export function expiryLines(kept: string | undefined): string[] {
+  const { keptExpiresAt: at } = keptExpiry(kept);
+  return at === undefined
+    ? []
+    : [`that snapshot expires by ${at}; 'holdfast snapshot keep' keeps it for good`];
 }
 
 /** What a snapshot has of its own, for people; `>=` when it may be more, '-' when it was not measured. */

@@ -43,7 +43,7 @@ import {
   openSession,
   releaseOrphans,
 } from './operations/sessions.ts';
-import { createSnapshot, removeSnapshot } from './operations/snapshots.ts';
+import { createSnapshot, keepSnapshot, removeSnapshot } from './operations/snapshots.ts';
 import { trashVolume, untrashVolume } from './operations/trash.ts';
 import {
   destroyVolume,
@@ -74,6 +74,7 @@ const OPERATIONS: {
   'create-snapshot': createSnapshot,
   'snapshot-before-outage': snapshotBeforeOutage,
   'remove-snapshot': removeSnapshot,
+  'keep-snapshot': keepSnapshot,
   'clone-volume': cloneVolume,
   'hold-snapshot': holdForRemoteClone,
   'release-snapshot': releaseForRemoteClone,

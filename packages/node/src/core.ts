@@ -287,7 +287,8 @@ function ownWork(
   const whileFrozen = freezer(options, { registry, freezes }, ({ name }) =>
     log.warn({ event: 'snapshot.not-frozen', volume: name }),
   );
-  const snapshots = new VolumeSnapshots({ registry, run, look, whileFrozen });
+  const level = () => levelOf(caller.map.current);
+  const snapshots = new VolumeSnapshots({ registry, run, look, whileFrozen, level });
   const volumes = new VolumeLifecycle({ registry, run, snapshots });
   const askReplica = replicaAsker(options);
   const queryStale = shards.queryStale.bind(shards);

@@ -44,12 +44,14 @@ import { BackupJobs } from '@holdfast/control/jobs/backup-jobs';
 import { FirstBackups } from '@holdfast/control/jobs/first-backups';
 import { HookRequests } from '@holdfast/control/jobs/hook-requests';
 import { BackupWatch } from '@holdfast/control/jobs/overdue-backups';
+import { SnapshotExpiry } from '@holdfast/control/jobs/snapshot-expiry';
 import { SnapshotSchedules } from '@holdfast/control/jobs/snapshot-schedules';
 import { TrashKeeper } from '@holdfast/control/jobs/trash-keeper';
 import { spacesOf } from '@holdfast/control/jobs/trash-space';
 import { SpaceSurvey } from '@holdfast/control/space/space-survey';
 import { VolumeGroups } from '@holdfast/control/volumes/groups';
 import { OutageSnapshots } from '@holdfast/control/volumes/outage-snapshots';
+import { levelOf } from '@holdfast/protocol';
 import { ChunkPeers, chunkPeersOf, fsck } from '@holdfast/repair';
 import { isOwnAddress } from '@holdfast/rpc';
 import { certificateDigest } from '@holdfast/rpc/certificates';
@@ -150,12 +152,13 @@ export function openControl(
 /** The calls about what is done with volumes that exist. */
 function volumeWorkHandlers(core: Core, jobs: ReturnType<typeof openJobs>, groups: VolumeGroups) {
   const { registry, map, volumes, snapshots, freezes } = core;
+  const { expiry } = jobs;
   return {
     attachments: attachmentHandlers({ registry, volumes, freezes }),
-    snapshots: snapshotHandlers(snapshots, groups, registry),
+    snapshots: snapshotHandlers(snapshots, groups, registry, expiry),
     trash: trashHandlers({ registry, volumes }),
-    repositories: repositoryHandlers(registry, snapshots),
-    backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
+    repositories: repositoryHandlers(registry, expiry, () => levelOf(map.current)),
+    backups: backupHandlers({ registry, jobs: jobs.backupJobs, expiry }),
     schedules: scheduleHandlers({ registry, map }),
     hooks: hookHandlers(jobs.hooks),
     restores: restoreHandlers({ registry, volumes }),
@@ -192,6 +195,7 @@ function openJobs(
     schedules: new SnapshotSchedules({ ...common, snapshots, groups, hooks }),
     backups: new BackupWatch({ registry, now: Date.now, metrics, jobs: backupJobs }),
     trash: new TrashKeeper({ ...common, volumes, queryShard, spaces }),
+    expiry: new SnapshotExpiry({ ...common, snapshots }),
     absent,
     outages: new OutageSnapshots({ ...core, findAbsent, knownAbsent: () => absent.status() }),
     left: new LeftVolumesWatch({ registry, raft: core.raft, queryStale, queryShard, workers }),
@@ -257,6 +261,7 @@ function conditionSource(sources: Sources): ConditionSource {
     backups: () => backups.status(),
     repositories: () => backupJobs.repositories(),
     trash: () => trash.status(),
+    forgottenSnapshots: () => sources.expiry.status(),
   };
 }
 

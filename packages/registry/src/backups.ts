@@ -12,7 +12,7 @@ import { changed, done, refuse, unchanged } from './results.ts';
 /** Characters of a repository's place. */
 const PLACE_MAX = 1_024;
 /** Further repositories whose last backup a volume remembers. Those that were used longest ago make room. */
-const OTHERS_MAX = 3;
+export const OTHER_BACKUPS_MAX = 3;
 
 /** See the change's own description; likewise below. */
 export function noteBackup(
@@ -52,7 +52,7 @@ function lastByPlace(
     .flat()
     .sort((one, other) => Number(other.at > one.at) - Number(other.at < one.at))
     .filter((one, index, all) => index === all.findIndex((it) => it.repository === one.repository))
-    .slice(0, 1 + OTHERS_MAX);
+    .slice(0, 1 + OTHER_BACKUPS_MAX);
 }
 
 export function forgetBackup(

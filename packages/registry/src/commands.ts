@@ -351,7 +351,12 @@ export type RegistryChange =
   /** The job is due now. NOT_FOUND without a schedule. */
   | { readonly op: 'ask-job'; readonly job: JobName }
   /** Forgets a repository and what opens it; what is in it stays. NOT_FOUND, EBUSY while volumes are backed up into it or filled from it. */
-  | { readonly op: 'remove-repository'; readonly name: string }
+  | {
+      readonly op: 'remove-repository';
+      readonly name: string;
+      /** Adds it to ClusterRecord.removedRepositories, unless it has another name too. Since feature level 4. */
+      readonly isNoted?: boolean;
+    }
   /** CONFLICT when the peer that it `replaces` must not be replaced now. */
   | { readonly op: 'create-token'; readonly token: Omit<TokenRecord, 'revoked' | 'createdAt'> }
   /** A restricted token takes the certificates of its clients with it. */

@@ -1,4 +1,5 @@
 export { TABLE_VERSION } from '@holdfast/placement';
+export { OTHER_BACKUPS_MAX } from './backups.ts';
 export {
   type AttachAttempt,
   type PeerChanges,

@@ -17,6 +17,7 @@ import {
   type PeerNumber,
   type PeerRecord,
   type PolicyKey,
+  type RemovedRepository,
   type RepositoryAccess,
   type ShardId,
   type ShardRecord,
@@ -59,6 +60,8 @@ export interface ClusterRecord {
   readonly defaultSchedules?: readonly DefaultSchedule[];
   /** Since feature level 3. */
   readonly unsettledGroups?: readonly UnsettledGroup[];
+  /** The last few, for the snapshots of volumes that did not answer or were in the trash then. Since feature level 4. */
+  readonly removedRepositories?: readonly RemovedRepository[];
 }
 
 /** Peers that are to hold nothing show a weight of 0; their own is kept for when they come back. */

@@ -489,7 +489,7 @@ function changeBackups(
     case 'ask-job':
       return askJob(records, change, time);
     case 'remove-repository':
-      return removeRepository(records, change);
+      return removeRepository(records, change, time);
     default:
       // A replica stops before it gets here: see checkRegistryCommand.
       return refuse('ENOSYS', `unknown registry change '${(change as { op: string }).op}'`);

@@ -14,6 +14,8 @@ const CA_MAX = 32_768;
 const CREDENTIALS_MAX = 16;
 /** Volumes that a refusal names. */
 const USERS_SHOWN = 8;
+/** Removed repositories that are remembered. The cluster's record is written with each command, so they are few. */
+const REMOVED_MAX = 16;
 /** As --read-data-subset of the command. */
 const VERIFY_PARTS_MAX = 9_999;
 /** Variables that the tools of stores know; nothing else is handed to a store. */
@@ -58,10 +60,11 @@ export function putRepository(
 
 export function removeRepository(
   records: RegistryRecords,
-  { name }: ChangeOf<'remove-repository'>,
+  { name, isNoted }: ChangeOf<'remove-repository'>,
+  time: string,
 ): RegistryResult {
-  if (!records.repositories.has(name))
-    return refuse('NOT_FOUND', `the cluster knows no repository '${name}'`);
+  const id = records.repositories.get(name)?.repository.id;
+  if (id === undefined) return refuse('NOT_FOUND', `the cluster knows no repository '${name}'`);
   const usual = records.present.defaultSchedules?.find(
     ({ policy }) => policy.backupRepository === name,
   );
@@ -96,6 +99,15 @@ export function removeRepository(
       `volumes are being restored from repository '${name}': ${namesOf(filled)}; wait for that, or remove them`,
     );
   records.deleteRepository(name);
+  if (
+    isNoted === true &&
+    records.repositories.values().every(({ repository }) => repository.id !== id)
+  ) {
+    const others = (records.present.removedRepositories ?? []).filter((one) => one.id !== id);
+    records.setCluster({
+      removedRepositories: [...others, { id, removedAt: time }].slice(-REMOVED_MAX),
+    });
+  }
   return changed();
 }
 

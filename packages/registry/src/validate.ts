@@ -347,7 +347,7 @@ const CHANGES: {
   },
   'revoke-claim': run,
   'ask-job': { job },
-  'remove-repository': { name: text },
+  'remove-repository': { name: text, isNoted: FIELD_CHECKS.since(4, maybeFlag) },
   'set-bucket': {
     op: FIELD_CHECKS.since(2, any),
     bucket: fieldsOf<BucketAccess>({

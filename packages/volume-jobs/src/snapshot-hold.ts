@@ -23,6 +23,7 @@ import {
   type Snapshot,
   STAGE_AMONG,
   STAGE_PREFIX,
+  safetyTermsOf,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { scheduledTime } from '@holdfast/schedule';
@@ -150,7 +151,7 @@ async function findNamed(client: ClusterClient, { volume, name }: Named): Promis
   );
 }
 
-/** Runs a task with a snapshot that exists; one of a schedule is not removed meanwhile. NOT_FOUND. */
+/** Runs a task with a snapshot that exists; one of a schedule, or one that expires, is not removed meanwhile. NOT_FOUND. */
 async function withNamed<T>(
   client: ClusterClient,
   named: Named,
@@ -169,7 +170,8 @@ async function withNamed<T>(
     );
   };
   // Nobody else removes what a user made.
-  if (scheduledTime(named.name) === undefined) return run();
+  if (scheduledTime(named.name) === undefined && safetyTermsOf(snapshot) === undefined)
+    return run();
   const start = SNAPSHOT_HOLDS_AT + snapshot.generation;
   const fileSystem = client.fileSystem();
   await setLock(fileSystem, present, { start, type: 'read' });

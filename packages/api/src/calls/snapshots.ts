@@ -182,6 +182,19 @@ export const SNAPSHOT_CALLS = {
     }),
     http: { route: 'POST /v1/group-snapshots/{name}/rollback', shown: SHOWN_GROUP, pace: 'long' },
   }),
+  keep: call({
+    summary: 'Keep a snapshot for good that would expire, or of which the status reminds',
+    request: { ...OF_VOLUME, name },
+    answer: z.object({ snapshot: SNAPSHOT }),
+    roles: MEMBERS,
+    right: needs('write'),
+    event: ({ request: { volume, name: snapshot } }) => ({
+      kind: 'volume.changed',
+      did: `kept snapshot '${snapshot}' of volume '${volume}' for good`,
+      volume,
+    }),
+    http: { route: 'POST /v1/volumes/{volume}/snapshots/{name}/keep' },
+  }),
   remove: call({
     summary: 'Remove a snapshot; while it has clones, its space stays with them',
     request: {

@@ -1,6 +1,7 @@
 /** Snapshots as the admin API shows them. */
 import {
   BACKUP_SNAPSHOTS,
+  expiryOf,
   MIRROR_SNAPSHOTS,
   OUTAGE_SNAPSHOTS,
   RECEIVE_SNAPSHOTS,
@@ -19,6 +20,13 @@ const FIELDS = {
     .describe(
       "a schedule's go by its rule of what to keep, a backup's with the next good one, one of a receive with its end, a mirror's with its next round, an outage's when all data has two copies again",
     ),
+  expiresAt: z
+    .string()
+    .optional()
+    .describe(
+      'ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest',
+    ),
+  isKept: z.literal(true).optional().describe('a user has asked that it stays'),
   clones: COUNT.describe('volumes that were cloned from it and exist'),
   usedBytes: COUNT.describe('what the volume used then'),
   usedInodes: COUNT,
@@ -55,8 +63,10 @@ export function makerOf(name: string): z.infer<typeof SNAPSHOT>['madeBy'] {
 /** What the API shows of a snapshot. */
 export function shownSnapshot<T extends Snapshot>(snapshot: T) {
   const { timeNs, ...facts } = snapshot;
+  const expiresAt = expiryOf(snapshot);
   return {
     ...facts,
+    ...(expiresAt !== undefined && { expiresAt }),
     createdAt: new Date(Number(timeNs / 1_000_000n)).toISOString(),
     madeBy: makerOf(facts.name),
   };

@@ -60,6 +60,7 @@ export const REASON_CODES = [
   'shard.halted',
   'shard.leaderless',
   'shard.lost',
+  'snapshot.forgotten',
   'space.full',
   'space.low',
   'status.restricted',

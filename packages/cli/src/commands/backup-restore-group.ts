@@ -30,6 +30,7 @@ import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import type { Output } from '../output.ts';
+import { expiryLines, keptExpiry } from '../snapshots.ts';
 import { warningTo } from '../warnings.ts';
 import { ID_SHOWN, lockWait, namingDamaged, restoring, working } from './backup-work.ts';
 
@@ -267,7 +268,16 @@ function memberValue({
   policy,
 }: MemberResult): unknown {
   const { snapshot } = request;
-  return { id: snapshot.id, volume: backedUpVolume(snapshot), to, way, ...counts, kept, ...policy };
+  return {
+    id: snapshot.id,
+    volume: backedUpVolume(snapshot),
+    to,
+    way,
+    ...counts,
+    kept,
+    ...keptExpiry(kept),
+    ...policy,
+  };
 }
 
 function linesOf(
@@ -285,5 +295,6 @@ function linesOf(
     `${backup} is restored to ${to}: ${countText(counts.files, 'file')}, ${bytesText(counts.bytesWritten)}`,
     ...policyLines(policy).map((line) => `  ${line}`),
     ...(kept === undefined ? [] : [`  what was there until now is kept as ${kept}`]),
+    ...expiryLines(kept).map((line) => `  ${line}`),
   ];
 }

@@ -37,6 +37,7 @@ import { contextOf } from '../context.ts';
 import { type ProjectOptions, selectionOf, withProject } from '../group-options.ts';
 import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
+import { expiryLines, keptExpiry } from '../snapshots.ts';
 import { warningTo } from '../warnings.ts';
 import { collected } from './backup-keep.ts';
 import { restoreGroup } from './backup-restore-group.ts';
@@ -167,11 +168,15 @@ async function restoreHere(
   });
   const facts = { id: snapshot.id, time: timeText(snapshot.timeNs), to: options.to, ...counts };
   const { problems } = counts;
-  output.result({ ...facts, ...(kept !== undefined && { kept }), ...policy }, () => [
-    restoreLine(snapshot, options, counts),
-    ...policyLines(policy),
-    ...(kept === undefined ? [] : [`what was there until now is kept as ${kept}`]),
-  ]);
+  output.result(
+    { ...facts, ...(kept !== undefined && { kept }), ...keptExpiry(kept), ...policy },
+    () => [
+      restoreLine(snapshot, options, counts),
+      ...policyLines(policy),
+      ...(kept === undefined ? [] : [`what was there until now is kept as ${kept}`]),
+      ...expiryLines(kept),
+    ],
+  );
   if (problems > 0)
     throw new HoldfastError(
       'CORRUPT',

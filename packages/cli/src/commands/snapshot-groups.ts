@@ -17,6 +17,7 @@ import {
   volumesOf,
 } from '../group-options.ts';
 import { sinceGeneration } from '../since.ts';
+import { expiryLines } from '../snapshots.ts';
 
 /** Takes the snapshots at one instant. */
 export async function snapshotGroup(
@@ -56,6 +57,7 @@ export async function rollBackGroup(
   output.result({ rolledBackTo: names.map((volume) => `${volume}@${name}`), kept }, () => [
     ...names.map((volume) => `volume ${volume} is what it was in ${volume}@${name}`),
     `what they were until now is kept as ${names.join(',')}@${kept[0]?.name}`,
+    ...expiryLines(kept[0]?.name),
   ]);
 }
 
@@ -87,6 +89,18 @@ async function refuseLeftOut(
   );
 }
 
+/** The volumes of a group that have a snapshot of this name. Throws NOT_FOUND if none has. */
+export async function volumesWith(
+  context: CommandContext,
+  { group, name }: { readonly group: GroupSelection; readonly name: string },
+  options: ProjectOptions,
+): Promise<string[]> {
+  const { names } = await certainVolumes(context, { group, name }, options);
+  const having = [...(await timesOf(context, names, name)).keys()];
+  if (having.length > 0) return having;
+  throw new HoldfastError('NOT_FOUND', `none of these volumes has a snapshot '${name}'`);
+}
+
 /** Removes the snapshot of those volumes that have it. */
 export async function removeOfGroup(
   context: CommandContext,
@@ -94,10 +108,7 @@ export async function removeOfGroup(
   options: ProjectOptions,
 ): Promise<void> {
   const { admin, output } = context;
-  const { names } = await certainVolumes(context, { group, name }, options);
-  const having = [...(await timesOf(context, names, name)).keys()];
-  if (having.length === 0)
-    throw new HoldfastError('NOT_FOUND', `none of these volumes has a snapshot '${name}'`);
+  const having = await volumesWith(context, { group, name }, options);
   for (const member of await membersOf(context, having))
     await admin('DELETE /v1/volumes/{volume}/snapshots/{name}', { ...member, name });
   const removed = having.map((volume) => `${volume}@${name}`);

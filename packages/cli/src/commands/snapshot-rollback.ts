@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { type ProjectOptions, parseSnapshotOfVolumes, withGroup } from '../group-options.ts';
 import { sinceGeneration } from '../since.ts';
+import { expiryLines } from '../snapshots.ts';
 import { rollBackGroup } from './snapshot-groups.ts';
 
 /** `holdfast snapshot rollback` */
@@ -31,6 +32,7 @@ export function addRollback(snapshot: Command): void {
         output.result({ rolledBackTo: `${volume}@${name}`, kept }, () => [
           `volume ${volume} is what it was in ${volume}@${name}`,
           `what it was until now is kept as ${volume}@${kept.name}`,
+          ...expiryLines(kept.name),
         ]);
       },
     );

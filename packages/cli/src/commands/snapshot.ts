@@ -1,5 +1,11 @@
 import { stopReason } from '@holdfast/host/stop-signal';
-import { askAnew, countText, HoldfastError, parseWholeSnapshotName } from '@holdfast/protocol';
+import {
+  askAnew,
+  countText,
+  HoldfastError,
+  parseWholeSnapshotName,
+  safetyTermsOf,
+} from '@holdfast/protocol';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
@@ -15,13 +21,17 @@ import { sinceGeneration } from '../since.ts';
 import { differenceLines, differenceValues } from '../snapshot-differences.ts';
 import { listSnapshots, ownText, snapshotRow } from '../snapshots.ts';
 import { addCopy } from './snapshot-copy.ts';
-import { removeOfGroup, snapshotGroup } from './snapshot-groups.ts';
+import { removeOfGroup, snapshotGroup, volumesWith } from './snapshot-groups.ts';
 import { addRollback } from './snapshot-rollback.ts';
 import { addSchedule } from './snapshot-schedule.ts';
 
 const ABOUT_LIST = `
 VOLUME is what the volume used when the snapshot was taken. OWN is what removing only this snapshot would give back.
-With ">=" that may still grow, while earlier deletions are being cleaned up.`;
+With ">=" that may still grow, while earlier deletions are being cleaned up.
+EXPIRES is when a snapshot from before a rollback or restore goes at the latest: see 'holdfast snapshot keep'.`;
+
+const ABOUT_KEEP = `
+Such a snapshot expires after a week. It goes earlier once the volume has ten newer ones, unless it was the first of its hour.`;
 
 const ABOUT_DIFF = `
 Each line begins with + (created), - (removed), M (changed contents or attributes) or R (renamed).`;
@@ -35,6 +45,7 @@ export function addSnapshot(program: Command): void {
     );
   addCreate(snapshot);
   addList(snapshot);
+  addKeep(snapshot);
   addRemove(snapshot);
   addDiff(snapshot);
   addCopy(snapshot);
@@ -87,8 +98,36 @@ function addList(snapshot: Command): void {
         onProgress: (line) => output.progress(line),
       });
       output.result(found, () =>
-        table(['NAME', 'CREATED', 'BY', 'VOLUME', 'OWN', 'CLONES'], found.map(snapshotRow)),
+        table(
+          ['NAME', 'CREATED', 'BY', 'VOLUME', 'OWN', 'CLONES', 'EXPIRES'],
+          found.map(snapshotRow),
+        ),
       );
+    });
+}
+
+function addKeep(snapshot: Command): void {
+  withGroup(snapshot.command('keep <volume@name>'))
+    .description('keep a snapshot from before a rollback or restore until you remove it')
+    .addHelpText('after', ABOUT_KEEP)
+    .action(async (text: string, options: ProjectOptions, command: Command) => {
+      const { volume, group, name } = parseSnapshotOfVolumes(text, options);
+      const context = contextOf(command);
+      const volumes =
+        group === undefined ? [volume] : await volumesWith(context, { group, name }, options);
+      for (const one of volumes)
+        await context.admin('POST /v1/volumes/{volume}/snapshots/{name}/keep', {
+          volume: one,
+          name,
+        });
+      const kept = volumes.map((one) => `${one}@${name}`);
+      context.output.result({ kept }, () =>
+        kept.map((one) => `snapshot ${one} stays until you remove it`),
+      );
+      if (group === undefined && safetyTermsOf({ name })?.isOfGroup)
+        context.output.progress(
+          `other volumes have this snapshot too, and theirs still expire; name them all, as in ${volume},OTHER@${name}`,
+        );
     });
 }
 
@@ -145,8 +184,8 @@ function addDiff(snapshot: Command): void {
 /** What `holdfast volume inspect` says of snapshots. */
 export function snapshotLines(found: Awaited<ReturnType<typeof listSnapshots>>): string[] {
   return found.map((snapshot) => {
-    const { name, createdAt, clones } = snapshot;
-    const own = `${ownText(snapshot)} of its own`;
+    const { name, createdAt, clones, expiresAt } = snapshot;
+    const own = `${ownText(snapshot)} of its own${expiresAt === undefined ? '' : `, expires by ${expiresAt}`}`;
     return `  @${name}: ${createdAt}, ${own}${clones === 0 ? '' : `, ${countText(clones, 'clone')}`}`;
   });
 }

@@ -16,6 +16,7 @@ import type { Output } from '../output.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
 import { ProgressLine } from '../progress.ts';
 import { parseSize } from '../sizes.ts';
+import { expiryLines, keptExpiry } from '../snapshots.ts';
 import { Warnings } from '../warnings.ts';
 
 interface SendCommandOptions {
@@ -117,7 +118,7 @@ function addReceive(volume: Command): void {
       const received = await streaming(dataDirectory, output, 'receive', (client, report) =>
         receiveVolume(client, request, report),
       );
-      output.result(received, () => receivedLines(received));
+      output.result({ ...received, ...keptExpiry(received.kept) }, () => receivedLines(received));
     });
 }
 
@@ -156,7 +157,9 @@ function receivedLines({
   const lines = [
     `${volume}@${snapshot} received: ${countText(inodes, 'file or directory', 'files and directories')}, ${bytesText(dataBytes)}`,
   ];
-  return kept === undefined ? lines : [...lines, `what it was before is kept as ${volume}@${kept}`];
+  return kept === undefined
+    ? lines
+    : [...lines, `what it was before is kept as ${volume}@${kept}`, ...expiryLines(kept)];
 }
 
 /** Runs with a client of its own; SIGINT, SIGTERM and SIGHUP stop it in order. */

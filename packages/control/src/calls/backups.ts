@@ -1,16 +1,18 @@
 /** Answers the calls about backups and their scheduled runs. */
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { BackupJobs } from '../jobs/backup-jobs.ts';
+import type { SnapshotExpiry } from '../jobs/snapshot-expiry.ts';
 import { type HandlersOf, noSuchVolume, present } from './handlers.ts';
 
 /** What {@link backupHandlers} works with. */
 export interface BackupCallParts {
   readonly registry: Pick<Registry, 'view' | 'execute'>;
   readonly jobs: Pick<BackupJobs, 'take' | 'renew' | 'end'>;
+  readonly expiry: Pick<SnapshotExpiry, 'dropBackup'>;
 }
 
 /** See BACKUP_CALLS. */
-export function backupHandlers({ registry, jobs }: BackupCallParts): HandlersOf<'backups'> {
+export function backupHandlers({ registry, jobs, expiry }: BackupCallParts): HandlersOf<'backups'> {
   return {
     run: async ({ name }) => {
       const { volume } = await registry.view({ view: 'volume', name });
@@ -23,7 +25,13 @@ export function backupHandlers({ registry, jobs }: BackupCallParts): HandlersOf<
       return {};
     },
     forget: async ({ volume, backupId }) => {
+      const { volumes } = await registry.view({ view: 'volumes' });
       await registry.execute({ op: 'forget-backup', volume, backupId });
+      const record = volumes.find(({ number }) => number === volume);
+      const gone = [record?.lastBackup, ...(record?.otherBackups ?? [])].find(
+        (one) => one?.id === backupId,
+      );
+      if (record !== undefined && gone !== undefined) await expiry.dropBackup(record, gone.at);
       return {};
     },
     noteVerification: async ({ repository, verification: told }) => {

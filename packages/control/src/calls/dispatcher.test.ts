@@ -31,6 +31,7 @@ function call(
       Reflect.get(all, 'snapshots'),
       Reflect.get(all, 'groups'),
       Reflect.get(given, 'registry'),
+      Reflect.get(given, 'expiry'),
     ),
     backups: backupHandlers(given),
     restores: restoreHandlers(given),

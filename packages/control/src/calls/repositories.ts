@@ -5,15 +5,11 @@ import { join } from 'node:path';
 import { directoryOf, insideClusterText, isInsideCluster } from '@holdfast/durable/inside-cluster';
 import { HoldfastError, type RepositoryRecord } from '@holdfast/protocol';
 import type { RegistryChange } from '@holdfast/registry';
-import { mapInParallel, withDeadline } from '@holdfast/runtime';
+import { withDeadline } from '@holdfast/runtime';
 import { Schedule } from '@holdfast/schedule';
 import type { Registry } from '@holdfast/shard/system/registry';
-import type { VolumeSnapshots } from '../volumes/snapshots.ts';
+import type { SnapshotExpiry } from '../jobs/snapshot-expiry.ts';
 import type { HandlersOf } from './handlers.ts';
-
-/** Milliseconds for which the removal of a repository waits for that of its snapshots, which then goes on behind it. */
-const TIDYING_MS = 10_000;
-const VOLUMES_AT_ONCE = 16;
 
 /** Milliseconds for a look at the directory of a new repository. */
 const LOOK_MS = 2_000;
@@ -21,7 +17,8 @@ const LOOK_MS = 2_000;
 /** See REPOSITORY_CALLS. */
 export function repositoryHandlers(
   registry: Pick<Registry, 'view' | 'read' | 'execute'>,
-  snapshots: Pick<VolumeSnapshots, 'removeKeptFor'>,
+  expiry: Pick<SnapshotExpiry, 'dropRepository'>,
+  level: () => number,
 ): HandlersOf<'repositories'> {
   const changed = async (change: RegistryChange): Promise<{ repository: RepositoryRecord }> => {
     const { repository } = await registry.execute(change);
@@ -71,31 +68,17 @@ export function repositoryHandlers(
     },
     remove: async ({ name }) => {
       const { repositories } = await registry.view({ view: 'repositories' });
-      await registry.execute({ op: 'remove-repository', name });
+      await registry.execute({
+        op: 'remove-repository',
+        name,
+        ...(level() >= 4 && { isNoted: true }),
+      });
       const id = repositories.find((one) => one.name === name)?.id;
       const hasOtherName = repositories.some((one) => one.id === id && one.name !== name);
-      if (id !== undefined && !hasOtherName) await removeKeptSnapshots(registry, snapshots, id);
+      if (id !== undefined && !hasOtherName) await expiry.dropRepository(id);
       return {};
     },
   };
-}
-
-/**
- * No backup comes to replace them, so they would pin old data for ever. The repository is removed whatever happens here: a
- * snapshot whose shard does not answer stays in its volume's list, where it can be removed by hand.
- */
-async function removeKeptSnapshots(
-  registry: Pick<Registry, 'view'>,
-  snapshots: Pick<VolumeSnapshots, 'removeKeptFor'>,
-  repositoryId: string,
-): Promise<void> {
-  await withDeadline('the snapshots of backups', TIDYING_MS, async () => {
-    const { volumes } = await registry.view({ view: 'volumes' });
-    const ready = volumes.filter(({ state }) => state === 'ready');
-    await mapInParallel(ready, VOLUMES_AT_ONCE, (volume) =>
-      snapshots.removeKeptFor(volume, repositoryId).catch(() => {}),
-    );
-  }).catch(() => {});
 }
 
 /**

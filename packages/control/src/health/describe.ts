@@ -2,6 +2,7 @@ import { type RatedReason, rated } from '@holdfast/api/status/reason';
 import { levelOf } from '@holdfast/protocol';
 import { mixedBuilds } from './builds.ts';
 import { checkHealth } from './checks.ts';
+import { forgottenSnapshots } from './forgotten-snapshots.ts';
 import { levelReminders, levelStatus } from './levels.ts';
 import { missingBackups } from './missing-backups.ts';
 import { refusedHost } from './peer-reasons.ts';
@@ -33,6 +34,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     reminders: rated('info', [
       ...upgrading,
       ...missingBackups(input, nowMs),
+      ...forgottenSnapshots(input.forgottenSnapshots ?? []),
       ...refusedServers(input.refusedServers ?? []),
     ]),
     builds,

@@ -69,6 +69,7 @@ export async function clusterStatus(
     blockedVolumes: told.flatMap((answer) => answer.blockedVolumes ?? []),
     copyChanges: copyChanges(goals, peers),
     trash: told.find((answer) => answer.trash !== undefined)?.trash,
+    forgottenSnapshots: told.find((answer) => answer.forgottenSnapshots)?.forgottenSnapshots ?? [],
     absentData: told.find((answer) => answer.absentData?.length)?.absentData ?? [],
     isDataUnchecked: !told.some((answer) => answer.isDataChecked),
     knownVolumes: volumes,

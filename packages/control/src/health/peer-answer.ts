@@ -36,6 +36,7 @@ import type { WireServer } from '@holdfast/wire';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
+import type { ForgottenSnapshots } from '../jobs/snapshot-expiry.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import { mirrorStatus } from '../mirrors/mirror-status.ts';
 import { buildsHere } from './builds.ts';
@@ -211,6 +212,7 @@ export interface PeerAnswer {
   readonly restores?: readonly RestoreStatus[];
   /** Likewise. */
   readonly trash?: TrashStatus;
+  readonly forgottenSnapshots?: readonly ForgottenSnapshots[];
   /** Likewise. */
   readonly copyGoals?: readonly CopyGoal[];
   /** Likewise. */
@@ -260,6 +262,7 @@ export interface ConditionSource {
   readonly backups: () => readonly BackupStatus[];
   readonly repositories: () => readonly RepositoryStatus[];
   readonly trash: () => TrashStatus | undefined;
+  readonly forgottenSnapshots: () => readonly ForgottenSnapshots[];
   readonly absentData: () => readonly AbsentData[];
   readonly isDataChecked: () => boolean;
   readonly goneBackups: () => BackupLook | undefined;
@@ -361,6 +364,7 @@ export async function answerHere(
     ...(parts.registry.isLeader && !isBrief
       ? {
           silences: source.silences(),
+          forgottenSnapshots: source.forgottenSnapshots().slice(0, TOLD_MAX),
           tooFewPeers: tooFewPeers(
             parts.registry.applied().volumes,
             parts.map.current?.peers ?? [],

@@ -21,6 +21,7 @@ import type { BlockedVolume } from '@holdfast/shard/sessions/blocked-volumes';
 import type { RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
 import type { ScheduleStatus } from '../jobs/schedule-metrics.ts';
+import type { ForgottenSnapshots } from '../jobs/snapshot-expiry.ts';
 import type { TrashStatus } from '../jobs/trash-metrics.ts';
 import type { ClosedPort } from './closed-ports.ts';
 import type { KnownVolume } from './concerned-volumes.ts';
@@ -98,6 +99,7 @@ export interface StatusInput extends Silences {
   readonly restores: readonly RestoreStatus[];
   readonly copyChanges: readonly CopyChange[];
   readonly trash?: TrashStatus | undefined;
+  readonly forgottenSnapshots?: readonly ForgottenSnapshots[];
   readonly mirrors?: readonly MirrorStatus[] | undefined;
   readonly leftVolumes?: readonly LeftVolume[];
   readonly blockedVolumes?: readonly BlockedVolume[];

@@ -99,7 +99,11 @@ export class MirrorRounds {
       const all = await this.#snapshots.list(volume);
       const newest = all.findLastIndex(({ name }) => kept.includes(name));
       for (const one of all.slice(0, Math.max(0, newest)))
-        if (one.name.startsWith(MIRROR_SNAPSHOTS) && !kept.includes(one.name))
+        if (
+          one.name.startsWith(MIRROR_SNAPSHOTS) &&
+          !kept.includes(one.name) &&
+          one.isKept !== true
+        )
           await this.#snapshots.removeListed(volume, one);
     }
   }
@@ -108,7 +112,7 @@ export class MirrorRounds {
   async clear(volumes: readonly string[], kept?: string): Promise<void> {
     for (const volume of await this.#records.volumesNamed(volumes))
       for (const one of await this.#snapshots.list(volume))
-        if (one.name.startsWith(MIRROR_SNAPSHOTS) && one.name !== kept)
+        if (one.name.startsWith(MIRROR_SNAPSHOTS) && one.name !== kept && one.isKept !== true)
           await this.#snapshots.removeListed(volume, one);
   }
 }

@@ -1,5 +1,5 @@
 /** One volume in a shard of memory, for tests of what asks shards. */
-import { apply, MemoryState, planReclaim, view } from '@holdfast/metadata';
+import { apply, MemoryState, planReclaim, shardLevel, view } from '@holdfast/metadata';
 import {
   type Command,
   DEFAULT_POLICY,
@@ -102,7 +102,12 @@ export class LossyShard {
       view: wanted,
     })) as ViewAnswers[W['view']];
 
+  get level(): number {
+    return shardLevel(this.#state);
+  }
+
   readonly snapshots = new VolumeSnapshots({
+    level: () => this.level,
     whileFrozen: (_volume, step) => step(),
     registry: {
       view: async () => ({ volume: this.record }) as never,

@@ -5,9 +5,11 @@ import {
   GROUP_VOLUMES_MAX,
   HoldfastError,
   LIMITS,
-  ROLLBACK_SNAPSHOTS,
+  levelOf,
   type Snapshot,
   SYSTEM_SHARD,
+  safetySnapshotName,
+  snapshotNameAt,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
@@ -27,7 +29,7 @@ import {
   refuseBelowGroups,
 } from './group-snapshots.ts';
 import { type GroupMember, GroupPause, untilHeld } from './one-instant.ts';
-import { nowNs, snapshotNameAt, type VolumeSnapshots } from './snapshots.ts';
+import { nowNs, type VolumeSnapshots } from './snapshots.ts';
 
 /** Milliseconds until the leader is asked again, and for all tries. A later try waits for the one before, and gets its snapshots. */
 const TRY_MS = 10_000;
@@ -121,7 +123,8 @@ export class VolumeGroups {
     const members = await this.#members(volumes);
     return untilHeld('no volume is rolled back', async () => {
       const timeNs = nowNs();
-      const keep = `${ROLLBACK_SNAPSHOTS}${snapshotNameAt(timeNs)}`;
+      const level = levelOf(this.#caller.map.current);
+      const keep = safetySnapshotName('rollback', { timeNs, level, isOfGroup: members.length > 1 });
       const planned = await this.#planRollback(members, { name, keep, force });
       const pause = new GroupPause(this.#pause, timeNs, planned);
       try {

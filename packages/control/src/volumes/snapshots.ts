@@ -3,23 +3,26 @@
 import { randomInt } from 'node:crypto';
 import {
   askAnew,
+  backupSnapshotKind,
+  canBeKept,
   codeOf,
   describeFailure,
   HoldfastError,
   IMAGE_BYTES_MIN,
   IMAGE_NAME,
   imageBytesOf,
-  isKeptFor,
   type LockRequest,
   lockedByteOf,
   type MeantVolume,
   nameAndNumber,
   type Operation,
-  ROLLBACK_SNAPSHOTS,
+  ownSnapshotPrefix,
   ROOT_INODE,
   replacedText,
   SNAPSHOT_HOLDS_AT,
   type Snapshot,
+  safetySnapshotName,
+  snapshotNameAt,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeOrigin,
@@ -43,6 +46,8 @@ export interface VolumeSnapshotsOptions {
   readonly run: RunInShard;
   readonly look: QueryShard;
   readonly whileFrozen: WhileFrozen;
+  /** The feature level in force. */
+  readonly level: () => number;
 }
 
 /** How a snapshot is taken. */
@@ -256,9 +261,13 @@ export class VolumeSnapshots {
     await this.#remove(await this.volume(volume), snapshot);
   }
 
-  async #remove(record: VolumeRecord, { name, generation }: ListedSnapshot): Promise<void> {
+  async #remove(
+    record: VolumeRecord,
+    { name, generation }: ListedSnapshot,
+    how: { readonly unlessKept?: boolean } = {},
+  ): Promise<void> {
     try {
-      const operation = { op: 'remove-snapshot', name, generation } as const;
+      const operation = { op: 'remove-snapshot', name, generation, ...how } as const;
       await this.#options.run(record.shard, record.number, operation);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'ENOENT') throw error;
@@ -285,7 +294,7 @@ export class VolumeSnapshots {
   ): Promise<Snapshot> {
     const record = await this.volume(volume);
     const since = given ?? (await this.#generation(record));
-    const keep = `${ROLLBACK_SNAPSHOTS}${snapshotNameAt(timeNs)}`;
+    const keep = safetySnapshotName('rollback', { timeNs, level: this.#options.level() });
     const done = await this.find(record, keep);
     if (done?.timeNs === timeNs) return done; // by an earlier try, whose answer was lost
     const { generation } = await this.checkRollback(record, name, { force, byFiller, since });
@@ -348,13 +357,52 @@ export class VolumeSnapshots {
     return this.#isLocked(record, SNAPSHOT_HOLDS_AT + generation);
   }
 
-  /** Removes the snapshots that backups into a repository have left for the next one, unless a backup uses them now. Throws outages. */
-  async removeKeptFor(record: VolumeRecord, repositoryId: string): Promise<void> {
-    for (const snapshot of await this.#list(record)) {
-      if (!isKeptFor(snapshot.name, repositoryId)) continue;
-      if (!(await this.#isLocked(record, lockedByteOf(snapshot.name))))
-        await this.#remove(record, snapshot);
+  /** Whether anybody works with a snapshot now, be it the backup or export that has taken it. Throws outages. */
+  isInUse(record: VolumeRecord, { name, generation }: ListedSnapshot): Promise<boolean> {
+    const isOfBackup = backupSnapshotKind(name) !== undefined;
+    return this.#isLocked(record, isOfBackup ? lockedByteOf(name) : SNAPSHOT_HOLDS_AT + generation);
+  }
+
+  /** As {@link removeListed}, but it stays if a user has kept it meanwhile. Resolves to whether it is gone. */
+  async expire(record: VolumeRecord, snapshot: ListedSnapshot): Promise<boolean> {
+    try {
+      await this.#remove(record, snapshot, this.#options.level() < 4 ? {} : { unlessKept: true });
+      return true;
+    } catch (error) {
+      if (codeOf(error) !== 'CONFLICT') throw error;
+      return false;
     }
+  }
+
+  /**
+   * Has a snapshot stay that Holdfast would remove, or remind of. A user's own stays anyway. Throws NOT_FOUND, and CONFLICT below
+   * feature level 4 and for a snapshot that goes with the work that it is for.
+   */
+  async keep(volume: MeantVolume, name: string): Promise<Snapshot> {
+    const record = await this.volume(volume);
+    const snapshot = await this.#get(record, name);
+    if (!canBeKept(name)) {
+      if (ownSnapshotPrefix(name) === undefined && scheduledTime(name) === undefined)
+        return snapshot;
+      throw new HoldfastError(
+        'CONFLICT',
+        `snapshot '${name}' goes with the schedule or job that has taken it; to keep its files, clone it: 'holdfast volume create NAME --from ${record.name}@${name}'`,
+      );
+    }
+    if (this.#options.level() < 4)
+      throw new HoldfastError(
+        'CONFLICT',
+        "no snapshot expires below feature level 4, and keeping one needs that; upgrade all hosts, and run 'holdfast cluster upgrade --finish'",
+      );
+    const operation = { op: 'keep-snapshot', name, generation: snapshot.generation } as const;
+    await this.#options
+      .run(record.shard, record.number, operation)
+      .catch(async (error: unknown) => {
+        // It has expired at this moment.
+        if (codeOf(error) === 'ENOENT') await this.#get(record, name);
+        throw error;
+      });
+    return { ...snapshot, isKept: true };
   }
 
   async #isLocked(record: VolumeRecord, start: number): Promise<boolean> {
@@ -504,9 +552,4 @@ function inDoubt(
 /** Nanoseconds since the epoch, of which the clock does not tell the last six digits: they are drawn. */
 export function nowNs(): bigint {
   return BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
-}
-
-/** The default name of a snapshot: its time in UTC, in letters that a name may have: 2026-11-23T15-52-59.123Z. */
-export function snapshotNameAt(timeNs: bigint): string {
-  return new Date(Number(timeNs / 1_000_000n)).toISOString().replaceAll(':', '-');
 }

@@ -84,6 +84,25 @@ export function SnapshotActions(props: OfSnapshot) {
   );
 }
 
+/** `holdfast snapshot keep` */
+export function KeepSnapshot({ volume, snapshot }: OfSnapshot) {
+  const path = { volume: volume.name, name: snapshot.name };
+  return (
+    <Action label="Keep" title={`Keep ${path.name}`} look="row">
+      <ActionForm
+        verb="Keep"
+        effect="The snapshot no longer expires. It stays, and takes its space, until you remove it."
+        command={holdfast('snapshot', 'keep', `${path.volume}@${path.name}`)}
+        run={async () => {
+          const request = { params: { path, query: { number: volume.number } } };
+          await ask(api.POST('/v1/volumes/{volume}/snapshots/{name}/keep', request));
+          return `Snapshot ${path.name} stays.`;
+        }}
+      />
+    </Action>
+  );
+}
+
 /** `holdfast snapshot rm` */
 export function RemoveSnapshot(props: OfSnapshot) {
   return (
@@ -193,7 +212,7 @@ function RollBackForm({ volume, snapshot }: OfSnapshot) {
   return (
     <ActionForm
       {...form}
-      effect={`All files of ${name} become what they were on ${momentText(snapshot.createdAt)}. The present state is kept as a new snapshot, so you can undo this.${alone}`}
+      effect={`All files of ${name} become what they were on ${momentText(snapshot.createdAt)}. The present state is kept as a new snapshot, which expires after a week, so you can undo this.${alone}`}
       command={holdfast('snapshot', 'rollback', `${name}@${snapshot.name}`, force && '--force')}
       run={async ({ ifUnanswered }) => {
         const path = { volume: name, name: snapshot.name };

@@ -2616,6 +2616,68 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/volumes/{volume}/snapshots/{name}/keep": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Keep a snapshot for good that would expire, or of which the status reminds */
+        post: {
+            parameters: {
+                query?: {
+                    /** @description from GET /v1/volumes/{volume}/since: no other volume of the name is meant */
+                    number?: number;
+                };
+                header?: never;
+                path: {
+                    volume: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            snapshot: components["schemas"]["Snapshot"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/trash": {
         parameters: {
             query?: never;
@@ -7244,6 +7306,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -7263,6 +7332,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -8498,6 +8574,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -8517,6 +8600,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */

@@ -8,7 +8,7 @@ import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import { BackupActions } from '../actions/backup-actions.tsx';
 import { RestoreBackup } from '../actions/restore-actions.tsx';
-import { RemoveSnapshot, SnapshotActions } from '../actions/snapshot-actions.tsx';
+import { KeepSnapshot, RemoveSnapshot, SnapshotActions } from '../actions/snapshot-actions.tsx';
 import { useOrdinal } from '../api/address.ts';
 import { backupsIn, useRepositories } from '../api/backups.ts';
 import { api, ask, type Shapes } from '../api/client.ts';
@@ -154,15 +154,17 @@ function Row({ isBackup, name, at, about, purpose, children }: RowProps) {
 }
 
 function SnapshotRow({ volume, snapshot }: { volume: Volume; snapshot: Shapes['Snapshot'] }) {
-  const { name, createdAt, madeBy, usedBytes } = snapshot;
+  const { name, createdAt, madeBy, usedBytes, expiresAt } = snapshot;
   const isMirrored = useLive('/v1/status').data?.mirrors?.some(({ volumes }) =>
     volumes.some((one) => one.volume === volume.name),
   );
   // What a mirror has left behind at its end is the user's.
   const purpose = madeBy === 'mirror' && !isMirrored ? undefined : PURPOSES[madeBy];
+  const expiry = expiresAt && `It expires by ${momentText(expiresAt)}, unless you keep it.`;
   const about = `${MAKERS[madeBy]} of ${bytesText(usedBytes)}`;
   return (
-    <Row name={name} at={createdAt} {...{ about, purpose }}>
+    <Row name={name} at={createdAt} about={about} purpose={purpose ?? expiry}>
+      {expiresAt !== undefined && <KeepSnapshot volume={volume} snapshot={snapshot} />}
       {useIsAdmin() && (
         <Button
           component={Link}

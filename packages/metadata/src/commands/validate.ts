@@ -191,7 +191,12 @@ const OPERATIONS: {
     unlessRestoring: optional(flag),
   },
   'snapshot-before-outage': { op: FIELD_CHECKS.since(4, any), outage: count },
-  'remove-snapshot': { name, generation: optional(generation) },
+  'remove-snapshot': {
+    name,
+    generation: optional(generation),
+    unlessKept: FIELD_CHECKS.since(4, optional(flag)),
+  },
+  'keep-snapshot': { op: FIELD_CHECKS.since(4, any), name, generation },
   'clone-volume': {
     name: latin1(LIMITS.volumeNameBytesMax),
     from: whole(LIMITS.volumesMax, 1),

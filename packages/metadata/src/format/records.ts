@@ -453,6 +453,8 @@ export interface SnapshotRecord {
   readonly removed: boolean;
   /** The origin of a snapshot that was received; '' for others. */
   readonly origin: string;
+  /** See Snapshot.isKept. */
+  readonly isKept?: boolean;
 }
 
 /** {@link SnapshotRecord} in bytes. */
@@ -465,6 +467,7 @@ export const SNAPSHOT = recordType<SnapshotRecord>('snapshot', {
   clones: { short: 'c', absent: [] },
   removed: { short: 'r', absent: false },
   origin: { short: 'o', absent: '' },
+  isKept: { short: 'k', absent: false },
 });
 
 /**

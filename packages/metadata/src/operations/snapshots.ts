@@ -104,11 +104,23 @@ export function removeSnapshot(
   const tree = treeAt(transaction, home, generation);
   const snapshot = snapshotOf(transaction, tree, generation);
   const record = snapshotRecordOf(transaction, tree, generation);
+  if (operation.unlessKept === true && record.isKept === true)
+    throw new HoldfastError('CONFLICT', 'the snapshot is kept');
   transaction.remove(SNAPSHOT_NAME, snapshotNameKey(volume, name));
   const key = snapshotKey(tree, generation);
   transaction.write(SNAPSHOT, key, { ...record, removed: true });
   unpinUnused({ ...context, volume: tree }, generation);
   return { snapshot };
+}
+
+/** See 'keep-snapshot'. */
+export function keepSnapshot(context: Context, operation: Of<'keep-snapshot'>): OperationAnswer {
+  const { transaction, home } = context;
+  const generation = generationOf(context, operation);
+  const tree = treeAt(transaction, home, generation);
+  const record = snapshotRecordOf(transaction, tree, generation);
+  transaction.write(SNAPSHOT, snapshotKey(tree, generation), { ...record, isKept: true });
+  return { snapshot: snapshotOf(transaction, tree, generation) };
 }
 
 /**

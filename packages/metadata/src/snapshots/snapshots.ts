@@ -39,7 +39,8 @@ function shown(generation: number, record: SnapshotRecord): Snapshot {
   // A tree from a rollback to this snapshot does not count as a clone.
   const volumes = clones.filter((clone) => clone < FIRST_TREE).length;
   const shownOrigin = origin === '' ? {} : { origin };
-  return { name, generation, timeNs, usedBytes, usedInodes, clones: volumes, ...shownOrigin };
+  const marks = { ...shownOrigin, ...(record.isKept === true && { isKept: true as const }) };
+  return { name, generation, timeNs, usedBytes, usedInodes, clones: volumes, ...marks };
 }
 
 /** Snapshots of a volume after a generation, oldest first. Scans settled state. */

@@ -95,7 +95,15 @@ export type Operation =
    * name is unknown or belongs to another `generation`, so that a late retry cannot remove a newer
    * snapshot.
    */
-  | { readonly op: 'remove-snapshot'; readonly name: string; readonly generation?: number }
+  | {
+      readonly op: 'remove-snapshot';
+      readonly name: string;
+      readonly generation?: number;
+      /** CONFLICT for one that is kept. Since feature level 4. */
+      readonly unlessKept?: boolean;
+    }
+  /** Sets {@link Snapshot.isKept}. ENOENT as for remove-snapshot. Since feature level 4. */
+  | { readonly op: 'keep-snapshot'; readonly name: string; readonly generation: number }
   /**
    * Creates the command's volume as a clone of a snapshot of another volume in this shard, in
    * constant time. The clone pins the snapshot's generation: removing the snapshot only removes its
@@ -529,6 +537,8 @@ export interface Snapshot {
    * characters. The shard stores it but never interprets it.
    */
   readonly origin?: string;
+  /** A user wants it to stay, although Holdfast has taken it. Since feature level 4. */
+  readonly isKept?: true;
 }
 
 /** Result of a command: an answer or a refusal, equal on every replica. */

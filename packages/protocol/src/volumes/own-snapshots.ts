@@ -38,6 +38,13 @@ export function ownSnapshotPrefix(name: string): string | undefined {
   return OWN_PREFIXES.find((prefix) => name.startsWith(prefix));
 }
 
+/** Whether a snapshot is one that Holdfast leaves to the user, who may want it to stay. A mirror leaves one when it ends. */
+export function canBeKept(name: string): boolean {
+  return [ROLLBACK_SNAPSHOTS, RESTORE_SNAPSHOTS, SPLIT_SNAPSHOTS, MIRROR_SNAPSHOTS].some((prefix) =>
+    name.startsWith(prefix),
+  );
+}
+
 /** For a name that a user has chosen. Throws EINVAL. */
 export function refuseOwnSnapshotName(name: string | undefined): void {
   const prefix = ownSnapshotPrefix(name ?? '');

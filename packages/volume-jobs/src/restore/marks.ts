@@ -54,7 +54,7 @@ export async function marksOfGroup(
   const records = await recordsOf(overwritten);
   // After an interruption, the marks have the name.
   const isFirst = records.length > 1 && level >= 3 && records.every(({ mark }) => !mark);
-  const keptAs = isFirst ? keptNameNow() : undefined;
+  const keptAs = isFirst ? keptNameNow({ cluster }, true) : undefined;
   if (keptAs !== undefined) await snapshots.createGroup(records, keptAs);
   let marking: Promise<unknown> | undefined;
   return {

@@ -1,5 +1,6 @@
 /** Restores into a volume that is not empty, or into a place in one. */
 
+import { randomInt } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
@@ -18,8 +19,8 @@ import {
   type NodeReference,
   nameBytes,
   nameText,
-  RESTORE_SNAPSHOTS,
   RESTORES_AT,
+  safetySnapshotName,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { attributeWarning } from '../attribute-warning.ts';
@@ -112,8 +113,12 @@ export interface OverRequest extends OnThisHost {
 }
 
 /** A name for snapshots of what volumes are before a restore. */
-export function keptNameNow(): string {
-  return `${RESTORE_SNAPSHOTS}${new Date().toISOString().replaceAll(':', '-')}`;
+export function keptNameNow(
+  { cluster }: Pick<ClusterClient, 'cluster'>,
+  isOfGroup = false,
+): string {
+  const timeNs = BigInt(Date.now()) * 1_000_000n + BigInt(randomInt(1_000_000));
+  return safetySnapshotName('restore', { timeNs, level: cluster.level, isOfGroup });
 }
 
 /**
@@ -204,7 +209,7 @@ async function begin(
     try {
       // A marked volume gets no other snapshots, but somebody may have written to it since.
       const how = volume.mark === undefined ? {} : { byFiller: true };
-      const name = keptAs ?? (await client.snapshots.create(volume, keptNameNow(), how)).name;
+      const name = keptAs ?? (await client.snapshots.create(volume, keptNameNow(client), how)).name;
       if (await isTaken(fileSystem, root)) return name;
       if (keptAs === undefined) await client.snapshots.remove(volume, name);
       throw new HoldfastError(

@@ -56,6 +56,7 @@ const OPERATION_NEEDS: Readonly<Record<OperationName, VolumeRight | 'session' | 
   // Clients ask the registry, which keeps the names of schedules. Forged ones would have the real snapshots removed.
   'create-snapshot': 'never',
   'remove-snapshot': 'never',
+  'keep-snapshot': 'never',
   'init-volume': 'never',
   'clone-volume': 'never',
   'clone-remote': 'never',
