@@ -36,6 +36,8 @@ export interface BackupOptions {
   readonly timeNs?: bigint;
   /** `undefined`: the latest of the same host and path; `null`: none. */
   readonly parent?: BackupSnapshot | null;
+  /** Tells the host's backups of the same tree, whatever path they have. The latest of them comes before that of the same path. */
+  readonly isOfSource?: (earlier: BackupSnapshot) => boolean;
   readonly extra?: readonly ExtraFile[];
   readonly programVersion?: string;
   /** Keep the times of access; else that of the change of data stands for it, as in restic, so that reading a directory makes no new tree. */
@@ -138,7 +140,10 @@ class BackupRun {
   async root(parent: BackupSnapshot | undefined): Promise<StorageId> {
     const names = namesOf(this.#options.path);
     const entry = await this.#source.root();
-    const known = parent === undefined ? undefined : await this.#knownAt(parent.tree, names);
+    const [former] =
+      parent?.paths.length === 1 && this.#options.isOfSource?.(parent) ? parent.paths : [];
+    const known =
+      parent && (await this.#knownAt(parent.tree, former === undefined ? names : namesOf(former)));
     const { done } = await this.#directory('', { ...entry, name: names.at(-1) ?? '' }, known);
     let node = await done;
     if (names.length === 0) return this.#rootTree(node, await this.#extra(entry));
@@ -430,8 +435,9 @@ async function parentOf(
   if (options.parent !== undefined) return options.parent ?? undefined;
   const all = await listSnapshots(repository, options.signal, () => {}); // verify tells of them
   // A backup that restic has rewritten or repaired may lack what its source had.
-  const intact = all.filter(({ original }) => original === undefined);
-  return intact.findLast((one) => one.hostname === hostname && one.paths.includes(options.path));
+  const intact = all.filter((one) => one.original === undefined && one.hostname === hostname);
+  const { isOfSource = () => false, path } = options;
+  return intact.findLast(isOfSource) ?? intact.findLast(({ paths }) => paths.includes(path));
 }
 
 /** Writes all that a new snapshot will refer to. */

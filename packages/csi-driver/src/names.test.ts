@@ -1,5 +1,4 @@
-import { checkVolumeName, LIMITS, type VolumeNumber } from '@holdfast/protocol';
-import { keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
+import { checkVolumeName, keptNameOf, LIMITS, type VolumeNumber } from '@holdfast/protocol';
 import { expect, it } from 'vitest';
 import {
   finishedNameOf,

@@ -1,5 +1,4 @@
 /** Works with the repositories that the cluster knows by name, as the commands of `holdfast backup` do. */
-import { listSnapshots } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import {
   type BackupSource,
@@ -14,7 +13,12 @@ import {
   volumePath,
   type WorkReport,
 } from '@holdfast/volume-jobs/backup/backup-volume';
-import { chooseSource } from '@holdfast/volume-jobs/backup/choose-backup';
+import {
+  askingCluster,
+  chooseSource,
+  listBackups as listNamed,
+  presentPaths,
+} from '@holdfast/volume-jobs/backup/choose-backup';
 import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
 import { openOrInit } from '@holdfast/volume-jobs/backup/new-repository';
 import {
@@ -50,12 +54,12 @@ export async function listBackups(client: ClusterClient, name: string) {
     );
   });
   let damaged = 0;
-  const all = await listSnapshots(repository, undefined, () => {
-    damaged++;
-  });
+  const onDamaged = (): void => void damaged++;
+  const all = await listNamed(repository, { cluster: await askingCluster(client), onDamaged });
   const prefix = volumePath('');
   const ownHost = backupHost(client.cluster.identity.clusterId);
-  const backups = all.flatMap(({ id, timeNs, hostname, paths: [path = ''] }) => {
+  const backups = all.flatMap((backup) => {
+    const [{ id, timeNs, hostname }, [path = '']] = [backup, presentPaths(backup)];
     if (!path.startsWith(prefix)) return [];
     const at = new Date(Number(timeNs / 1_000_000n)).toISOString();
     return [{ id, at, volume: path.slice(prefix.length), isOwn: hostname === ownHost }];
@@ -73,7 +77,7 @@ export async function describeBackup(
   const snapshot = await chooseSource(
     repository,
     source,
-    client.cluster.identity.clusterId,
+    await askingCluster(client, signal),
     () => {},
   ).catch((cause: unknown) => {
     if (codeOf(cause) !== 'NOT_FOUND') throw cause;

@@ -89,6 +89,7 @@ export * from './volumes/snapshot-names.ts';
 export * from './volumes/trash.ts';
 export {
   checkVolumeName,
+  keptNameOf,
   type MeantVolume,
   nameAndNumber,
   replacedText,

@@ -26,6 +26,8 @@ import { HoldfastError } from './errors/errors.ts';
  *    New objects of the bucket are sealed by the present authority.
  *    While one host writes alone beside a witness, a snapshot keeps each volume's last state with two copies.
  *    Restores and receives are not held to the quota. A volume that is partly restored, or had no backup, is marked.
+ *    Safety snapshots expire unless they are kept, removed repositories are noted, and a renamed volume notes its former names.
+ *    Repacking moves the bytes of snapshots, too.
  *    A repository's saved settings have only its own secrets, unless it is named to hold all.
  *    A volume notes its last backup in several repositories, and peers look whether those are still there.
  *    Mounts report how full block volumes are and write them back for snapshots, and drivers report refused database servers.

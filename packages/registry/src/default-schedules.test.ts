@@ -168,3 +168,38 @@ describe('a default schedule', () => {
     await fc.assert(property, { seed: 1, numRuns: 40 });
   });
 });
+
+describe('a volume that a user renames', () => {
+  function rename(name: string, to: string): VolumeRecord {
+    const { volume, removal } = registry.do({ op: 'begin-rename', name, to, staysInUse: true });
+    const [number, revision] = [(volume as VolumeRecord).number, removal?.revision ?? 0];
+    registry.do({ op: 'volume-trashed', volume: number, revision, snapshots: 0, until: '' });
+    return registry.do({ op: 'volume-ready', volume: number }).volume as VolumeRecord;
+  }
+
+  it.each([
+    ['db-1', 'db-2', DAILY, 'db-*'],
+    ['db-1', 'same-1', DAILY, 'same-*'],
+    ['db-1', 'web-1', DAILY, undefined],
+    ['db-1', 'other', DAILY, undefined],
+    ['other', 'web-1', HOURLY, 'web-*'],
+  ])('never loses its schedule: from %s to %s', (from, to, policy, pattern) => {
+    begin();
+    setDefault('db-*', DAILY);
+    setDefault('same-*', DAILY);
+    setDefault('web-*', HOURLY);
+    create(from);
+    const renamed = rename(from, to);
+    expect(renamed).toMatchObject({ name: to, policy, formerNames: [from] });
+    expect(renamed.scheduleOrigins?.backup?.pattern).toBe(pattern);
+  });
+
+  it('remembers only its last names, each once', () => {
+    begin();
+    create('n0');
+    for (let count = 1; count < 100; count++) rename(`n${count - 1}`, `n${count}`);
+    expect(rename('n99', 'n97').formerNames).toEqual(
+      [91, 92, 93, 94, 95, 96, 98, 99].map((n) => `n${n}`),
+    );
+  });
+});

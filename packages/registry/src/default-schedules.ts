@@ -133,6 +133,24 @@ export function withDefaults(
   }, record);
 }
 
+/**
+ * The record of a volume that is about to get another name. A schedule from a pattern becomes its own, unless that name has the same by
+ * default. Else its backups would end, or a rule that it never had would forget them.
+ */
+export function withSchedulesKept(
+  records: RegistryRecords,
+  record: VolumeRecord,
+  name: string,
+): VolumeRecord {
+  return SCHEDULE_KINDS.reduce((one, kind) => {
+    const wanted = defaultScheduleOf(records.present.defaultSchedules ?? [], kind, name)?.policy;
+    const isSame = SCHEDULE_FIELDS[kind].every((key) => one.policy[key] === wanted?.[key]);
+    return isSame || one.scheduleOrigins?.[kind]?.pattern === undefined
+      ? one
+      : withOrigin(one, kind, undefined);
+  }, record);
+}
+
 function following(
   records: RegistryRecords,
   record: VolumeRecord,

@@ -7,4 +7,6 @@ export interface Removal {
   readonly revision: number;
   /** It comes back under this name in the same command that would put it into the trash. */
   readonly renamedTo?: string;
+  /** See 'begin-rename'. */
+  readonly staysInUse?: true;
 }

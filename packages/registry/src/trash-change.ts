@@ -10,6 +10,8 @@ export type TrashChange =
       readonly op: 'begin-rename';
       readonly name: string;
       readonly to: string;
+      /** It is to go on under the new name: it keeps its schedules, and notes the old name. Since feature level 4. */
+      readonly staysInUse?: boolean;
       readonly since?: number;
     }
   /** The shard has made the volume unreachable: it is in the trash, and its name is free again. */

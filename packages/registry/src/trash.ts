@@ -9,7 +9,7 @@ import {
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RegistryResult } from './commands.ts';
-import { withDefaults } from './default-schedules.ts';
+import { withDefaults, withSchedulesKept } from './default-schedules.ts';
 import { cameNow, refuseLateInTrash } from './late-changes.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
@@ -18,6 +18,8 @@ import { whyInUse } from './volume-uses.ts';
 import { beginRemove } from './volumes.ts';
 
 type Of<Op extends TrashChange['op']> = Extract<TrashChange, { op: Op }>;
+
+const FORMER_NAMES_MAX = 8;
 
 /** What is in the trash, those that were removed last first. */
 export function trashedVolumes(volumes: Iterable<StoredVolume>): VolumeRecord[] {
@@ -48,7 +50,7 @@ export function changeTrash(
 }
 
 function beginRename(records: RegistryRecords, change: Of<'begin-rename'>): RegistryResult {
-  const { to, ...asked } = change;
+  const { to, staysInUse, ...asked } = change;
   const wrong = checkVolumeName(to);
   if (wrong !== undefined) return refuse('EINVAL', wrong);
   if (records.volumeNamed(to) !== undefined) return refuse('EEXIST', `there is a volume '${to}'`);
@@ -59,7 +61,12 @@ function beginRename(records: RegistryRecords, change: Of<'begin-rename'>): Regi
   const volume = records.volumeNamed(asked.name);
   if (!begun.ok || earlier !== undefined || volume?.removal === undefined) return begun;
   // Without a time in the trash, the shard would be told to delete it.
-  const removal = { ...volume.removal, keepMs: POLICY_FIELDS.trashMs.absent, renamedTo: to };
+  const removal = {
+    ...volume.removal,
+    keepMs: POLICY_FIELDS.trashMs.absent,
+    renamedTo: to,
+    ...(staysInUse === true && { staysInUse }),
+  };
   records.putVolume({ ...volume, removal });
   return done({ volume: volume.record, removal });
 }
@@ -80,12 +87,20 @@ function volumeTrashed(
   if (renamedTo === undefined) return done({ volume: record });
   // It keeps its name if another volume has taken the new one meanwhile.
   const name = records.volumeNamed(renamedTo) === undefined ? renamedTo : record.name;
+  const back =
+    removal.staysInUse && name === renamedTo ? beforeRename(records, record, name) : record;
   return bringBack(
     records,
-    { ...rest, record, cameRevision: records.present.answered },
+    { ...rest, record: back, cameRevision: records.present.answered },
     name,
     time,
   );
+}
+
+function beforeRename(records: RegistryRecords, record: VolumeRecord, to: string): VolumeRecord {
+  const older = (record.formerNames ?? []).filter((one) => one !== to && one !== record.name);
+  const formerNames = [...older, record.name].slice(-FORMER_NAMES_MAX);
+  return { ...withSchedulesKept(records, record, to), formerNames };
 }
 
 function measureTrash(

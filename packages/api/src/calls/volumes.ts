@@ -12,7 +12,7 @@ import {
 import { z } from 'zod';
 import { ADMINS, call, EVERYONE, MEMBERS, trusted } from '../call.ts';
 import { closed, needs, open, ownVolumes } from '../rights/right.ts';
-import { COUNT, flag, NOTHING, SINCE_REVISION, VOLUME_NUMBER } from '../shapes/fields.ts';
+import { COUNT, flag, SINCE_REVISION, VOLUME_NUMBER } from '../shapes/fields.ts';
 import { ASKED_POLICY } from '../shapes/policy.ts';
 import { VOLUME_TIERS } from '../shapes/space.ts';
 import { ONE_VOLUME, VOLUME, type VolumePage } from '../shapes/volume.ts';
@@ -160,9 +160,14 @@ export const VOLUME_CALLS = {
   }),
   rename: call({
     summary:
-      'Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash',
-    request: { volume: name, since, name },
-    answer: NOTHING,
+      'Give a volume that is not in use another name; it keeps its snapshots, schedules and backups',
+    request: {
+      volume: name,
+      since,
+      name,
+      force: flag('also if it was bound to a claim of Kubernetes, whose PersistentVolume is gone'),
+    },
+    answer: ONE_VOLUME,
     roles: ADMINS,
     event: ({ request }) => ({
       kind: 'volume.changed',

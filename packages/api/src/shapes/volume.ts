@@ -53,6 +53,11 @@ export const VOLUME = z
   .object({
     number: VOLUME_NUMBER,
     name: z.string(),
+    formerNames: z
+      .array(z.string())
+      .readonly()
+      .optional()
+      .describe('the last few, the newest last'),
     shard: SHARD_NUMBER,
     policy: POLICY,
     usedBytes: COUNT.optional().describe(

@@ -20,6 +20,10 @@ export interface RemovalOptions {
 export interface ForgetOptions extends RemovalOptions {
   readonly policy: RetentionPolicy;
   readonly hostname?: string;
+  /** Tells under which paths each snapshot counts, given them all; its own by default. */
+  readonly pathsAmong?: (
+    all: readonly BackupSnapshot[],
+  ) => (snapshot: BackupSnapshot) => readonly string[];
   /** Only snapshots with a path for which this holds. */
   readonly hasPath?: (path: string) => boolean;
   /** Only snapshots that carry all of these. */
@@ -60,14 +64,15 @@ export async function forget(
   const { hostname, hasPath, tags = [], spare } = options;
   const [kept, spared]: [BackupSnapshot[], BackupSnapshot[]] = [[], []];
   const choose = (all: readonly BackupSnapshot[]): BackupSnapshot[] => {
+    const pathsOf = options.pathsAmong?.(all) ?? (({ paths }: BackupSnapshot) => paths);
     const meant = all.filter(
       (snapshot) =>
         (hostname === undefined || snapshot.hostname === hostname) &&
-        (hasPath === undefined || snapshot.paths.some(hasPath)) &&
+        (hasPath === undefined || pathsOf(snapshot).some(hasPath)) &&
         tags.every((tag) => snapshot.tags.includes(tag)),
     );
-    const groups = Map.groupBy(meant, ({ hostname, paths }) =>
-      JSON.stringify([hostname, paths.toSorted()]),
+    const groups = Map.groupBy(meant, (one) =>
+      JSON.stringify([one.hostname, pathsOf(one).toSorted()]),
     );
     const decisions = [...groups.values()].map((group) => applyRetention(group, options.policy));
     const [last] = decisions.find(({ keep }) => keep.length === 0)?.remove ?? [];

@@ -1,5 +1,5 @@
 /** What `holdfast backup restore` does with a group of volumes. */
-import { listSnapshots, noneRestored, type Repository, type RestoreCounts } from '@holdfast/backup';
+import { noneRestored, type Repository, type RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { bytesText, countText, describeFailure, HoldfastError } from '@holdfast/protocol';
@@ -8,9 +8,9 @@ import {
   restoreToVolume,
   type WorkReport,
 } from '@holdfast/volume-jobs/backup/backup-volume';
-import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
-import { backedUpVolume, chooseGroup } from '@holdfast/volume-jobs/backup/group-backups';
-import { withoutDrills } from '@holdfast/volume-jobs/backup/lineage';
+import { chooseBackup, listBackups } from '@holdfast/volume-jobs/backup/choose-backup';
+import { chooseGroup } from '@holdfast/volume-jobs/backup/group-backups';
+import { backedUpVolume, withoutDrills } from '@holdfast/volume-jobs/backup/lineage';
 import {
   openPlace,
   type PlaceOptions,
@@ -145,13 +145,13 @@ async function chooseMembers(
   },
   output: Output,
 ) {
+  const { clusterId } = client.cluster.map;
+  const present = await client.volumes.list();
   const all = await namingDamaged(output, (onDamaged) =>
-    listSnapshots(repository, undefined, onDamaged),
+    listBackups(repository, { cluster: { clusterId, volumes: present }, onDamaged }),
   );
   const of = id === 'latest' ? undefined : (await chooseBackup(repository, id)).id;
-  const { clusterId } = client.cluster.map;
   const offered = of === undefined ? withoutDrills(all, clusterId) : all;
-  const present = await client.volumes.list();
   const { members, guessed, absent, passedOver } = chooseGroup(offered, group, {
     of,
     clusterId,

@@ -30,11 +30,12 @@ import { refuseHarm } from '@holdfast/volume-jobs/restore/refuse-harm';
 import { parseRestoreTarget, type RestoreTarget } from '@holdfast/volume-jobs/restore/restore-over';
 import { placeSingleEntry } from '@holdfast/volume-jobs/restore/single-entry';
 import { hasContent, presentOf } from '@holdfast/volume-jobs/snapshot-hold';
-import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
+import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { type ProjectOptions, selectionOf, withProject } from '../group-options.ts';
+import { ownCluster } from '../own-cluster.ts';
 import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
 import { expiryLines, keptExpiry } from '../snapshots.ts';
@@ -150,9 +151,9 @@ async function restoreHere(
   if (target.where === 'host')
     await refuseContainerPath(resolve(target.directory), 'restore into a volume');
   const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
-  const clusterId = await ownClusterId(dataDirectory);
+  const cluster = await ownCluster(contextOf(command), { isNeeded: target.where === 'volume' });
   const snapshot = await namingDamaged(output, (onDamaged) =>
-    chooseBackup(repository, id, { volume: options.volume, clusterId, onDamaged }),
+    chooseBackup(repository, id, { volume: options.volume, cluster, onDamaged }),
   );
   const work = { repository, place, snapshot, target, options };
   const { counts, kept, policy } = await working(

@@ -4,25 +4,31 @@ import {
   type ForgottenBackup,
   forget,
   forgetNamed,
-  listSnapshots,
   type Repository,
 } from '@holdfast/backup';
 import { bytesText, countText, fitsPattern, HoldfastError } from '@holdfast/protocol';
 import { noteGone } from '@holdfast/volume-jobs/backup/backup-reports';
 import { volumePath } from '@holdfast/volume-jobs/backup/backup-volume';
-import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
-import { backedUpVolume } from '@holdfast/volume-jobs/backup/group-backups';
+import {
+  backupsOf,
+  chooseBackup,
+  type ListedBackup,
+  listBackups,
+  nameSources,
+  presentPaths,
+} from '@holdfast/volume-jobs/backup/choose-backup';
 import { restOfGroups, sparedForGroups } from '@holdfast/volume-jobs/backup/keep-rules';
-import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
+import { backedUpVolume, backupHost, sourceOf } from '@holdfast/volume-jobs/backup/lineage';
+import { withPresentNames } from '@holdfast/volume-jobs/backup/present-names';
 import { volumeInTags } from '@holdfast/volume-jobs/backup/project-tags';
 import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
 import { isSelected } from '@holdfast/volume-jobs/group-selection';
-import { ownClusterId } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
-import { contextOf } from '../context.ts';
+import { type CommandContext, contextOf } from '../context.ts';
 import { type ProjectOptions, withProject } from '../group-options.ts';
-import { type Output, table } from '../output.ts';
+import { table } from '../output.ts';
+import { ownCluster } from '../own-cluster.ts';
 import { withPlace } from '../place-options.ts';
 import { Warnings, warningTo } from '../warnings.ts';
 import { addCreate } from './backup-create.ts';
@@ -55,24 +61,25 @@ export function addBackup(program: Command): void {
   addWorker(backup);
 }
 
-function snapshotValue(snapshot: BackupSnapshot): unknown {
+function snapshotValue(snapshot: ListedBackup): unknown {
   const { id, hostname, paths, tags, parent } = snapshot;
   return {
     id,
     time: timeText(snapshot.timeNs),
     host: hostname,
+    ...(backedUpVolume(snapshot) !== '' && { volume: backedUpVolume(snapshot) }),
     paths,
     tags,
     ...(parent && { parent }),
   };
 }
 
-function snapshotRow(snapshot: BackupSnapshot): string[] {
-  const { id, paths, hostname, tags } = snapshot;
+function snapshotRow(snapshot: ListedBackup): string[] {
+  const { id, paths, hostname, tags, presentName } = snapshot;
   return [
     id.slice(0, ID_SHOWN),
     timeText(snapshot.timeNs),
-    paths.join(' '),
+    `${paths.join(' ')}${presentName === undefined ? '' : ` (now ${presentName})`}`,
     hostname,
     tags.join(' '),
   ];
@@ -93,14 +100,15 @@ function addList(backup: Command): void {
       const { volume, group, stack, project = stack } = options;
       const { repository } = await openPlace(options, dataDirectory, warningTo(output));
       const warnings = new Warnings(output);
-      const all = await listSnapshots(repository, undefined, damaged(warnings));
+      const cluster = await ownCluster(contextOf(command));
+      const all = await listBackups(repository, { cluster, onDamaged: damaged(warnings) });
       warnings.end();
       const isOfGroup = (one: BackupSnapshot): boolean =>
         (project ?? group) === undefined ||
         isSelected({ volumes: [], project, group }, volumeInTags(one));
-      const found = all
-        .filter(({ paths }) => volume === undefined || paths.includes(volumePath(volume)))
-        .filter(isOfGroup);
+      const found = (volume === undefined ? all : backupsOf(all, volume, cluster)).filter(
+        isOfGroup,
+      );
       output.result(found.map(snapshotValue), () => table(COLUMNS, found.map(snapshotRow)));
     });
 }
@@ -116,7 +124,7 @@ interface ForgetCommandOptions extends PlaceOptions, KeepOptions {
 
 function addForget(backup: Command): void {
   const forgetting = withPlace(backup.command('forget [ids...]')).description(
-    'forget backups by id, or all that no rule keeps, separately for each host and path; the backups of a group stay or go as one; prune gives their space back',
+    'forget backups by id, or all that no rule keeps, separately for each host and volume; the backups of a group stay or go as one; prune gives their space back',
   );
   addKeepOptions(forgetting)
     .option(
@@ -151,11 +159,15 @@ function addForget(backup: Command): void {
       };
       const { removed, kept } =
         ids.length > 0
-          ? await forgetNamed(repository, await idsMeant(repository, ids, options, dataDirectory), {
-              ...how,
-              ...(!options.splitGroups && { check: refuseSplit }),
-            })
-          : await forgetByRule(repository, { ...how, policy }, options, output);
+          ? await forgetNamed(
+              repository,
+              await idsMeant(repository, ids, options, contextOf(command)),
+              {
+                ...how,
+                ...(!options.splitGroups && { check: refuseSplit }),
+              },
+            )
+          : await forgetByRule(repository, { ...how, policy }, options, contextOf(command));
       warnings.end();
       if (removed.length > 0 && options.dryRun !== true)
         await tellCluster(command, (client) => noteGone(client, place, repository));
@@ -174,23 +186,34 @@ async function forgetByRule(
   repository: Repository,
   how: ForgetOptions,
   { hostname, volume, tag, splitGroups }: ForgetCommandOptions,
-  output: Output,
+  context: CommandContext,
 ): ReturnType<typeof forget> {
   const paths = volume?.split(',').map((one) => volumePath(one).split('*'));
+  const cluster = await ownCluster(context);
+  const sources = await nameSources(repository, cluster);
+  let named = new Map<string, ListedBackup>();
+  const now = (backup: BackupSnapshot): ListedBackup => named.get(backup.id) ?? backup;
   const result = await forget(repository, {
     ...how,
+    pathsAmong: (all) => {
+      named = new Map(withPresentNames(all, sources).map((one) => [one.id, one]));
+      // Two volumes may have swapped their names, and the backups of one must not push out those of the other.
+      return (one) => [...presentPaths(now(one)), ...(cluster?.isSilent ? [sourceOf(one)] : [])];
+    },
     ...(hostname !== undefined && { hostname }),
     ...(paths && { hasPath: (path) => paths.some((pattern) => fitsPattern(pattern, path)) }),
     ...(tag !== undefined && { tags: tagsOf(tag) }),
-    ...(!splitGroups && { spare: (of) => sparedForGroups(of, how.policy) }),
+    ...(!splitGroups && {
+      spare: (of) => sparedForGroups(of, how.policy, (one) => backedUpVolume(now(one))),
+    }),
   });
   const advice =
     volume === undefined ? '' : '; to drop a group, name all its volumes: --volume A,B';
   if (result.spared.length > 0)
-    output.progress(
+    context.output.progress(
       `keeping ${countText(result.spared.length, 'backup')} for the sake of groups${advice}`,
     );
-  return result;
+  return { ...result, removed: result.removed.map(now), kept: result.kept.map(now) };
 }
 
 function refuseSplit(all: readonly BackupSnapshot[], ids: ReadonlySet<string>): void {
@@ -209,15 +232,20 @@ async function idsMeant(
   repository: Repository,
   ids: readonly string[],
   { volume, hostname, tag }: ForgetCommandOptions,
-  dataDirectory: string,
+  context: CommandContext,
 ): Promise<readonly string[]> {
   if (hostname !== undefined || tag !== undefined)
     throw new HoldfastError('BAD_REQUEST', '--hostname and --tag go with a rule, not with ids');
-  const clusterId = await ownClusterId(dataDirectory);
+  if (volume === undefined && !ids.includes('latest')) return ids;
+  const cluster = await ownCluster(context);
   const meant = async (id: string): Promise<string> => {
     if (id !== 'latest' && volume === undefined) return id;
-    const found = await chooseBackup(repository, id, { volume, clusterId });
-    if (id === 'latest' && clusterId !== undefined && found.hostname !== backupHost(clusterId))
+    const found = await chooseBackup(repository, id, { volume, cluster });
+    if (
+      id === 'latest' &&
+      cluster !== undefined &&
+      found.hostname !== backupHost(cluster.clusterId)
+    )
       throw new HoldfastError(
         'BAD_REQUEST',
         `the latest backup was made by ${found.hostname}, not by this cluster; to forget it, give its id ${found.id.slice(0, ID_SHOWN)}`,

@@ -1,7 +1,7 @@
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { type BackupSource, bytesText, countText, type VolumePolicy } from '@holdfast/protocol';
 import { restoreToVolume } from '@holdfast/volume-jobs/backup/backup-volume';
-import { chooseSource } from '@holdfast/volume-jobs/backup/choose-backup';
+import { askingCluster, chooseSource } from '@holdfast/volume-jobs/backup/choose-backup';
 import { openPlace, placeFromEnvironment } from '@holdfast/volume-jobs/backup/repository-place';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
@@ -29,9 +29,9 @@ export async function createRestored(
   const client = await connectToCluster(dataDirectory);
   try {
     const { repository } = await openPlace(place, dataDirectory, warningTo(output));
-    const { clusterId } = client.cluster.identity;
+    const cluster = await askingCluster(client);
     const snapshot = await namingDamaged(output, (onDamaged) =>
-      chooseSource(repository, source, clusterId, onDamaged),
+      chooseSource(repository, source, cluster, onDamaged),
     );
     const wanted = { name, policy, withPolicy, isForNew: true, mounts: hostMounts(dataDirectory) };
     const request = { snapshot, isExact: false, lockWaitMs: 0, ...wanted };

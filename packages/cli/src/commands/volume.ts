@@ -45,6 +45,7 @@ import { addVolumeArchive } from './volume-archive.ts';
 import { addVolumeAttach } from './volume-attach.ts';
 import { addVolumeFill } from './volume-fill.ts';
 import { addVolumeRelease } from './volume-release.ts';
+import { addVolumeRename } from './volume-rename.ts';
 import { addVolumeSet } from './volume-set.ts';
 import { addVolumeStream } from './volume-stream.ts';
 
@@ -68,7 +69,7 @@ interface CreateOptions {
 export function addVolume(program: Command): void {
   const volume = program
     .command('volume')
-    .description('create, list, inspect, export, import, send, receive and remove volumes');
+    .description('create, list, inspect, export, import, send, receive, rename and remove volumes');
   addCreate(volume);
   addVolumeArchive(volume);
   addVolumeStream(volume);
@@ -77,6 +78,7 @@ export function addVolume(program: Command): void {
   addVolumeFill(volume);
   addVolumeAccept(volume);
   addVolumeSet(volume);
+  addVolumeRename(volume);
   volume
     .command('ls')
     .description('list the volumes, with what they use')
@@ -295,6 +297,7 @@ function describe(
   const { name, number, shard, createdAt, attachedTo, policy, from, database } = volume;
   const facts = {
     name,
+    ...(volume.formerNames && { formerly: volume.formerNames.join(', ') }),
     number: String(number),
     shard: String(shard),
     ...stateFacts(volume, completeness),

@@ -18,6 +18,7 @@ import { type PeerDataSpace, withSpaceLow } from '../jobs/trash-space.ts';
 import { refuseOptionOfPrimary } from '../mirrors/copy-options.ts';
 import type { SpaceSurvey } from '../space/space-survey.ts';
 import { updateInForce } from '../volumes/copies-in-force.ts';
+import { renameVolume } from '../volumes/renaming.ts';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { volumePage } from '../volumes/volume-pages.ts';
 import type { VolumeLifecycle } from '../volumes/volumes.ts';
@@ -39,7 +40,7 @@ export interface VolumeCallParts {
   readonly registry: Pick<Registry, 'view' | 'viewHere'>;
   readonly map: Pick<MapCache, 'current'>;
   readonly volumes: VolumeLifecycle;
-  readonly snapshots: Pick<VolumeSnapshots, 'whyIncompleteByName'>;
+  readonly snapshots: Pick<VolumeSnapshots, 'whyIncompleteByName' | 'refuseIncomplete'>;
   readonly space: Pick<SpaceSurvey, 'list' | 'withUsage' | 'tiers'>;
   /** Of the peers that answer, and are not drained. */
   readonly spaces: () => Promise<readonly PeerDataSpace[]>;
@@ -107,10 +108,9 @@ function changeHandlers(parts: VolumeCallParts): Pick<Handlers, Change> {
       await refuseOptionOfPrimary(registry, name, present(policy));
       return { volume: await updateInForce(volumes, name, present(policy), { since }) };
     },
-    rename: async ({ volume, name, since }) => {
-      await volumes.rename(volume, name, { since });
-      return {};
-    },
+    rename: async ({ volume: from, name: to, force, since }) => ({
+      volume: await renameVolume(parts, { from, to, force, since }),
+    }),
     remove: async ({ name, number, force, ...how }, { isWire }) => {
       const removed = await volumes.remove({ name, number }, force, how);
       // Mounts and drivers have nobody to tell. And it is removed, whether or not the peers tell their space.

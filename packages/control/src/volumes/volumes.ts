@@ -212,10 +212,25 @@ export class VolumeLifecycle {
    * Gives a volume another name. If this is interrupted, the leader of the system shard ends it. Throws as {@link remove}, EEXIST,
    * and a refusal below feature level 3.
    */
-  async rename(name: string, to: string, when: AskedSince = {}): Promise<void> {
-    const change = { op: 'begin-rename', name, to, since: await this.#since(when) } as const;
-    const { volume, removal } = await this.#registry.execute(change);
+  async rename(
+    name: string,
+    to: string,
+    { staysInUse = false, ...when }: AskedSince & { readonly staysInUse?: boolean } = {},
+  ): Promise<VolumeRecord> {
+    const how = { since: await this.#since(when), ...(staysInUse && { staysInUse }) };
+    const { volume, removal } = await this.#registry.execute({
+      op: 'begin-rename',
+      name,
+      to,
+      ...how,
+    });
     await this.#remove(volume, removal);
+    const { volume: now } = await this.#registry.view({ view: 'volume', name: to });
+    if (now !== undefined && now.number === volume?.number) return now;
+    throw new HoldfastError(
+      'CONFLICT',
+      `the name '${to}' was given or taken away at the same moment; see 'holdfast volume ls'`,
+    );
   }
 
   #remove(volume: VolumeRecord | undefined, removal: Removal | undefined): Promise<RemovedVolume> {
@@ -229,7 +244,11 @@ export class VolumeLifecycle {
     { force, revision, keepMs, renamedTo }: Removal,
   ): Promise<RemovedVolume> {
     const operation = { op: 'trash-volume', force, revision } as const;
-    const answer = await this.#orCancel(volume, operation);
+    const answer = await this.#orCancel(
+      volume,
+      operation,
+      renamedTo === undefined ? 'removal' : 'renaming',
+    );
     if (answer === undefined) return this.#forget(volume, 0);
     const { snapshots = 0 } = answer;
     const until = new Date(Date.now() + keepMs).toISOString();
@@ -273,6 +292,7 @@ export class VolumeLifecycle {
   async #orCancel(
     { shard, number, name }: VolumeRecord,
     operation: Extract<Operation, { op: 'trash-volume' | 'destroy-volume' }>,
+    work = 'removal',
   ): Promise<OperationAnswer | undefined> {
     try {
       return await this.#run(shard, number, operation);
@@ -281,7 +301,7 @@ export class VolumeLifecycle {
       if (GONE.has(error.code)) return undefined;
       // ENOSPC is of the leader's log, not of the shard: another try may take effect, or may have.
       if (error.kind !== 'refusal' || error.code === 'ENOSPC')
-        throw unfinished(`the removal of volume '${name}' is not finished`, error);
+        throw unfinished(`the ${work} of volume '${name}' is not finished`, error);
       const { revision } = operation;
       await this.#registry.execute({
         op: 'cancel-remove',

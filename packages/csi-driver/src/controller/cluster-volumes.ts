@@ -2,8 +2,13 @@
 import type { Admin } from '@holdfast/api/client';
 import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { ClusterClient } from '@holdfast/client';
-import { levelOf, type Snapshot, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
-import { keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
+import {
+  keptNameOf,
+  levelOf,
+  type Snapshot,
+  type VolumePolicy,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import { findVolume, requireVolume } from '../find-volume.ts';
 import { parseSnapshotId, type VolumeId } from '../names.ts';
 import { TRASH_MS_MIN } from './wanted-volume.ts';

@@ -2,8 +2,14 @@
  * Deletes volumes. People delete a claim and then restore it from a snapshot, so a volume that has snapshots of CSI only gets
  * another name. It goes to the trash with the last of them.
  */
-import { codeOf, POLICY_FIELDS, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
-import { isKept, keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
+import {
+  codeOf,
+  keptNameOf,
+  POLICY_FIELDS,
+  type VolumePolicy,
+  type VolumeRecord,
+} from '@holdfast/protocol';
+import { isKept } from '@holdfast/volume-jobs/rebuild/claims';
 import { findVolume } from '../find-volume.ts';
 import { isCsiSnapshot, type VolumeId } from '../names.ts';
 import type { ClusterVolumes } from './cluster-volumes.ts';

@@ -2,13 +2,14 @@
 import { bytesText, countText, durationText } from '@holdfast/protocol/texts';
 import { DEFAULT_POLICY, POLICY_FIELDS, whyWrong } from '@holdfast/protocol/volume-policy';
 import { SimpleGrid } from '@mantine/core';
-import { Plus, Scaling, Trash2 } from 'lucide-react';
+import { Pencil, Plus, Scaling, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { api, ask, type Shapes, sinceRevision, sinceRevisionOf } from '../api/client.ts';
 import { useDataHosts, useLive, useMirrorCopies } from '../api/live.ts';
 import { volumeNow } from '../api/looks.ts';
 import { useTrash } from '../api/trash.ts';
+import { volumePage } from '../parts/marks.tsx';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Choice, Field, Tick } from './action.tsx';
 import { unless, useEdits } from './edits.ts';
@@ -206,7 +207,7 @@ function useCloneObstacle(number: number): string | false {
 
 /** `holdfast volume rm` */
 export function RemoveVolume({ volume }: { volume: Volume }) {
-  const { name, policy, attachedTo } = volume;
+  const { name, policy } = volume;
   const [, navigate] = useLocation();
   const { trashMs = POLICY_FIELDS.trashMs.absent } = policy;
   const label = trashMs === 0 ? 'Delete' : 'Trash';
@@ -215,9 +216,7 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
       ? 'The volume has no trash, so its files and snapshots are deleted for good.'
       : `The volume disappears from every host, with its files and snapshots. You can bring it back from the trash for ${durationText(trashMs)}.`;
   const clones = useCloneObstacle(volume.number);
-  const inUse =
-    attachedTo.length > 0 &&
-    `it is attached to ${attachedTo.join(', ')}; stop the containers that use it, or if it was attached by hand, run '${holdfast('volume', 'detach', name)}' there`;
+  const inUse = inUseText(volume);
   return (
     <Action label={label} title={`${label} ${name}`} icon={Trash2}>
       <ActionForm
@@ -243,6 +242,48 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
         }}
       />
     </Action>
+  );
+}
+
+/** `holdfast volume rename` */
+export function RenameVolume({ volume }: { volume: Volume }) {
+  return (
+    <Action label="Rename" title={`Rename ${volume.name}`} icon={Pencil}>
+      <RenameForm volume={volume} />
+    </Action>
+  );
+}
+
+function RenameForm({ volume }: { volume: Volume }) {
+  const { name, missing, field } = useNewName('');
+  const [, navigate] = useLocation();
+  const done = (): string => {
+    navigate(volumePage(name));
+    return `Volume ${volume.name} is called ${name} now.`;
+  };
+  return (
+    <ActionForm
+      verb="Rename"
+      missing={missing}
+      obstacle={inUseText(volume)}
+      effect="The volume keeps its snapshots, options, schedules and backups. Containers, Compose files and restricted tokens go by the name, so change those."
+      command={holdfast('volume', 'rename', volume.name, name)}
+      run={async ({ ifUnanswered }) => {
+        ifUnanswered(async () => (await volumeNow(name))?.number === volume.number && done());
+        const params = { path: { volume: volume.name }, query: await sinceRevisionOf(volume) };
+        await ask(api.POST('/v1/volumes/{volume}/rename', { params, body: { name } }));
+        return done();
+      }}
+    >
+      <Field label="New name" {...field} />
+    </ActionForm>
+  );
+}
+
+function inUseText({ name, attachedTo }: Volume): string | false {
+  return (
+    attachedTo.length > 0 &&
+    `it is attached to ${attachedTo.join(', ')}; stop the containers that use it, or if it was attached by hand, run '${holdfast('volume', 'detach', name)}' there`
   );
 }
 

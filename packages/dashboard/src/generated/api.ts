@@ -1668,7 +1668,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash */
+        /** Give a volume that is not in use another name; it keeps its snapshots, schedules and backups */
         post: {
             parameters: {
                 query?: {
@@ -1685,6 +1685,11 @@ export interface paths {
                 content: {
                     "application/json": {
                         name: string;
+                        /**
+                         * @description also if it was bound to a claim of Kubernetes, whose PersistentVolume is gone
+                         * @default false
+                         */
+                        force?: boolean;
                     };
                 };
             };
@@ -1695,7 +1700,9 @@ export interface paths {
                         [name: string]: unknown;
                     };
                     content: {
-                        "application/json": components["schemas"]["Nothing"];
+                        "application/json": {
+                            volume: components["schemas"]["Volume"];
+                        };
                     };
                 };
                 /** @description Default Response */
@@ -6666,6 +6673,8 @@ export interface components {
         VolumeInput: {
             number: number;
             name: string;
+            /** @description the last few, the newest last */
+            readonly formerNames?: string[];
             shard: number;
             policy: {
                 /**
@@ -7934,6 +7943,8 @@ export interface components {
         Volume: {
             number: number;
             name: string;
+            /** @description the last few, the newest last */
+            readonly formerNames?: string[];
             shard: number;
             policy: {
                 /**

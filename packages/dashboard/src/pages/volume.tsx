@@ -7,7 +7,12 @@ import { SearchX } from 'lucide-react';
 import { Link } from 'wouter';
 import { useDialogEndsWith } from '../actions/dialog.tsx';
 import { TakeSnapshot } from '../actions/snapshot-actions.tsx';
-import { LimitVolume, RemoveVolume, ResizeVolume } from '../actions/volume-actions.tsx';
+import {
+  LimitVolume,
+  RemoveVolume,
+  RenameVolume,
+  ResizeVolume,
+} from '../actions/volume-actions.tsx';
 import { api, ask, type Shapes } from '../api/client.ts';
 import { useGroupWith } from '../api/groups.ts';
 import { useDataHosts, useLive } from '../api/live.ts';
@@ -95,6 +100,7 @@ function KnownVolume({ volume }: { volume: Volume }) {
   const actions = (
     <>
       <ResizeVolume volume={volume} usedBytes={usedBytes} />
+      <RenameVolume volume={volume} />
       <RemoveVolume volume={volume} />
       <TakeSnapshot volume={volume} />
     </>

@@ -208,6 +208,8 @@ export interface VolumeRecord {
   readonly projects?: readonly string[];
   /** Present where the last scheduled run has not held the instant of its group. Since feature level 4. */
   readonly groupFailures?: Readonly<Partial<Record<ScheduleKind, GroupFailure>>>;
+  /** The last few names that it had before a user renamed it, the newest last. Since feature level 4. */
+  readonly formerNames?: readonly string[];
   /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */

@@ -34,3 +34,14 @@ export function checkVolumeName(name: string): string | undefined {
   if (VOLUME_NAME.test(name)) return undefined;
   return `'${name.replaceAll(/[^\x20-\x7e]/g, '?').slice(0, 80)}' is not a volume name: it begins with a letter or digit and goes on with letters, digits, '_', '.' and '-'`;
 }
+
+/** The name of a volume that was deleted through CSI, and is kept for its snapshots. */
+export function keptNameOf({
+  name,
+  number,
+}: {
+  readonly name: string;
+  readonly number: number;
+}): string {
+  return `${name}.deleted-${number}`;
+}

@@ -58,7 +58,7 @@ import {
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, type ExpectedWork } from '../work-done.ts';
 import { changedSource } from './change.ts';
-import { BASE_TAG, backupHost, lineageTags } from './lineage.ts';
+import { BASE_TAG, backupHost, lineageTags, type NamedBackup, volumeNumberOf } from './lineage.ts';
 import { noteProjectsOf, projectTags } from './project-tags.ts';
 
 /** What long work tells while it goes on. */
@@ -170,6 +170,7 @@ export async function backupVolume(
       const result = await backup(repository, {
         source,
         ...(isForced && { parent: null }),
+        isOfSource: (earlier) => volumeNumberOf(earlier) === record.number,
         path: volumePath(volume),
         hostname: backupHost(clusterId),
         tags: [
@@ -196,7 +197,7 @@ export async function backupVolume(
 
 /** What is restored. */
 export interface RestoreRequest extends OnThisHost {
-  readonly snapshot: BackupSnapshot;
+  readonly snapshot: BackupSnapshot & NamedBackup;
   /** A path below the volume's root; all without it. */
   readonly path?: string;
   /** Set when `path` leads to no directory: the name that the entry gets, latin1. Only that name has to be free. */
@@ -229,7 +230,8 @@ export async function lookInto(
 ): Promise<BackupContent> {
   const content = await SnapshotContent.open(repository, snapshot, signal);
   const bytes = await content.file(`/${RECORD_PATH}`, RECORD_BYTES_MAX);
-  const record = bytes === undefined ? undefined : decodeRecord(bytes);
+  const then = bytes === undefined ? undefined : decodeRecord(bytes);
+  const record = then && { ...then, name: snapshot.presentName ?? then.name };
   // One path: what lies there is meant, not the directories that lead to it. restic leaves these out
   // of the tree for paths that were relative.
   const [only] = snapshot.paths.length === 1 ? snapshot.paths : [];

@@ -23,7 +23,14 @@ it.each(['latest', 'nightly'])(
         tags: [snapshotTag('nightly')],
       });
     const chosenBy = async (cluster: string) =>
-      (await chooseSource(repository, { volume: 'v', backup }, cluster, () => {})).id;
+      (
+        await chooseSource(
+          repository,
+          { volume: 'v', backup },
+          { clusterId: cluster, volumes: [] },
+          () => {},
+        )
+      ).id;
     await made('a', 1);
     const ofA = await made('a', 2);
     await made('b', 3, 'other');
@@ -46,7 +53,12 @@ it('finds a backup beside one whose file is damaged, and names that one', async 
   const named: string[] = [];
   const onDamaged = (damaged: string): void => void named.push(damaged);
   for (const backup of [id, 'latest', 'nightly']) {
-    const chosen = await chooseSource(repository, { volume: 'v', backup }, 'a', onDamaged);
+    const chosen = await chooseSource(
+      repository,
+      { volume: 'v', backup },
+      { clusterId: 'a', volumes: [] },
+      onDamaged,
+    );
     expect([chosen.id, named.splice(0)]).toEqual([id, ['f'.repeat(64)]]);
   }
   expect(await chooseBackup(repository, 'latest', { onDamaged })).toMatchObject({ id });

@@ -1,5 +1,5 @@
 /** Finds the backups that have files which a volume has lost. */
-import { listSnapshots, type Repository, SnapshotContent } from '@holdfast/backup';
+import { type Repository, SnapshotContent } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import {
   type CheckedVolume,
@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { timeText } from '../time-text.ts';
 import { volumePath } from './backup-volume.ts';
+import { askingCluster, backupsOf, type ListedBackup, listBackups } from './choose-backup.ts';
 import { passwordsOf } from './password.ts';
 import { openAt, openKnown, placeFromEnvironment, storeOptionsOf } from './repository-place.ts';
 
@@ -41,6 +42,7 @@ export async function findInBackups(
   volumes: readonly CheckedVolume[],
 ): Promise<BackupFindings> {
   const openers = new Map<string, () => Promise<Repository | undefined>>();
+  const cluster = await askingCluster(client);
   const known = await client.repositories.list();
   for (const { name } of known) {
     openers.set(name, async () => {
@@ -56,7 +58,13 @@ export async function findInBackups(
     try {
       const repository = await open();
       if (repository === undefined) continue;
-      for (const volume of volumes) await search({ name, repository }, volume, files);
+      const all = await listBackups(repository, { cluster });
+      for (const volume of volumes)
+        await search(
+          { name, repository, backups: backupsOf(all, volume.name, cluster) },
+          volume,
+          files,
+        );
     } catch (error) {
       const reason =
         codeOf(error) === 'BAD_CONFIG' && !known.some((one) => one.name === name)
@@ -79,16 +87,20 @@ function isSameVersion(one: FileVersion, other: FileVersion): boolean {
 }
 
 async function search(
-  { name, repository }: { readonly name: string; readonly repository: Repository },
+  {
+    name,
+    repository,
+    backups,
+  }: {
+    readonly name: string;
+    readonly repository: Repository;
+    readonly backups: readonly ListedBackup[];
+  },
   volume: CheckedVolume,
   found: Map<DamagedFile, BackedUpFile>,
 ): Promise<void> {
-  const root = volumePath(volume.name);
-  const backups = (await listSnapshots(repository, undefined, () => {})).filter(({ paths }) =>
-    paths.includes(root),
-  );
   let content: SnapshotContent | undefined;
-  for (const backup of backups.reverse()) {
+  for (const backup of backups.toReversed()) {
     const at = timeText(backup.timeNs);
     const open = volume.damagedFiles.filter((file) => {
       if (file.isImage) return false;
@@ -98,7 +110,12 @@ async function search(
     });
     if (open.length === 0) return;
     content = content?.of(backup) ?? (await SnapshotContent.open(repository, backup));
-    const nodes = await content.findAll(open.map(({ path }) => `${root}/${path}`));
+    const nodes = await content.findAll(
+      open.map(
+        ({ path }) =>
+          `${backup.paths.length === 1 ? backup.paths[0] : volumePath(volume.name)}/${path}`,
+      ),
+    );
     for (const [index, file] of open.entries()) {
       const node = nodes[index];
       if (node?.kind !== 'file') continue;

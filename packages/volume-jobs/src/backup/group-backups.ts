@@ -3,7 +3,7 @@ import type { BackupSnapshot } from '@holdfast/backup';
 import { type GroupVolume, HoldfastError, projectsOf } from '@holdfast/protocol';
 import { type GroupSelection, isSelected } from '../group-selection.ts';
 import { timeText } from '../time-text.ts';
-import { newestOf, tagValues } from './lineage.ts';
+import { backedUpVolume, newestOf } from './lineage.ts';
 import { volumeInTags } from './project-tags.ts';
 
 /** The time of the group's snapshots in nanoseconds, and the number of its volumes. */
@@ -145,9 +145,4 @@ function lackOf(
 /** What the backups of one group have in common; undefined for a single backup. */
 export function groupTagOf({ tags }: Backup): string | undefined {
   return tags.find((tag) => GROUP_TAG.test(tag));
-}
-
-/** The name that a backup's volume had; '' if Holdfast has not made the backup. */
-export function backedUpVolume(backup: Backup): string {
-  return tagValues(backup, 'volume=')[0] ?? '';
 }

@@ -1,8 +1,8 @@
 /** Applies rules of what to keep so that the backups of a group stay or go as one. Pure. */
 import type { BackupSnapshot } from '@holdfast/backup';
 import { applyRetention, type RetentionPolicy } from '@holdfast/schedule';
-import { backedUpVolume, groupsIn, isWholeGroup } from './group-backups.ts';
-import { volumeNumberOf } from './lineage.ts';
+import { groupsIn, isWholeGroup } from './group-backups.ts';
+import { backedUpVolume, volumeNumberOf } from './lineage.ts';
 
 /** What the backups of schedules carry: their rules are applied to no others. */
 export const SCHEDULE_TAG = 'holdfast-schedule';
@@ -29,12 +29,13 @@ function inWholeGroups<T extends Backup>(groups: readonly T[][]): Set<T> {
 export function sparedForGroups<T extends Backup>(
   { all, removed }: { readonly all: readonly T[]; readonly removed: readonly T[] },
   policy: RetentionPolicy,
+  nameOf: (backup: T) => string = backedUpVolume,
 ): Set<T> {
   const groups = groupsIn(all);
   const [going, whole] = [new Set(removed), inWholeGroups(groups)];
   const ofVolumes = Map.groupBy(
     all.filter((one) => whole.has(one)),
-    (one) => `${one.hostname} ${backedUpVolume(one)}`,
+    (one) => `${one.hostname} ${nameOf(one)}`,
   );
   const kept = [
     ...all.filter((one) => !going.has(one)),

@@ -15,7 +15,10 @@ export function backupHost(clusterId: string): string {
 }
 
 /** The id of the backup that was last restored into all of a volume, if any. */
-export function continuedBackup({ restoredBackup, restore }: VolumeRecord): string | undefined {
+export function continuedBackup({
+  restoredBackup,
+  restore,
+}: Pick<VolumeRecord, 'restoredBackup' | 'restore'>): string | undefined {
   return restoredBackup ?? restore?.backupId;
 }
 
@@ -24,6 +27,22 @@ export function lineageTags(volume: VolumeRecord): string[] {
   const id = continuedBackup(volume);
   const created = `${CREATED_TAG}${Date.parse(volume.createdAt)}`;
   return id === undefined ? [created] : [created, `${CONTINUES_TAG}${id}`];
+}
+
+/** A backup that may have passed through present-names.ts. */
+export interface NamedBackup extends Pick<BackupSnapshot, 'tags'> {
+  /** Set if its volume was renamed since. */
+  readonly presentName?: string;
+}
+
+/** The name of a backup's volume; '' if Holdfast has not made the backup. */
+export function backedUpVolume(backup: NamedBackup): string {
+  return backup.presentName ?? tagValues(backup, 'volume=')[0] ?? '';
+}
+
+/** The id of the backup that had been restored into a backup's volume, if any. */
+export function continuedBy(backup: Backup): string | undefined {
+  return tagValue(backup, CONTINUES_TAG);
 }
 
 type Backup = Pick<BackupSnapshot, 'id' | 'hostname' | 'tags' | 'timeNs'>;
@@ -44,8 +63,7 @@ export function withoutDrills<T extends Backup>(
       .filter((one) => hostOf.get(tagValue(one, CONTINUES_TAG)) === own)
       .map((one) => one.hostname),
   );
-  const key = (hostname: string, backup: Backup): string =>
-    `${hostname} ${tagValue(backup, 'volume=')}`;
+  const key = (hostname: string, backup: Backup): string => `${hostname} ${backedUpVolume(backup)}`;
   const sinceMs = new Map<string, number>();
   for (const one of backups) {
     const createdMs = Number(tagValue(one, CREATED_TAG) ?? one.timeNs / 1_000_000n);
@@ -120,7 +138,7 @@ export function volumeNumberOf({ tags }: Pick<Backup, 'tags'>): number | undefin
   return number === undefined ? undefined : Number(number);
 }
 
-/** A cluster never gives a volume's number again. */
-function sourceOf(backup: Backup): string {
+/** The same for all backups of one volume: a cluster never gives its number again. */
+export function sourceOf(backup: Backup): string {
   return `${backup.hostname}/${volumeNumberOf(backup)}`;
 }

@@ -8,7 +8,7 @@ import {
   projectsOf,
   VOLUME_PROJECTS_MAX,
 } from '@holdfast/protocol';
-import { tagValues } from './lineage.ts';
+import { backedUpVolume, tagValues } from './lineage.ts';
 
 const PROJECT_TAG = 'holdfast-project=';
 /** With the value of the option `group`, which may be empty. */
@@ -25,11 +25,11 @@ export function projectTags(volume: GroupVolume): string[] {
   ];
 }
 
-/** The volume of a backup, as it was then. Its name is '' if Holdfast has not made the backup. */
+/** The volume of a backup, as it was then but for its name. That is '' if Holdfast has not made the backup. */
 export function volumeInTags(
   backup: Tagged,
 ): GroupVolume & { readonly projects: readonly string[] } {
-  const [[name = ''], [group]] = [tagValues(backup, 'volume='), tagValues(backup, MEMBER_TAG)];
+  const [name, [group]] = [backedUpVolume(backup), tagValues(backup, MEMBER_TAG)];
   const projects = tagValues(backup, PROJECT_TAG).filter(isGroupName);
   return { name, projects, policy: group === undefined ? {} : { group } };
 }

@@ -1,15 +1,10 @@
 /** Tells which PersistentVolumeClaim of Kubernetes a volume serves. */
-import type { VolumeRecord } from '@holdfast/protocol';
+import { keptNameOf, type VolumeRecord } from '@holdfast/protocol';
 
 /** The CSI driver's NAMESPACE.CLAIM-DIGITS, unless that was too long. A namespace has no point. */
 const NAME_OF_CLAIM = /^([a-z\d-]+)\.([a-z\d.-]+)-[\da-f]{8}$/;
 
 type Numbered = { readonly name: string; readonly number: number };
-
-/** The name of a volume that was deleted through CSI, and is kept for its snapshots. */
-export function keptNameOf({ name, number }: Numbered): string {
-  return `${name}.deleted-${number}`;
-}
 
 /** Whether the volume has its {@link keptNameOf}. */
 export function isKept({ name, number }: Numbered): boolean {

@@ -21,14 +21,16 @@ export async function keepSettings(
 ): Promise<void> {
   /** By the repository's name: for which secrets and volumes it was saved, and when it is due all the same. */
   const done = new Map<string, { readonly digest: string; readonly dueMs: number }>();
-  let volumes = { numbers: [] as number[], dueMs: 0 };
+  let volumes = { names: [] as string[], dueMs: 0 };
   const rounds = new Workers(log).add('settings', LOOK_MS, async (signal) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 4) return LOOK_MS;
     const { repositories, bucket, webhook } = await client.repositories.settings(signal);
     if (repositories.length > 0 && performance.now() >= volumes.dueMs) {
-      const numbers = (await client.volumes.list(signal)).map(({ number }) => number);
-      volumes = { numbers, dueMs: performance.now() + VOLUMES_MS };
+      const names = (await client.volumes.list(signal)).map(
+        ({ name, number }) => `${name}:${number}`,
+      );
+      volumes = { names, dueMs: performance.now() + VOLUMES_MS };
     }
     const secrets = repositories.map(({ repository: { id, holdsAllSecrets }, secrets: own }) => [
       id,
@@ -36,7 +38,7 @@ export async function keepSettings(
       own,
     ]);
     const digest = createHash('sha256')
-      .update(JSON.stringify([secrets, bucket, webhook, volumes.numbers]))
+      .update(JSON.stringify([secrets, bucket, webhook, volumes.names]))
       .digest('hex');
     for (const access of repositories) {
       const { name, hosts } = access.repository;

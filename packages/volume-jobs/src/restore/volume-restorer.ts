@@ -16,7 +16,7 @@ import {
   type VolumeRestore,
 } from '@holdfast/protocol';
 import { type BackupContent, lookInto, restoreInto } from '../backup/backup-volume.ts';
-import { chooseBackup, chooseSource } from '../backup/choose-backup.ts';
+import { askingCluster, chooseBackup, chooseSource } from '../backup/choose-backup.ts';
 import { noteProjectsOf } from '../backup/project-tags.ts';
 import { knownPlace, openAt } from '../backup/repository-place.ts';
 import { type OnThisHost, writeStage } from '../block/image-files.ts';
@@ -290,10 +290,11 @@ class Restorer {
   async #request(repository: Repository, { source, backupId }: VolumeRestore, signal: AbortSignal) {
     const onDamaged = (_: string, text: string): void =>
       this.#report('restore.notice', { volume: this.#volume.name, text });
+    const cluster = await askingCluster(this.#client, signal);
     const snapshot =
       backupId === undefined
-        ? await chooseSource(repository, source, this.#client.cluster.identity.clusterId, onDamaged)
-        : await chooseBackup(repository, backupId);
+        ? await chooseSource(repository, source, cluster, onDamaged)
+        : await chooseBackup(repository, backupId, { cluster });
     // Before anything is written: a later attempt must not go on with a backup that is the latest by then.
     if (backupId === undefined)
       await this.#client.volumes.noteRestore(

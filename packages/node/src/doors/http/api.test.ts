@@ -429,3 +429,40 @@ describe('the admin API', () => {
     expect((await probe('/v1/status')).status).toBe(404);
   });
 });
+
+describe('rollbacks in a row', () => {
+  it.each([[['alone']], [['one', 'two']]])(
+    'leave the first safety snapshot and the last ten: %j',
+    async (names) => {
+      const volumes = names.map((volume) => ({ volume }));
+      for (const name of names) await call('POST', '/v1/volumes', { name });
+      await call('POST', '/v1/group-snapshots', { volumes, name: 's' });
+      const kept: { name: string; createdAt: string; expiresAt: string }[] = [];
+      for (let count = 0; count < 14; count++) {
+        const { body } = await (names.length === 1
+          ? call('POST', '/v1/volumes/alone/snapshots/s/rollback', {})
+          : call('POST', '/v1/group-snapshots/s/rollback', { volumes }));
+        kept.push(body.snapshot ?? body.snapshots[0]);
+        if (count !== 1) continue;
+        for (const name of names)
+          await call('POST', `/v1/volumes/${name}/snapshots/${kept[1]?.name}/keep`);
+      }
+      const hourOf = (index: number) => kept[index]?.createdAt.slice(0, 13);
+      // The clock may strike meanwhile.
+      const left = kept.filter(
+        (_, index) => index < 2 || index >= 4 || hourOf(index) !== hourOf(index === 2 ? 0 : 2),
+      );
+      for (const name of names) {
+        const { body } = await call('GET', `/v1/volumes/${name}/snapshots`);
+        expect(body.snapshots.map((one: { name: string }) => one.name)).toEqual([
+          's',
+          ...left.map((one) => one.name),
+        ]);
+        const [, first, second] = body.snapshots;
+        expect(Date.parse(first.expiresAt) - Date.parse(first.createdAt)).toBe(7 * 86_400_000);
+        expect([second.isKept, second.expiresAt]).toEqual([true, undefined]);
+        await call('DELETE', `/v1/volumes/${name}?force=true`);
+      }
+    },
+  );
+});
