@@ -20,6 +20,7 @@ import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
 import type { SeenBytes } from './pack.ts';
 import { Packer } from './packer.ts';
+import { PinnedRepacker } from './pinned-repacker.ts';
 import { RegionReader } from './region-reader.ts';
 import { Repacker } from './repacker.ts';
 import { Settling } from './settling.ts';
@@ -56,6 +57,7 @@ export class InlineMover {
   /** Volumes whose crowded regions are being moved. */
   readonly #underWay = new Map<VolumeNumber, Promise<void>>();
   readonly #repacker: Repacker;
+  readonly #pinnedRepacker: PinnedRepacker;
   #countedBytes = 0;
   #isLeading = false;
 
@@ -64,6 +66,7 @@ export class InlineMover {
     this.#limits = { ...INLINE_LIMITS, ...options.limits };
     this.#scans = options.workers.add('inline-move', this.#limits.failedMs, this.#scan.bind(this));
     this.#repacker = new Repacker(options, this.#limits);
+    this.#pinnedRepacker = new PinnedRepacker(options, this.#limits);
     this.#settling = new Settling(this.#limits);
     this.#pace = new RateLimiter(this.#limits.bytesPerSecond, { burstMs: 1_000 });
     this.#crowding = new Crowding({
@@ -80,6 +83,7 @@ export class InlineMover {
     this.#scans.start();
     this.#crowdedRounds.start();
     this.#repacker.start();
+    this.#pinnedRepacker.start();
   }
 
   /** Ends at once: what is under way is given up, not finished. */
@@ -90,6 +94,7 @@ export class InlineMover {
       this.#scans.stop(),
       this.#crowdedRounds.stop(),
       this.#repacker.stop(),
+      this.#pinnedRepacker.stop(),
       ...this.#underWay.values(),
     ]);
   }
@@ -99,6 +104,7 @@ export class InlineMover {
     if (!this.#isLeading) return;
     const volume = treeShownBy(this.#options.state, command.volume);
     this.#crowding.applied({ ...command, volume }, answer);
+    if (answer.snapshot !== undefined) this.#pinnedRepacker.changed(volume);
     if (command.operation.op !== 'write-extents') return;
     const bytes = command.operation.extents.reduce((sum, { length }) => sum + length, 0);
     this.#repacker.wrote(volume, bytes);

@@ -59,6 +59,10 @@ export const INLINE_LIMITS = {
   /** Milliseconds between two searches of a volume: at least, and for each record that the last one read. */
   repackMs: 60_000,
   restMsPerRecord: 5,
+  /** The same for a search of its snapshots' records, which is due only when they have changed. */
+  pinnedRestMsPerRecord: 1,
+  /** Milliseconds between two looks for changes of which no command tells, such as the end of a clone. */
+  pinnedLookMs: 600_000,
   /** A volume is searched earlier when this share of its bytes was written since: waste grows with writes, not with time. */
   writtenShare: 1 / 8,
   /** Milliseconds of a pause within a search, and between two volumes. */

@@ -12,6 +12,8 @@ import type { SparseSearch } from './sparse-chunks.ts';
 /** What a range counts for at least, so that a limit of bytes also bounds the number of ranges in memory. */
 const RANGE_BYTES_MIN = 4_096;
 
+type PinnedSearch = Pick<SparseSearch, 'state' | 'tree' | 'limits' | 'slowly'>;
+
 /** A range that is to be copied. */
 export interface PinnedRange extends HeldRange {
   readonly content: number;
@@ -34,7 +36,7 @@ interface Tally {
  * be freed together are neighbours, so that their new chunks go as a whole. `hasMore`: that is not all that should be copied.
  */
 export async function pinnedRanges(
-  search: SparseSearch,
+  search: PinnedSearch,
 ): Promise<{ readonly ranges: PinnedRange[]; readonly hasMore: boolean }> {
   const { limits } = search;
   const { sample, share } = await sampleOf(search);
@@ -64,7 +66,7 @@ async function sampleOf({
   tree,
   limits,
   slowly,
-}: SparseSearch): Promise<{ sample: ChunkUse[]; share: number }> {
+}: PinnedSearch): Promise<{ sample: ChunkUse[]; share: number }> {
   const sample: ChunkUse[] = [];
   let seen = 0;
   for await (const use of slowly(chunkUses(state, tree))) {
@@ -78,7 +80,7 @@ async function sampleOf({
 
 async function talliesOf(
   sample: readonly ChunkUse[],
-  search: SparseSearch,
+  search: PinnedSearch,
 ): Promise<{ tallies: Map<ChunkId, Tally>; presentBytes: number }> {
   const newestPin = pinnedUpTo(search.state, search.tree);
   const none = { heldBytes: 0, costBytes: 0, isPinned: false, isInherited: false };
@@ -100,7 +102,7 @@ async function talliesOf(
 /** `lengths`: of the chosen chunks. */
 async function rangesIn(
   lengths: ReadonlyMap<ChunkId, number>,
-  search: SparseSearch,
+  search: PinnedSearch,
 ): Promise<PinnedRange[]> {
   const found: PinnedRange[] = [];
   const isWanted = (chunk: ChunkId): boolean => lengths.has(chunk);

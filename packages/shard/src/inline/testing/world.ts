@@ -202,11 +202,15 @@ export class InlineWorld {
     while (!(await holds())) await new Promise(setImmediate);
   }
 
-  /** Runs the mover until no bytes are inline, and the repacker has been through all volumes. */
+  /** Runs the mover until no bytes are inline, and the repackers have been through all volumes. */
   async repack(): Promise<void> {
     this.#workers.ended.clear();
     this.mover.start();
-    await this.until(async () => this.#workers.ended.has('repack') && (await this.isMoved()));
+    await this.until(
+      async () =>
+        ['repack', 'repack-snapshots'].every((name) => this.#workers.ended.has(name)) &&
+        (await this.isMoved()),
+    );
     await this.mover.stop();
   }
 

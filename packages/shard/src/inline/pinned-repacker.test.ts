@@ -17,6 +17,7 @@ const EAGER = {
   wastedBytesMin: 1,
   repackMs: 0,
   restMsPerRecord: 0,
+  pinnedRestMsPerRecord: 0,
   lookPauseMs: 0,
   youngSeconds: 0,
 };
@@ -147,6 +148,24 @@ it('a defragmented region shares its bytes with the snapshots that show them', a
   expect(await settle()).toBe(9);
   expect(world.pieces(ino)).toBe(1);
   expect((await world.read(ino, { at })).text).toBe('abcdefgh');
+});
+
+it("a clone's snapshot shows the same after a region of inherited chunks is defragmented", async () => {
+  world = new InlineWorld({ ...UNPACED, scatteredChunks: 2 });
+  const ino = world.file('a');
+  for (const [index, text] of ['ab', 'cd'].entries())
+    world.writeChunk(ino, 2 * index, Buffer.from(text));
+  snapshot('s');
+  internal(
+    { op: 'clone-volume', name: 'c', from: ONE, snapshot: 's', quotaBytes: 0, quotaInodes: 0 },
+    CLONE,
+  );
+  world.write(ino, 4, '!', CLONE);
+  world.do({ op: 'create-snapshot', name: 'own' }, CLONE);
+  await settle();
+  expect(world.moves.map(({ op }) => op)).toEqual(['move-inline', 'repack']);
+  expect((await world.read(ino, { volume: CLONE, at: 1 })).text).toBe('abcd!');
+  expect((await world.read(ino)).text).toBe('abcd');
 });
 
 describe('a database under a schedule of snapshots', () => {
