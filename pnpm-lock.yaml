@@ -621,9 +621,6 @@ importers:
       '@holdfast/api':
         specifier: workspace:*
         version: link:../api
-      '@holdfast/backup':
-        specifier: workspace:*
-        version: link:../backup
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client

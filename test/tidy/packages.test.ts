@@ -185,7 +185,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   dashboard: ['protocol'],
   'dashboard-server': [
     'api',
-    'backup',
     'client',
     'dashboard',
     'data-directory',

@@ -1,6 +1,7 @@
 /** Lists the snapshots of a volume, with the space that each takes. */
 import type { Admin, AdminAnswer } from '@holdfast/api/client';
-import { bytesText, expiryOf } from '@holdfast/protocol';
+import { bytesText } from '@holdfast/protocol';
+import { expiryOf } from '@holdfast/schedule';
 
 type Listed = AdminAnswer<'GET /v1/volumes/{volume}/snapshots'>['snapshots'][number];
 type Measured = AdminAnswer<'GET /v1/volumes/{volume}/snapshots/{name}'>['snapshot'];

@@ -54,7 +54,9 @@ export async function listBackups(client: ClusterClient, name: string) {
     );
   });
   let damaged = 0;
-  const onDamaged = (): void => void damaged++;
+  const onDamaged = (): void => {
+    damaged++;
+  };
   const all = await listNamed(repository, { cluster: await askingCluster(client), onDamaged });
   const prefix = volumePath('');
   const ownHost = backupHost(client.cluster.identity.clusterId);

@@ -1,7 +1,8 @@
 /** The expiry of snapshots on a real peer, with a clock of its own for the leader's search. */
 import { SnapshotExpiry } from '@holdfast/control/jobs/snapshot-expiry';
-import { HoldfastError, SAFETY_SNAPSHOT_MS } from '@holdfast/protocol';
+import { HoldfastError } from '@holdfast/protocol';
 import { Workers } from '@holdfast/runtime';
+import { SAFETY_SNAPSHOT_MS } from '@holdfast/schedule';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Core } from './core.ts';
 import { TestCluster } from './testing/peers.ts';

@@ -83,7 +83,6 @@ export * from './volumes/mirrors.ts';
 export * from './volumes/name-patterns.ts';
 export * from './volumes/own-snapshots.ts';
 export * from './volumes/projects.ts';
-export * from './volumes/safety-snapshots.ts';
 export * from './volumes/single-host.ts';
 export * from './volumes/snapshot-names.ts';
 export * from './volumes/trash.ts';

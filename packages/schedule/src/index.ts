@@ -18,6 +18,13 @@ export {
 } from './retention.ts';
 export { type KeepRule, parseBackupKeep, parseKeep } from './retention-text.ts';
 export {
+  expiryOf,
+  SAFETY_SNAPSHOT_MS,
+  safetySnapshotName,
+  safetyTermsOf,
+  snapshotNameAt,
+} from './safety-snapshots.ts';
+export {
   dueRun,
   isLate,
   type PresentSnapshot,

@@ -23,10 +23,9 @@ import {
   type Snapshot,
   STAGE_AMONG,
   STAGE_PREFIX,
-  safetyTermsOf,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { scheduledTime } from '@holdfast/schedule';
+import { safetyTermsOf, scheduledTime } from '@holdfast/schedule';
 
 /** Names of these snapshots: those that are removed in any case, and those that a repository keeps one of. */
 const NAME = /^holdfast-backup-([0-9a-f]{10})$/;

@@ -1,13 +1,12 @@
 /** Snapshots as the admin API shows them. */
 import {
   BACKUP_SNAPSHOTS,
-  expiryOf,
   MIRROR_SNAPSHOTS,
   OUTAGE_SNAPSHOTS,
   RECEIVE_SNAPSHOTS,
   type Snapshot,
 } from '@holdfast/protocol';
-import { scheduledTime } from '@holdfast/schedule';
+import { expiryOf, scheduledTime } from '@holdfast/schedule';
 import { z } from 'zod';
 import { COUNT } from './fields.ts';
 

@@ -1,11 +1,6 @@
 import { stopReason } from '@holdfast/host/stop-signal';
-import {
-  askAnew,
-  countText,
-  HoldfastError,
-  parseWholeSnapshotName,
-  safetyTermsOf,
-} from '@holdfast/protocol';
+import { askAnew, countText, HoldfastError, parseWholeSnapshotName } from '@holdfast/protocol';
+import { safetyTermsOf } from '@holdfast/schedule';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';

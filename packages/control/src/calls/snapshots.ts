@@ -1,12 +1,8 @@
 /** Answers the calls about snapshots. */
 
 import { shownSnapshot } from '@holdfast/api/shapes/snapshot';
-import {
-  refuseOwnSnapshotName,
-  type Snapshot,
-  safetyTermsOf,
-  type VolumeNumber,
-} from '@holdfast/protocol';
+import { refuseOwnSnapshotName, type Snapshot, type VolumeNumber } from '@holdfast/protocol';
+import { safetyTermsOf } from '@holdfast/schedule';
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { SnapshotExpiry } from '../jobs/snapshot-expiry.ts';
 import { refuseNeededRound } from '../mirrors/rounds.ts';

@@ -315,8 +315,7 @@ export async function answerHere(
   // A disk that fails: the rest still tells.
   const space = await source.space().catch(() => undefined);
   const diskSpace = await parts.leaderDiskSpace().catch(() => undefined);
-  const volumes = volumeCountHere(parts);
-  const epoch = parts.map.current?.epoch ?? 0;
+  const [volumes, epoch] = [volumeCountHere(parts), parts.map.current?.epoch ?? 0];
   const [trash, backupLook] = [source.trash(), isBrief ? undefined : source.goneBackups()];
   const failure = source.diskFailure()?.message;
   const [encryption, bucketFailure] = [source.encryption(), source.bucketFailure()];

@@ -1,10 +1,5 @@
-import {
-  type LastBackup,
-  SAFETY_SNAPSHOT_MS,
-  type Snapshot,
-  safetySnapshotName,
-  type VolumeRecord,
-} from '@holdfast/protocol';
+import type { LastBackup, Snapshot, VolumeRecord } from '@holdfast/protocol';
+import { SAFETY_SNAPSHOT_MS, safetySnapshotName } from '@holdfast/schedule';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { expiredAmong, isForgotten, surplusAmong, whyBaseGoes } from './expiry-rules.ts';
@@ -69,23 +64,21 @@ describe('a safety snapshot', () => {
     expect([forgotten(WEEK_MS - 1), forgotten(WEEK_MS)]).toEqual([[], old]);
   });
 
-  it('makes room for newer ones, but for the first of each hour', () => {
-    fc.assert(
-      fc.property(fc.array(fc.nat(HOUR_MS / 8), { minLength: 20, maxLength: 100 }), (gaps) => {
-        let [atMs, left] = [0, [] as Snapshot[]];
-        const firsts = new Map<number, Snapshot>();
-        const all = gaps.map((gap) => {
-          atMs += gap + 1;
-          const taken = safety(atMs);
-          firsts.getOrInsert(Math.floor(atMs / HOUR_MS), taken);
-          const surplus = surplusAmong([...left, taken]);
-          left = [...left, taken].filter((one) => !surplus.includes(one));
-          return taken;
-        });
-        expect(new Set(left)).toEqual(new Set([...firsts.values(), ...all.slice(-10)]));
-      }),
-      { seed: 1, numRuns: 30 },
-    );
+  it('makes room for newer ones, but for the first of each hour', async () => {
+    const series = fc.array(fc.nat(HOUR_MS / 8), { minLength: 20, maxLength: 100 });
+    for (const gaps of await fc.sample(series, { seed: 1, numRuns: 30 })) {
+      let [atMs, left] = [0, [] as Snapshot[]];
+      const firsts = new Map<number, Snapshot>();
+      const all = gaps.map((gap) => {
+        atMs += gap + 1;
+        const taken = safety(atMs);
+        firsts.getOrInsert(Math.floor(atMs / HOUR_MS), taken);
+        const surplus = surplusAmong([...left, taken]);
+        left = [...left, taken].filter((one) => !surplus.includes(one));
+        return taken;
+      });
+      expect(new Set(left)).toEqual(new Set([...firsts.values(), ...all.slice(-10)]));
+    }
   });
 
   it('of a group goes with the others, and only when all have enough newer ones', () => {

@@ -7,12 +7,11 @@ import {
   OUTAGE_SNAPSHOTS,
   ownSnapshotPrefix,
   type RemovedRepository,
-  SAFETY_SNAPSHOT_MS,
   type Snapshot,
-  safetyTermsOf,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { OTHER_BACKUPS_MAX } from '@holdfast/registry';
+import { SAFETY_SNAPSHOT_MS, safetyTermsOf } from '@holdfast/schedule';
 
 /** Safety snapshots of a volume that stay until they expire, however many there are. Those of groups count apart. */
 const NEWEST_SAFETY_SNAPSHOTS = 10;

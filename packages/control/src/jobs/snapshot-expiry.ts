@@ -7,7 +7,6 @@ import {
   type MeantVolume,
   type RemovedRepository,
   type ShardId,
-  safetyTermsOf,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import type { RegistryState } from '@holdfast/registry';
@@ -19,6 +18,7 @@ import {
   type Workers,
   withDeadline,
 } from '@holdfast/runtime';
+import { safetyTermsOf } from '@holdfast/schedule';
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import {

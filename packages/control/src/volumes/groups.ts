@@ -8,12 +8,11 @@ import {
   levelOf,
   type Snapshot,
   SYSTEM_SHARD,
-  safetySnapshotName,
-  snapshotNameAt,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { RPC, type RpcServer } from '@holdfast/rpc';
+import { safetySnapshotName, snapshotNameAt } from '@holdfast/schedule';
 import {
   type PauseInShard,
   type ShardCallerOptions,

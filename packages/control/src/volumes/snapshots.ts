@@ -21,14 +21,17 @@ import {
   replacedText,
   SNAPSHOT_HOLDS_AT,
   type Snapshot,
-  safetySnapshotName,
-  snapshotNameAt,
   type ViewAnswers,
   type VolumeNumber,
   type VolumeOrigin,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { scheduledName, scheduledTime } from '@holdfast/schedule';
+import {
+  safetySnapshotName,
+  scheduledName,
+  scheduledTime,
+  snapshotNameAt,
+} from '@holdfast/schedule';
 import type { QueryShard, RunInShard } from '@holdfast/shard/calls/shard-calls';
 import type { Registry } from '@holdfast/shard/system/registry';
 import type { WhileFrozen } from './freezes.ts';

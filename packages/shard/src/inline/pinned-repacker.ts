@@ -66,7 +66,7 @@ export class PinnedRepacker {
     const failed = failuresOfRound(this.#options, signal, onFailure);
     if (!this.#hasAllTrees) await this.#findTrees();
     let nextMs = now() + pinnedLookMs;
-    for (const [tree, watched] of [...this.#trees]) {
+    for (const [tree, watched] of this.#trees) {
       if (signal.aborted) break;
       if (!this.#hasPins(tree)) this.#trees.delete(tree);
       if (!this.#hasPins(tree) || !canRepackPinned(state, tree)) continue;

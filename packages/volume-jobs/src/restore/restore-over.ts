@@ -20,9 +20,9 @@ import {
   nameBytes,
   nameText,
   RESTORES_AT,
-  safetySnapshotName,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { safetySnapshotName } from '@holdfast/schedule';
 import { attributeWarning } from '../attribute-warning.ts';
 import { isDirectory, makePlace, type OnThisHost, withBlockFolder } from '../block/image-files.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';

@@ -2,8 +2,7 @@
  * Safety snapshots keep what a volume was before a rollback or a restore. From feature level 4 on they expire, which their names
  * say by a time with nine decimals. No earlier release gave such names, and users cannot.
  */
-import { RESTORE_SNAPSHOTS } from './own-snapshots.ts';
-import { ROLLBACK_SNAPSHOTS } from './snapshot-names.ts';
+import { RESTORE_SNAPSHOTS, ROLLBACK_SNAPSHOTS } from '@holdfast/protocol';
 
 /** Milliseconds after which a safety snapshot expires: a week, as long as the trash keeps a volume by default. */
 export const SAFETY_SNAPSHOT_MS = 7 * 24 * 3_600_000;
@@ -35,7 +34,7 @@ export function safetySnapshotName(
 }
 
 /** What the name of a safety snapshot says. */
-export interface SafetyTerms {
+interface SafetyTerms {
   /** Milliseconds since the epoch. */
   readonly takenMs: number;
   /** The latest that it stays. */
