@@ -44,8 +44,15 @@ export class Postgres {
     return { uid: Number(uid), gid: Number(gid) };
   }
 
-  async initialise(): Promise<void> {
-    await this.#asOwner('initdb', ['-D', this.#data, '-A', 'trust', '--no-instructions']);
+  async initialise(...options: readonly string[]): Promise<void> {
+    await this.#asOwner('initdb', [
+      '-D',
+      this.#data,
+      '-A',
+      'trust',
+      '--no-instructions',
+      ...options,
+    ]);
   }
 
   /** Starts the server (again); resolves when it answers, recovery included. */

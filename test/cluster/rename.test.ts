@@ -90,13 +90,24 @@ it('two volumes swap their names, and each keeps its files, snapshots and backup
 });
 
 it('a new volume of the old name has none of its backups, unless it is made from them', async () => {
-  await holdfast('volume', 'rename', 'b', 'old');
-  await cluster.volume('b');
-  const restoring = holdfast('backup', 'restore', 'latest', '--volume', 'b', '--to', 'b', ...REPO);
+  writeFileSync(join(await cluster.volume('db'), 'file'), 'was db');
+  await backUp('db');
+  await holdfast('volume', 'rename', 'db', 'old');
+  await cluster.volume('db');
+  const restoring = holdfast(
+    'backup',
+    'restore',
+    'latest',
+    '--volume',
+    'db',
+    '--to',
+    'db',
+    ...REPO,
+  );
   await expect(restoring).rejects.toThrow("is 'old' now");
-  await holdfast('volume', 'rm', 'b');
-  await holdfast('volume', 'create', 'b', '--from-backup', 'nightly:b');
-  expect(textIn('b', 'file')).toBe('was a');
+  await holdfast('volume', 'rm', 'db');
+  await holdfast('volume', 'create', 'db', '--from-backup', 'nightly:db');
+  expect(textIn('db', 'file')).toBe('was db');
 });
 
 it("the snapshot of a volume's last backup goes when that is forgotten", async () => {
@@ -131,7 +142,7 @@ it('a block volume is renamed only while nobody uses it, and comes back from a f
   await end();
   await begin();
   await holdfast('cluster', 'restore', '--repo', PLACE, '--yes');
-  expect(readdirSync(host.path()).sort()).toEqual(['a', 'b', 'fast', 'old']);
+  expect(readdirSync(host.path()).sort()).toEqual(['a', 'b', 'db', 'fast', 'old']);
   expect(textIn('a', 'file')).toBe('was b');
   await holdfast('volume', 'rename', 'fast', 'faster');
   expect(await idsOf('faster')).toHaveLength(1);
