@@ -1,9 +1,12 @@
 // @module-tag long
 /** The space of a database under a schedule of snapshots. An hour of the schedule is a few hundred transactions here. */
 import { hash } from 'node:crypto';
-import { chown, mkdir, open, readdir } from 'node:fs/promises';
+import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { FileSystem, NodeReference } from '@holdfast/protocol';
 import { expect, it, onTestFinished } from 'vitest';
+import { presentOf, snapshotRoot } from '../../packages/volume-jobs/src/snapshot-hold.ts';
+import { connectToCluster } from '../../packages/volume-jobs/src/this-host.ts';
 import { AttachingHost } from '../cluster/attaching-host.ts';
 import { startLocalCluster, until } from '../demo/local-cluster.ts';
 import { Postgres } from './postgres.ts';
@@ -13,22 +16,29 @@ const CHECKPOINTS_PER_HOUR = 2;
 /** For each of four clients, between two checkpoints. */
 const TRANSACTIONS = 75;
 const BLOCK_BYTES = 4_096;
+const READ_BYTES = 2 ** 20;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
 /** The rule of what to keep: the last two, and older ones thinned out. */
 const isKept = (hour: number, now: number): boolean => hour > now - 2 || hour % 3 === 0;
 
-/** Adds the blocks of all files below a directory to `blocks`, each by its place and its bytes. */
-async function addBlocks(directory: string, blocks: Set<string>): Promise<void> {
-  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile()) continue;
-    await using file = await open(join(entry.parentPath, entry.name));
-    // WAL files are renamed, and an inode's number differs from snapshot to snapshot.
-    const name = entry.parentPath.endsWith('/wal') ? 'wal' : entry.name;
-    const bytes = await file.readFile();
-    for (let at = 0; at < bytes.length; at += BLOCK_BYTES) {
-      const block = bytes.subarray(at, at + BLOCK_BYTES);
-      if (!block.equals(ZEROS)) blocks.add(`${name} ${at} ${hash('md5', block)}`);
+const AS_ROOT = { uid: 0, gid: 0, pid: 0, requestId: 0 };
+
+/** Adds the blocks of all files below a directory to `blocks`, each by its place and its bytes. A block volume has one file, its image. */
+async function addBlocks(
+  fileSystem: FileSystem,
+  directory: NodeReference,
+  blocks: Set<string>,
+): Promise<void> {
+  for (const { node, attributes } of (await fileSystem.readDirectory(directory, 0, 256, AS_ROOT))
+    .entries) {
+    if (attributes.kind === 'directory') await addBlocks(fileSystem, node, blocks);
+    for (let at = 0; attributes.kind === 'file' && at < attributes.size; at += READ_BYTES) {
+      const bytes = Buffer.concat(await fileSystem.read(node, at, READ_BYTES, AS_ROOT));
+      for (let from = 0; from < bytes.length; from += BLOCK_BYTES) {
+        const block = bytes.subarray(from, from + BLOCK_BYTES);
+        if (!block.equals(ZEROS)) blocks.add(`${node.ino} ${at + from} ${hash('md5', block)}`);
+      }
     }
   }
 }
@@ -44,7 +54,7 @@ it.for(['file', 'block'])(
     await host.start();
     const { peer } = host;
     const owner = Postgres.owner();
-    const Opts = { type, size: '512M', uid: `${owner.uid}`, gid: `${owner.gid}` };
+    const Opts = { type, size: '192M', uid: `${owner.uid}`, gid: `${owner.gid}` };
     await host.docker('Create', { Name: 'pg', Opts });
     await peer.holdfast('volume', 'attach', 'pg');
     onTestFinished(async () => {
@@ -89,8 +99,14 @@ it.for(['file', 'block'])(
 
     const measure = async () => {
       const blocks = new Set<string>();
-      const add = (hour: number) =>
-        addBlocks(join(host.volumesPath, 'pg', '.snapshots', String(hour)), blocks);
+      await using ending = new AsyncDisposableStack();
+      const client = ending.adopt(await connectToCluster(peer.dataDirectory), (one) => one.close());
+      const [fileSystem, root] = [
+        client.fileSystem(),
+        presentOf(await client.volumes.byName('pg')),
+      ];
+      const add = async (hour: number) =>
+        addBlocks(fileSystem, await snapshotRoot(fileSystem, root, String(hour)), blocks);
       // The newest snapshot is the database as it is now.
       await add(HOURS);
       const bytes = blocks.size * BLOCK_BYTES;

@@ -202,14 +202,14 @@ export class InlineWorld {
     while (!(await holds())) await new Promise(setImmediate);
   }
 
-  /** Runs the mover until no bytes are inline, and the repackers have been through all volumes. */
-  async repack(): Promise<void> {
+  /** Runs the mover until the repackers have been through all volumes, and by default until no bytes are inline. */
+  async repack(isDone = () => this.isMoved()): Promise<void> {
     this.#workers.ended.clear();
     this.mover.start();
     await this.until(
       async () =>
         ['repack', 'repack-snapshots'].every((name) => this.#workers.ended.has(name)) &&
-        (await this.isMoved()),
+        (await isDone()),
     );
     await this.mover.stop();
   }
