@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { check, freedChunks, planReclaim, ReclaimPlaces } from '@holdfast/metadata';
 import {
   INTERNAL_SESSION,
@@ -46,9 +47,7 @@ class Family {
 
   #internal(operation: Operation, volume: number): void {
     const { world } = this;
-    expect(
-      world.apply(world.command(operation, volume as VolumeNumber, INTERNAL_SESSION)),
-    ).toMatchObject({ ok: true });
+    assert(world.apply(world.command(operation, volume as VolumeNumber, INTERNAL_SESSION)).ok);
   }
 
   step(): void {
@@ -103,10 +102,10 @@ class Family {
     for (const { chunk } of await freedChunks(world.state, 0, 4096)) world.chunks.delete(chunk);
     for (const chunk of world.deleted) world.chunks.delete(chunk);
     for (const [volume, text] of this.#texts)
-      expect((await world.read(this.#ino, { volume })).text).toBe(text);
+      assert.equal((await world.read(this.#ino, { volume })).text, text);
     for (const [at, text] of this.#snapshots)
-      expect((await world.read(this.#ino, { at })).text).toBe(text);
-    expect([...(await check(world.state)), ...world.errors]).toEqual([]);
+      assert.equal((await world.read(this.#ino, { at })).text, text);
+    assert.deepEqual([...(await check(world.state)), ...world.errors], []);
   }
 }
 

@@ -22,6 +22,7 @@ import {
   STAGE_PREFIX,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { expiryOf } from '@holdfast/schedule';
 import { presentName } from '../present-name.ts';
 import { hasContent, isIncomplete, presentOf, setLock, snapshotRoot } from '../snapshot-hold.ts';
 
@@ -134,7 +135,7 @@ export class ReceiveHold {
     if (await this.#mayHaveOthersWork(kept, mark, own))
       this.#warn(
         name,
-        `a receive that did not end was undone; what the volume had until now is kept as ${name}@${kept.name}: remove that if nobody else has written to it`,
+        `a receive that did not end was undone; what the volume had until now is kept as ${name}@${kept.name}${untilText(kept.name)}: remove that if nobody else has written to it`,
       );
     else await this.#client.snapshots.remove(this.#volume, kept.name);
     await this.unmark(mark);
@@ -202,6 +203,12 @@ export class ReceiveHold {
       else await this.unmark(mark);
     }
   }
+}
+
+/** For people, behind the name of a safety snapshot: when it expires, if it does. */
+export function untilText(name: string): string {
+  const at = expiryOf({ name });
+  return at === undefined ? '' : ` until ${at}, or for good with 'holdfast snapshot keep'`;
 }
 
 /** Whether a snapshot is one to go back to, and no content that was received. */

@@ -31,7 +31,13 @@ import { identityOf, type StreamReport } from '../send-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { policyElsewhere } from '../volume-record.ts';
 import { whyStopped } from '../why-stopped.ts';
-import { isChangedSince, isReceiveMark, type ReceiveHold, withReceiveHold } from './hold.ts';
+import {
+  isChangedSince,
+  isReceiveMark,
+  type ReceiveHold,
+  untilText,
+  withReceiveHold,
+} from './hold.ts';
 import { framesOf, refuseDamagedFile, refuseInputIn, type StreamInput } from './input.ts';
 import { goesOnFrom, noteReceived, RECEIVE_STAGE, receivedSoFar } from './progress.ts';
 
@@ -409,7 +415,7 @@ async function receiveChange(
     if (kept !== undefined)
       onWarning(
         now,
-        `--force rolled it back to ${now}@${base.name}; what it was before is kept as ${now}@${kept}`,
+        `--force rolled it back to ${now}@${base.name}; what it was before is kept as ${now}@${kept}${untilText(kept)}`,
       );
     const reason = withQuotaAdvice(whyStopped(error, signal), now);
     // The seal has ended with the session, so others may have written to the same files since.
