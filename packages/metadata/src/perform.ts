@@ -36,6 +36,7 @@ import {
   releaseForRemoteClone,
 } from './operations/remote-clones.ts';
 import { rename } from './operations/rename.ts';
+import { repack } from './operations/repack.ts';
 import { acknowledgeRollback, rollbackVolume } from './operations/rollback.ts';
 import {
   closeSession,
@@ -45,7 +46,7 @@ import {
   openSession,
   releaseOrphans,
 } from './operations/sessions.ts';
-import { createSnapshot, removeSnapshot } from './operations/snapshots.ts';
+import { createSnapshot, keepSnapshot, removeSnapshot } from './operations/snapshots.ts';
 import { trashVolume, untrashVolume } from './operations/trash.ts';
 import {
   downgradeDelegation,
@@ -75,6 +76,7 @@ const OPERATIONS: {
   'create-snapshot': createSnapshot,
   'snapshot-before-outage': snapshotBeforeOutage,
   'remove-snapshot': removeSnapshot,
+  'keep-snapshot': keepSnapshot,
   'clone-volume': cloneVolume,
   'hold-snapshot': holdForRemoteClone,
   'release-snapshot': releaseForRemoteClone,
@@ -96,6 +98,7 @@ const OPERATIONS: {
   'write-extents': writeExtents,
   fallocate,
   'move-inline': moveInline,
+  repack,
   'set-xattr': forOwners(setXattr),
   'remove-xattr': forOwners(removeXattr),
   'note-accesses': noteAccesses,

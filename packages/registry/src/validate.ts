@@ -280,7 +280,13 @@ const CHANGES: {
   'cancel-create': ofVolume,
   'volume-ready': { ...ofVolume, revision: maybeNumber },
   'begin-remove': { name: text, number: maybeNumber, force: flag, forGood: maybeFlag, since },
-  'begin-rename': { op: FIELD_CHECKS.since(3, any), name: text, to: text, since },
+  'begin-rename': {
+    op: FIELD_CHECKS.since(3, any),
+    name: text,
+    to: text,
+    staysInUse: FIELD_CHECKS.since(4, maybeFlag),
+    since,
+  },
   'volume-trashed': { ...ofVolume, revision: number, snapshots: number, until: text },
   'measure-trash': { ...ofVolume, bytes: number },
   'restore-trash': { ...ofVolume, name: text, since },
@@ -347,7 +353,7 @@ const CHANGES: {
   },
   'revoke-claim': run,
   'ask-job': { job },
-  'remove-repository': { name: text },
+  'remove-repository': { name: text, isNoted: FIELD_CHECKS.since(4, maybeFlag) },
   'set-bucket': {
     op: FIELD_CHECKS.since(2, any),
     bucket: fieldsOf<BucketAccess>({

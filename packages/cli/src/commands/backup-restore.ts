@@ -30,13 +30,15 @@ import { refuseHarm } from '@holdfast/volume-jobs/restore/refuse-harm';
 import { parseRestoreTarget, type RestoreTarget } from '@holdfast/volume-jobs/restore/restore-over';
 import { placeSingleEntry } from '@holdfast/volume-jobs/restore/single-entry';
 import { hasContent, presentOf } from '@holdfast/volume-jobs/snapshot-hold';
-import { connectToCluster, ownClusterId } from '@holdfast/volume-jobs/this-host';
+import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { type ProjectOptions, selectionOf, withProject } from '../group-options.ts';
+import { ownCluster } from '../own-cluster.ts';
 import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
+import { expiryLines, keptExpiry } from '../snapshots.ts';
 import { warningTo } from '../warnings.ts';
 import { collected } from './backup-keep.ts';
 import { restoreGroup } from './backup-restore-group.ts';
@@ -149,9 +151,9 @@ async function restoreHere(
   if (target.where === 'host')
     await refuseContainerPath(resolve(target.directory), 'restore into a volume');
   const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
-  const clusterId = await ownClusterId(dataDirectory);
+  const cluster = await ownCluster(contextOf(command), { isNeeded: target.where === 'volume' });
   const snapshot = await namingDamaged(output, (onDamaged) =>
-    chooseBackup(repository, id, { volume: options.volume, clusterId, onDamaged }),
+    chooseBackup(repository, id, { volume: options.volume, cluster, onDamaged }),
   );
   const work = { repository, place, snapshot, target, options };
   const { counts, kept, policy } = await working(
@@ -167,11 +169,15 @@ async function restoreHere(
   });
   const facts = { id: snapshot.id, time: timeText(snapshot.timeNs), to: options.to, ...counts };
   const { problems } = counts;
-  output.result({ ...facts, ...(kept !== undefined && { kept }), ...policy }, () => [
-    restoreLine(snapshot, options, counts),
-    ...policyLines(policy),
-    ...(kept === undefined ? [] : [`what was there until now is kept as ${kept}`]),
-  ]);
+  output.result(
+    { ...facts, ...(kept !== undefined && { kept }), ...keptExpiry(kept), ...policy },
+    () => [
+      restoreLine(snapshot, options, counts),
+      ...policyLines(policy),
+      ...(kept === undefined ? [] : [`what was there until now is kept as ${kept}`]),
+      ...expiryLines(kept),
+    ],
+  );
   if (problems > 0)
     throw new HoldfastError(
       'CORRUPT',

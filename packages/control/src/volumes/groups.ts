@@ -5,13 +5,14 @@ import {
   GROUP_VOLUMES_MAX,
   HoldfastError,
   LIMITS,
-  ROLLBACK_SNAPSHOTS,
+  levelOf,
   type Snapshot,
   SYSTEM_SHARD,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { RPC, type RpcServer } from '@holdfast/rpc';
+import { safetySnapshotName, snapshotNameAt } from '@holdfast/schedule';
 import {
   type PauseInShard,
   type ShardCallerOptions,
@@ -27,7 +28,7 @@ import {
   refuseBelowGroups,
 } from './group-snapshots.ts';
 import { type GroupMember, GroupPause, untilHeld } from './one-instant.ts';
-import { nowNs, snapshotNameAt, type VolumeSnapshots } from './snapshots.ts';
+import { nowNs, type VolumeSnapshots } from './snapshots.ts';
 
 declare module '@holdfast/rpc' {
   interface RpcAnswers {
@@ -127,7 +128,8 @@ export class VolumeGroups {
     const members = await this.#members(volumes);
     return untilHeld('no volume is rolled back', async () => {
       const timeNs = nowNs();
-      const keep = `${ROLLBACK_SNAPSHOTS}${snapshotNameAt(timeNs)}`;
+      const level = levelOf(this.#caller.map.current);
+      const keep = safetySnapshotName('rollback', { timeNs, level, isOfGroup: members.length > 1 });
       const planned = await this.#planRollback(members, { name, keep, force });
       const pause = new GroupPause(this.#pause, timeNs, planned);
       try {

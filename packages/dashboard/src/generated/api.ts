@@ -1668,7 +1668,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash */
+        /** Give a volume that is not in use another name; it keeps its snapshots, schedules and backups */
         post: {
             parameters: {
                 query?: {
@@ -1685,6 +1685,11 @@ export interface paths {
                 content: {
                     "application/json": {
                         name: string;
+                        /**
+                         * @description also if it was bound to a claim of Kubernetes, whose PersistentVolume is gone
+                         * @default false
+                         */
+                        force?: boolean;
                     };
                 };
             };
@@ -1695,7 +1700,9 @@ export interface paths {
                         [name: string]: unknown;
                     };
                     content: {
-                        "application/json": components["schemas"]["Nothing"];
+                        "application/json": {
+                            volume: components["schemas"]["Volume"];
+                        };
                     };
                 };
                 /** @description Default Response */
@@ -2587,6 +2594,68 @@ export interface paths {
                         "application/json": {
                             /** @description one for each volume, in their order */
                             readonly snapshots: components["schemas"]["Snapshot"][];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/volumes/{volume}/snapshots/{name}/keep": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Keep a snapshot for good that would expire, or of which the status reminds */
+        post: {
+            parameters: {
+                query?: {
+                    /** @description from GET /v1/volumes/{volume}/since: no other volume of the name is meant */
+                    number?: number;
+                };
+                header?: never;
+                path: {
+                    volume: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            snapshot: components["schemas"]["Snapshot"];
                         };
                     };
                 };
@@ -6604,6 +6673,8 @@ export interface components {
         VolumeInput: {
             number: number;
             name: string;
+            /** @description the last few, the newest last */
+            readonly formerNames?: string[];
             shard: number;
             policy: {
                 /**
@@ -7244,6 +7315,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -7263,6 +7341,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -7858,6 +7943,8 @@ export interface components {
         Volume: {
             number: number;
             name: string;
+            /** @description the last few, the newest last */
+            readonly formerNames?: string[];
             shard: number;
             policy: {
                 /**
@@ -8498,6 +8585,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -8517,6 +8611,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */

@@ -46,6 +46,8 @@ const INTENT_PEERS_MAX = 16;
 const BATCHES_MAX = 4_096;
 /** The highest tree number that fits in a key. Trees of rollbacks are numbered above volumes. */
 const TREES_MAX = 2 ** 24 - 1;
+/** Likewise of a region. */
+const REGION_MAX = 2 ** 40 - 1;
 /** The most bases below a snapshot that a shard reports. */
 const DEPTH_MAX = 8;
 
@@ -70,6 +72,7 @@ const lock = object({
 
 const isChunk = (value: unknown): boolean => typeof value === 'string' && isChunkId(value);
 const chunk = being('a chunk id', isChunk);
+const inChunk = whole(LIMITS.chunkBytesMax);
 const chunkOrNone = being("a chunk id or ''", (value) => value === '' || isChunk(value));
 
 const chunkSource: Shape = {
@@ -193,7 +196,12 @@ const OPERATIONS: {
     unlessRestoring: optional(flag),
   },
   'snapshot-before-outage': { op: since4, outage: count },
-  'remove-snapshot': { name, generation: optional(generation) },
+  'remove-snapshot': {
+    name,
+    generation: optional(generation),
+    unlessKept: FIELD_CHECKS.since(4, optional(flag)),
+  },
+  'keep-snapshot': { op: since4, name, generation },
   'clone-volume': {
     name: latin1(LIMITS.volumeNameBytesMax),
     from: whole(LIMITS.volumesMax, 1),
@@ -310,6 +318,19 @@ const OPERATIONS: {
     contentVersion: whole(Number.MAX_SAFE_INTEGER),
     extents,
     seen: optional(extents),
+  },
+  repack: {
+    op: since4,
+    content: ino,
+    region: whole(REGION_MAX),
+    from: whole(Number.MAX_SAFE_INTEGER),
+    to: optional(generation),
+    chunk,
+    chunkLength: inChunk,
+    copies: list(
+      object({ chunk, offset: inChunk, length: inChunk, at: inChunk }),
+      LIMITS.writeExtentsMax,
+    ),
   },
   'set-xattr': {
     asOwner,

@@ -15,7 +15,7 @@ import { entriesOf } from '../state/range-scans.ts';
 import type { StateReader, StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
 import { tallyOf } from './pieces.ts';
-import { shareOf } from './shared-chunks.ts';
+import { holdersOf } from './shared-chunks.ts';
 
 /** A chunk, its length, and how many of its bytes files and snapshots refer to. */
 export interface ChunkUse {
@@ -25,6 +25,8 @@ export interface ChunkUse {
   readonly liveBytes: number;
   /** The part of it that counts for this tree's space: less than 1 if other trees hold it too. */
   readonly share: number;
+  /** How many would have to copy their bytes to free it. Infinity while flattening has counted only some of this tree's. */
+  readonly holders: number;
 }
 
 /** A region of a file, and how many bytes of each chunk it refers to. */
@@ -54,6 +56,12 @@ export function pinnedUpTo(state: StateReader, tree: VolumeNumber): number {
   return record?.isClosed === false ? record.newestPin : Number.POSITIVE_INFINITY;
 }
 
+/** The bytes that a tree's files take, without holes. 0 when it is gone. */
+export function usedBytesOf(state: StateReader, tree: VolumeNumber): number {
+  const bytes = state.get(volumeKey(tree));
+  return bytes === undefined ? 0 : VOLUME.decode(bytes).usedBytes;
+}
+
 /** See {@link ChunkUse.liveBytes}. */
 export function liveBytesOf(state: StateReader, tree: VolumeNumber, chunk: ChunkId): number {
   const bytes = state.get(chunkKey(tree, chunk));
@@ -66,9 +74,13 @@ export function liveBytesOf(state: StateReader, tree: VolumeNumber, chunk: Chunk
  */
 export async function* chunkUses(state: StateSource, tree: VolumeNumber): AsyncGenerator<ChunkUse> {
   for await (const [key, bytes] of entriesOf(state, kindRange(tree, KIND.chunk))) {
-    const { length, liveBytes, loan } = CHUNK.decode(bytes);
-    const chunk = chunkIn(key);
-    yield { chunk, length, liveBytes, share: shareOf(new Transaction(state), { chunk, loan }) };
+    const { length, liveBytes, from, loan } = CHUNK.decode(bytes);
+    const [transaction, chunk] = [new Transaction(state), chunkIn(key)];
+    const { trees, loans } = holdersOf(transaction, { chunk, loan });
+    const isPartial = from !== undefined && from === transaction.read(VOLUME, volumeKey(tree))?.baseVolume;
+    // A borrowed chunk counts in its own shard, which may still show it.
+    const [share, others] = loan === undefined ? [1 / trees, loans] : [0, loans + 1];
+    yield { chunk, length, liveBytes, share, holders: isPartial ? Number.POSITIVE_INFINITY : trees + others };
   }
 }
 

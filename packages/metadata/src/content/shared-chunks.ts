@@ -33,11 +33,6 @@ export function isShared(transaction: Transaction, held: HeldChunk): boolean {
   return trees + loans > 1 || held.loan !== undefined;
 }
 
-/** The part of a chunk that counts for the space of one tree that holds it. A borrowed chunk counts in its own shard. */
-export function shareOf(transaction: Transaction, held: HeldChunk): number {
-  return held.loan === undefined ? 1 / holdersOf(transaction, held).trees : 0;
-}
-
 /** Whether a chunk of this shard was shared at some time, and something still holds it. */
 export function wasShared(transaction: Transaction, chunk: ChunkId): boolean {
   return transaction.read(SHARED_CHUNK, keyOf({ chunk })) !== undefined;

@@ -96,7 +96,15 @@ export type Operation =
    * name is unknown or belongs to another `generation`, so that a late retry cannot remove a newer
    * snapshot.
    */
-  | { readonly op: 'remove-snapshot'; readonly name: string; readonly generation?: number }
+  | {
+      readonly op: 'remove-snapshot';
+      readonly name: string;
+      readonly generation?: number;
+      /** CONFLICT for one that is kept. Since feature level 4. */
+      readonly unlessKept?: boolean;
+    }
+  /** Sets {@link Snapshot.isKept}. ENOENT as for remove-snapshot. Since feature level 4. */
+  | { readonly op: 'keep-snapshot'; readonly name: string; readonly generation: number }
   /**
    * Creates the command's volume as a clone of a snapshot of another volume in this shard, in
    * constant time. The clone pins the snapshot's generation until it is flattened: removing the
@@ -220,6 +228,29 @@ export type Operation =
        * block is not worth the fragmentation.
        */
       readonly seen?: readonly ExtentWrite[];
+    }
+  /**
+   * Says that `chunk` has copies of ranges of other chunks. A region's record and its older versions refer to the copies from now on,
+   * so snapshots keep sharing these bytes. Versions that a clone inherits stay as they are. Chunks never change, so this needs no
+   * condition. ENOENT if nothing refers to the ranges. Since feature level 4.
+   */
+  | {
+      readonly op: 'repack';
+      /** The number of a file's content, and which MiB of it. */
+      readonly content: number;
+      readonly region: number;
+      /** Only versions that lived in the generations [from, to) are looked at. Without `to`, up to the present. */
+      readonly from: number;
+      readonly to?: number;
+      readonly chunk: ChunkId;
+      readonly chunkLength: number;
+      /** `at`: where the copy is in `chunk`. */
+      readonly copies: readonly {
+        readonly chunk: ChunkId;
+        readonly offset: number;
+        readonly length: number;
+        readonly at: number;
+      }[];
     }
   | AccessOperation
   | UseOperation
@@ -507,6 +538,8 @@ export interface Snapshot {
    * characters. The shard stores it but never interprets it.
    */
   readonly origin?: string;
+  /** A user wants it to stay, although Holdfast has taken it. Since feature level 4. */
+  readonly isKept?: true;
 }
 
 /** Result of a command: an answer or a refusal, equal on every replica. */
