@@ -74,7 +74,7 @@ class World {
           unlessAborted(
             this.leader.poll(report, () => mayWrite),
             signal,
-          ),
+          ).then((orders) => orders ?? Promise.reject(signal.reason)),
       },
       containers: {
         hasVolumes: () => true,

@@ -12,7 +12,6 @@ import {
   type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { INTENDED_BYTES_MAX } from '../../packages/client/src/write-back/batches/sending-limits.ts';
 import { packed } from '../../packages/client/src/write-back/data/small-writes.ts';
 import type { LoggedStep } from '../../packages/client/src/write-back/journal/log-records.ts';
 import type { AskRecords } from '../../packages/metadata/src/delegation/known-state.ts';
@@ -147,12 +146,7 @@ export class Holder {
     const { roll, store } = this.#options;
     // Never, for every file, or for those that are written a lot.
     const bytesMin = [Number.POSITIVE_INFINITY, 1, 5000][roll(3)];
-    const sending = await packed(
-      steps.splice(0),
-      async (bytes) => store(bytes),
-      INTENDED_BYTES_MAX,
-      bytesMin,
-    );
+    const sending = await packed(steps.splice(0), async (bytes) => store(bytes), bytesMin);
     const batch = { op: 'batch', steps: sending, nextInode } as const;
     const sent = await this.#options.execute(session, batch);
     if (!sent.ok) throw new Error(`a batch was refused: ${sent.code} ${sent.message}`);

@@ -2,7 +2,6 @@
 import {
   type ChunkId,
   LIMITS,
-  levelOf,
   type PeerNumber,
   partitionOf,
   placementOf,
@@ -41,7 +40,6 @@ export class ReadReports {
     this.#chunks.clear();
     this.#timer = undefined;
     const { map } = this.#cluster;
-    if (levelOf(map) < 2) return;
     const running = map.peers.filter(({ state }) => state === 'up');
     const byPeer = new Map(running.map(({ number }) => [number, [] as ChunkId[]]));
     for (const chunk of chunks)

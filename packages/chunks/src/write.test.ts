@@ -38,6 +38,8 @@ function threePeers(): { cluster: ChunkCluster; answers: PromiseWithResolvers<An
     map: { epoch: 1, peers, partitions } as unknown as ClusterMap,
     operationWaitMs: 0,
     identity: {},
+    // A restricted client sends each copy itself, so a call stands for one copy.
+    restriction: {} as NonNullable<ChunkCluster['restriction']>,
     ready: async () => {},
     refresh: async () => {},
     connections: { to: () => ({ call }) as ChunkConnection },

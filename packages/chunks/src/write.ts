@@ -10,7 +10,6 @@ import {
   HoldfastError,
   hasEnoughPeers,
   LIMITS,
-  levelOf,
   lonePeer,
   makeChunkId,
   PARTITION_COUNT,
@@ -408,7 +407,7 @@ export class ChunkWriter {
     checked: CheckedBytes,
     peers: readonly PeerNumber[],
   ): (peer: PeerNumber) => Promise<void> {
-    const { map, identity, restriction } = this.#cluster;
+    const { identity, restriction } = this.#cluster;
     const calls: CopyCalls = {
       send: async (peer, forward) => {
         const header = { ...asked, epoch: this.#cluster.map.epoch, ...(forward && { forward }) };
@@ -420,7 +419,7 @@ export class ChunkWriter {
       },
     };
     const areSound = peers.every((peer) => !this.#failing.has(peer));
-    const mayForward = areSound && restriction === undefined && levelOf(map) >= 3;
+    const mayForward = areSound && restriction === undefined;
     const remote = peers.filter((peer) => peer !== identity.number);
     const how = { bytes: checked.body.length, mayForward };
     const copyRemote = this.#forwarding.plan(remote, how, calls);

@@ -28,6 +28,7 @@ import {
 import { keepTrying } from '@holdfast/runtime';
 import { BackupRuns } from './admin/backup-jobs.ts';
 import { HookCalls } from './admin/hooks.ts';
+import { registryCaller } from './admin/registry-calls.ts';
 import { Repositories } from './admin/repositories.ts';
 import { Snapshots } from './admin/snapshots.ts';
 import { Volumes } from './admin/volumes.ts';
@@ -154,7 +155,7 @@ export class ClusterClient {
     this.volumes = new Volumes(cluster);
     this.repositories = new Repositories(cluster);
     this.jobs = new BackupRuns(cluster);
-    this.hooks = new HookCalls(cluster);
+    this.hooks = new HookCalls(registryCaller(cluster));
     this.snapshots = new Snapshots({
       cluster,
       volumes: this.volumes,
@@ -347,7 +348,6 @@ export class ClusterClient {
           onSlow: () => writer.bulk.slowed(),
           votersOf: (shard) => this.#votersOf(shard),
         },
-        level: () => cluster.level,
         mayPack: (volume) => {
           const policy = records.knownByNumber(volume)?.policy;
           return policy === undefined || writer.mayPromise(policy);

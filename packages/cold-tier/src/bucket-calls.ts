@@ -1,4 +1,4 @@
-/** What peers ask each other about the bucket. A build without these methods counts as a peer that does not answer. */
+/** What peers ask each other about the bucket. */
 import type { DiskSet } from '@holdfast/chunk-store';
 import {
   type ChunkId,

@@ -8,7 +8,6 @@ import {
   type DiskReport,
   HoldfastError,
   isDiskOut,
-  levelOf,
   type PeerRecord,
 } from '@holdfast/protocol';
 import type { Registry } from '@holdfast/shard/system/registry';
@@ -104,8 +103,7 @@ export class BucketSettings {
   }
 
   async #access(): Promise<BucketAccess | undefined> {
-    const { registry, map } = this.#parts;
-    return levelOf(map.current) < 2 ? undefined : (await registry.view({ view: 'bucket' })).bucket;
+    return (await this.#parts.registry.view({ view: 'bucket' })).bucket;
   }
 
   async #refuseIncomplete(access: BucketAccess, bucket: ChunkBucket): Promise<void> {

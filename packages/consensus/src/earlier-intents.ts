@@ -1,4 +1,4 @@
-/** The intent logs that builds below feature level 3 kept in the write-ahead log. They are only read and freed. */
+/** Reads and frees the intent logs of feature levels 1 and 2, which lie in the write-ahead log and may hold synced writes. */
 import {
   decode,
   HoldfastError,
@@ -12,15 +12,13 @@ import type { Wal } from './wal.ts';
 
 /** Groups of the write-ahead log with lower numbers are shards. */
 const FIRST_INTENT_GROUP = 2 ** 16;
-/** The term of a log whose entries a leader has taken. A peer that goes back to an earlier build then adds nothing to it. */
-const TAKEN = 2;
 /** Bytes of entries in one answer, above which the next ones are left to the next question. */
 const TAKEN_BYTES = 2 ** 21;
 
 /** One entry: each says whose it is. The first of a log has no intent, and the others lie one above their position. */
 type StoredIntent = readonly [ShardId, SessionId, epoch: number, intent: Uint8Array, owner: string];
 
-type LogFile = Pick<Wal, 'groups' | 'append' | 'drop'>;
+type LogFile = Pick<Wal, 'groups' | 'drop'>;
 
 /** The shards that a write-ahead log knows, in order, and their logs. */
 export function shardLogs({ groups }: Pick<Wal, 'groups'>): (readonly [ShardId, GroupLog])[] {
@@ -62,8 +60,6 @@ export class EarlierIntents {
       .sort((one, other) => other.lastIndex() - one.lastIndex());
     if (log === undefined)
       throw new HoldfastError('NOT_FOUND', 'this peer does not have that intent log');
-    const hardState = { term: TAKEN, vote: 0, commit: 0 };
-    await this.#wal.append({ group: log.group, hardState, mustSync: true });
     return entriesFrom(log, Math.max(from + 1, log.firstIndex()), TAKEN_BYTES)
       .filter(({ index }) => index > 1)
       .map(({ index, data }) => ({ index: index - 1, intent: decode<StoredIntent>(data)[3] }));

@@ -48,7 +48,7 @@ export async function readStoppedLog(directory: string): Promise<StoppedLog> {
     damage = describeFailure(error).split('. ')[0];
   }
   const { groups } = replay;
-  const intents = new EarlierIntents({ groups, append: nothing, drop: nothing });
+  const intents = new EarlierIntents({ groups, drop: nothing });
   return { groups, intents, damage, close };
 }
 

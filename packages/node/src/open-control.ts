@@ -149,14 +149,14 @@ export function openControl(
 
 /** The calls about what is done with volumes that exist. */
 function volumeWorkHandlers(core: Core, jobs: ReturnType<typeof openJobs>, groups: VolumeGroups) {
-  const { registry, map, volumes, snapshots, freezes } = core;
+  const { registry, volumes, snapshots, freezes } = core;
   return {
     attachments: attachmentHandlers({ registry, volumes, freezes }),
     snapshots: snapshotHandlers(snapshots, groups, registry),
     trash: trashHandlers({ registry, volumes }),
     repositories: repositoryHandlers(registry, snapshots),
     backups: backupHandlers({ registry, jobs: jobs.backupJobs }),
-    schedules: scheduleHandlers({ registry, map }),
+    schedules: scheduleHandlers({ registry }),
     hooks: hookHandlers(jobs.hooks),
     restores: restoreHandlers({ registry, volumes }),
   };

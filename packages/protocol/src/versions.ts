@@ -41,16 +41,16 @@ export function levelOf(map: { readonly level?: number } | undefined): number {
 export function checkCallerLevel(supported: number, level: number): void {
   const oldest = FEATURE_LEVEL - 1;
   if (supported >= Math.max(level, oldest)) return;
-  const reason =
+  const here = `this build of Holdfast supports only level ${supported}; upgrade this host`;
+  const message =
     supported < level
-      ? `the cluster is at feature level ${level}`
-      : `a peer runs a build that works only beside those of feature level ${oldest} or higher`;
-  throw new HoldfastError(
-    'OTHER_VERSION',
-    `${reason}, and this build of Holdfast supports only level ${supported}; upgrade this host`,
-    { detail: { supported, level } },
-  );
+      ? `the cluster is at feature level ${level}, and ${here}`
+      : `a peer runs a build that works only beside those of feature level ${oldest} or higher, and ${here}. ${SKIPPING_LEVELS}`;
+  throw new HoldfastError('OTHER_VERSION', message, { detail: { supported, level } });
 }
+
+/** The upgrade step for a cluster with builds that are too old to run beside this one. */
+export const SKIPPING_LEVELS: string = `Either upgrade all hosts to a build of level ${FEATURE_LEVEL - 1} first, or stop Holdfast on all of them and install one of level ${FEATURE_LEVEL}; then run 'holdfast cluster upgrade --finish'`;
 
 /** The refusal of something that a later build has stored. It is not damage: nothing may be repaired or discarded. */
 export function newerFormat(what: string): HoldfastError {

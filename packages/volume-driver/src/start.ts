@@ -254,7 +254,7 @@ function reporterOf(
   const uses = local && new ContainerUses(local.engine, attachments.mounts);
   const measure = async () => ({
     ...(uses && { containers: await uses.list() }),
-    ...(names && levelOf(route.map()) >= 3 && { hidden: names.hidden }),
+    ...(names && { hidden: names.hidden }),
     ...(levelOf(route.map()) >= 4 && { refused: attachments.refusedServers() }),
   });
   return new Reporter({ ...route, source: 'volume-driver', outbox, measure, workers });

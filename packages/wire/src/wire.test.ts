@@ -464,7 +464,9 @@ describe('calls over mutual TLS', () => {
     const tooOld = client({ greeting: { ...build, level: FEATURE_LEVEL - 2 } });
     await expect(tooOld.call('echo', {})).rejects.toMatchObject({
       code: 'OTHER_VERSION',
-      message: expect.stringMatching(/only beside those of feature level .*; upgrade this host/),
+      message: expect.stringMatching(
+        /only beside those of feature level .*; upgrade this host\. .* 'holdfast cluster upgrade --finish'/,
+      ),
     });
   });
 

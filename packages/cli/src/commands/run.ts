@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import type { Admin } from '@holdfast/api/client';
 import { processUsing } from '@holdfast/data-directory/process-using';
 import {
   driverStateDirectory,
@@ -257,19 +256,11 @@ function mayHaveBackups(dataDirectory: string): () => Promise<boolean> {
       const admin = adminAt({ dataDirectory });
       const { repositories } = await admin('GET /v1/repositories');
       heardMs = performance.now();
-      return repositories.length > 0 || (await hasMirrors(admin));
+      return repositories.length > 0 || (await admin('GET /v1/mirrors')).mirrors.length > 0;
     } catch {
       return performance.now() - heardMs > UNHEARD_MS_MAX;
     }
   };
-}
-
-/** A leader of the build before does not know the question. */
-function hasMirrors(admin: Admin): Promise<boolean> {
-  return admin('GET /v1/mirrors').then(
-    ({ mirrors }) => mirrors.length > 0,
-    () => false,
-  );
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */

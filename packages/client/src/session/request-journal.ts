@@ -170,8 +170,8 @@ export class MemoryJournal implements RequestJournal {
  * | 64 + 16 * slot  | 8     | request id, 0: slot free                          |
  * | 72 + 16 * slot  | 8     | first sequence number                             |
  *
- * With a wrong number, a shard would take a new command for one that it has answered. Builds before feature level 3 neither
- * read nor write bytes 32 to 47. The two numbers differ after one of these, and the checksums then do not count.
+ * With a wrong number, a shard would take a new command for one that it has answered.
+ * A journal from before feature level 3 has zeros in bytes 32 to 47, and so no checksums.
  */
 const MAGIC = 'HFJRNL02';
 const HEADER_BYTES = 48;
@@ -341,10 +341,7 @@ export class FileJournal implements RequestJournal {
       this.#free.splice(this.#free.indexOf(slot), 1);
     }
     const checksum = crc32(bytes.subarray(8, 24)) ^ this.#slotsChecksum;
-    const isSound =
-      reserved !== again ||
-      reserved === 0 ||
-      [40, 44].some((at) => bytes.readInt32LE(at) === checksum);
+    const isSound = again === 0 || [40, 44].some((at) => bytes.readInt32LE(at) === checksum);
     if (!isSound || !Number.isSafeInteger(2 * this.#reservedUpTo))
       throw new HoldfastError(
         'CORRUPT',

@@ -26,7 +26,7 @@ const GATHERED_BYTES_MAX = 20 * 2 ** 20;
 export interface WriteBackOptions
   extends Pick<
     VolumeChangesOptions,
-    'session' | 'log' | 'isForBulkOnly' | 'mayPack' | 'runBytesMin' | 'level' | 'nowNs'
+    'session' | 'log' | 'isForBulkOnly' | 'mayPack' | 'runBytesMin' | 'nowNs'
   > {
   /** How to open an intent log on a peer, and a shard's voters. Omit for no intent logs. */
   readonly intents?: Pick<IntentLogOptions, 'open' | 'onSlow'> & {

@@ -2,11 +2,9 @@
 import {
   type DefaultSchedule,
   HoldfastError,
-  levelOf,
   type SchedulePolicy,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { writtenPolicy } from '@holdfast/volume-options';
 import { type HandlersOf, present } from './handlers.ts';
@@ -14,15 +12,13 @@ import { type HandlersOf, present } from './handlers.ts';
 /** What {@link scheduleHandlers} works with. */
 export interface ScheduleCallParts {
   readonly registry: Pick<Registry, 'view' | 'execute'>;
-  readonly map: Pick<MapCache, 'current'>;
 }
 
 type Asked = Parameters<HandlersOf<'schedules'>['set']>[0];
 
 /** See SCHEDULE_CALLS. */
-export function scheduleHandlers({ registry, map }: ScheduleCallParts): HandlersOf<'schedules'> {
+export function scheduleHandlers({ registry }: ScheduleCallParts): HandlersOf<'schedules'> {
   const list = async () => {
-    if (levelOf(map.current) < 3) return [];
     const { defaults } = await registry.view({ view: 'default-schedules' });
     const { volumes } = await registry.view({ view: 'volumes' });
     return defaults.map((one) => shown(one, volumes));

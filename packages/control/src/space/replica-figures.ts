@@ -59,8 +59,8 @@ interface CountedChunks {
   /** When the count began, ISO 8601. */
   readonly countedAt: string;
   readonly volumes: readonly (readonly [VolumeNumber, ChunkContents])[];
-  /** See BreakdownInput. Builds before feature level 3 leave it out. */
-  readonly freed?: readonly (readonly [VolumeNumber, number])[];
+  /** See BreakdownInput. */
+  readonly freed: readonly (readonly [VolumeNumber, number])[];
 }
 
 interface Answer<T> {

@@ -169,7 +169,7 @@ export class SpaceSurvey {
     );
     const [countedAt] = counts.map((count) => count.countedAt).sort();
     const contents = new Map(counts.flatMap((count) => count.volumes));
-    const freed = new Map(counts.flatMap((count) => count.freed ?? []));
+    const freed = new Map(counts.flatMap((count) => count.freed));
     return {
       ...breakDown({ hosts, volumes, contents, freed, partitions: map?.partitions ?? [] }),
       ...(countedAt !== undefined && { countedAt }),

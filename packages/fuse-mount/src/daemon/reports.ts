@@ -33,7 +33,6 @@ export function startReports(
     outbox,
     measure: async () => {
       const load = meter.take(nameOf);
-      if (levelOf(route.map()) < 3) return { load };
       const measured = levelOf(route.map()) < 4 ? undefined : await watch.spaces();
       const images = (await watch.troubles(measured)).slice(0, HISTORY_LIMITS.reportedImagesMax);
       const spaces = Array.from(measured ?? [], ([volume, space]) => ({ volume, ...space }));

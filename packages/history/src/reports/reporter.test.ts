@@ -7,9 +7,9 @@ import { HOST_REPORT, type HostReport } from './report.ts';
 import { Reporter } from './reporter.ts';
 
 /** The first report of a driver whose worker fails with a long error. */
-async function firstReport(level: number): Promise<HostReport> {
+async function firstReport(): Promise<HostReport> {
   const sent = Promise.withResolvers<HostReport>();
-  const map = { level, peers: [{ number: 1 }] } as unknown as ClusterMap;
+  const map = { peers: [{ number: 1 }] } as unknown as ClusterMap;
   const reporter = new Reporter({
     source: 'volume-driver',
     outbox: new EventOutbox(),
@@ -25,11 +25,7 @@ async function firstReport(level: number): Promise<HostReport> {
 
 it('reports failing workers, which a peer knows until the driver is silent', async () => {
   const last = new LastReports();
-  last.take('h1', await firstReport(3), 0);
+  last.take('h1', await firstReport(), 0);
   expect(last.failingWorkers(0)).toMatchObject([{ host: 'h1', name: 'w', failures: 3 }]);
   expect(last.failingWorkers(HISTORY_LIMITS.silentMs)).toEqual([]);
-});
-
-it('reports no workers below feature level 3', async () => {
-  expect(await firstReport(2)).toEqual({ source: 'volume-driver' });
 });

@@ -1,5 +1,5 @@
 /** Sends the load and the events of one process to the peers that keep the history. */
-import { type ClusterMap, HoldfastError, levelOf, type PeerNumber } from '@holdfast/protocol';
+import { type ClusterMap, HoldfastError, type PeerNumber } from '@holdfast/protocol';
 import { pause, Rounds, type Workers } from '@holdfast/runtime';
 import { printable } from '../events/event.ts';
 import type { EventOutbox } from '../events/outbox.ts';
@@ -70,9 +70,9 @@ export class Reporter {
   }
 
   #failingWorkers(): Pick<HostReport, 'workers'> {
-    const { workers, map } = this.#options;
-    const failing = workers?.failing().slice(0, HISTORY_LIMITS.reportedWorkersMax) ?? [];
-    if (failing.length === 0 || levelOf(map()) < 3) return {};
+    const failing =
+      this.#options.workers?.failing().slice(0, HISTORY_LIMITS.reportedWorkersMax) ?? [];
+    if (failing.length === 0) return {};
     return { workers: failing.map((one) => ({ ...one, failure: printable(one.failure) })) };
   }
 

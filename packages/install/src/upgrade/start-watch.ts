@@ -8,7 +8,7 @@ import { DATA_NAMES, isMember } from '@holdfast/data-directory/names';
 import { processUsing } from '@holdfast/data-directory/process-using';
 import { daemonAnswers } from '@holdfast/fuse-mount/metrics-socket';
 import { keeperPid } from '@holdfast/host/mounts/mount-point';
-import { HoldfastError } from '@holdfast/protocol';
+import { FEATURE_LEVEL, HoldfastError, SKIPPING_LEVELS } from '@holdfast/protocol';
 import { sendCall } from '@holdfast/volume-driver/front/calls';
 import { heldStateDirectories } from './held-mounts.ts';
 import { type StartLook, StartVerdict } from './start-verdict.ts';
@@ -39,9 +39,18 @@ export async function untilStarted(dataDirectory: string, needsCluster: boolean)
     };
     const now = verdict.judge(look, performance.now() - beganMs);
     if (now.state === 'up') return;
-    if (now.state === 'failed') throw new HoldfastError('UNREACHABLE', now.reason);
+    if (now.state === 'failed')
+      throw new HoldfastError('UNREACHABLE', `${now.reason}${levelAdvice(dataDirectory)}`);
     await sleep(LOOK_MS);
   }
+}
+
+/** The other hosts of a cluster that is two levels behind may run builds that this one refuses. */
+function levelAdvice(dataDirectory: string): string {
+  const path = join(dataDirectory, DATA_NAMES.version);
+  const level = existsSync(path) ? Number(readFileSync(path, 'utf8')) : Number.NaN;
+  if (!(level < FEATURE_LEVEL - 1)) return '';
+  return `. The cluster is at feature level ${level}, and this build refuses hosts whose builds are that old. ${SKIPPING_LEVELS}`;
 }
 
 /** A keeper removes the count of the one before it, and then notes its own number. */

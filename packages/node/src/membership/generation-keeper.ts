@@ -115,8 +115,7 @@ export class GenerationKeeper implements RaftAdmission {
   }
 
   admits(peer: PeerNumber, credentials: Uint8Array | undefined): boolean {
-    // A build below feature level 3.
-    if (credentials === undefined) return !this.isBarred;
+    if (credentials === undefined) return false;
     try {
       return this.hear(peer, GREETING.parse(decode(credentials)));
     } catch {

@@ -2,7 +2,6 @@
 import {
   type BatchStep,
   type ChunkId,
-  FEATURE_LEVEL,
   gcWatermarkOf,
   HoldfastError,
   type Operation,
@@ -12,7 +11,6 @@ import type { VolumeAddress } from '../../session/session.ts';
 import type { DirtyChunks } from '../data/dirty-chunks.ts';
 import { BatchSize, fitsUnpacked, packed } from '../data/small-writes.ts';
 import type { Batch, ChangeLog } from '../journal/change-log.ts';
-import { unpackedBytesMax } from './sending-limits.ts';
 
 /** Milliseconds for which an uncommitted chunk stays usable. Peers free such chunks after a day. */
 const PACKED_MS_MAX = 3_600_000;
@@ -26,8 +24,6 @@ export interface NextBatchOptions {
    * If false, small writes should go through the shard's log, which needs fewer peers than chunks.
    */
   readonly mayPack?: ((volume: VolumeNumber) => boolean) | undefined;
-  /** The cluster's feature level, as far as it is known. Default: that of this build. */
-  readonly level?: (() => number) | undefined;
 }
 
 /** Takes batches from the log, and packs each only once, even if it is resent. */
@@ -89,14 +85,13 @@ export class NextBatch {
     const atMs = performance.now();
     let known = this.#packed;
     if (known?.request !== request || atMs - known.atMs > PACKED_MS_MAX) {
-      const bytesMax = unpackedBytesMax(this.#options.level?.() ?? FEATURE_LEVEL);
-      const fits = fitsUnpacked(steps, bytesMax);
+      const fits = fitsUnpacked(steps);
       // A batch in intent logs always fits. If its chunks are refused, it goes into the shard's log as it is.
       const areSynced = this.#mayBeSynced && fits;
       const store = (bytes: Uint8Array): Promise<ChunkId> =>
         contents.store(bytes, address.volume, areSynced);
       const bytesMin = this.#mayPack || !fits ? undefined : Number.POSITIVE_INFINITY;
-      known = { request, steps: await packed(steps, store, bytesMax, bytesMin), atMs };
+      known = { request, steps: await packed(steps, store, bytesMin), atMs };
       this.#packed = known;
     }
     return { op: 'batch', steps: known.steps, nextInode: steps.at(-1)?.nextInode ?? 0 };

@@ -19,8 +19,3 @@ export const SEND_SHARE = 3 / 4;
  * into a chunk.
  */
 export const INTENDED_BYTES_MAX = 3 * 2 ** 20;
-
-/** Logged bytes of a batch that all leaders take at a feature level if none of it goes into a chunk. */
-export function unpackedBytesMax(level: number): number {
-  return level >= 3 ? INTENDED_BYTES_MAX : 896 * 1024;
-}

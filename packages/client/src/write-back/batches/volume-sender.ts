@@ -33,7 +33,6 @@ export interface SendingOptions {
     'durable' | 'forget' | 'store' | 'isShort' | 'fenced' | 'grow' | 'notesOf'
   >;
   readonly mayPack?: NextBatchOptions['mayPack'];
-  readonly level?: NextBatchOptions['level'];
   /** Called when acknowledged changes are lost. All open files of the volume become stale. */
   readonly onLost: (reason: unknown) => void;
   /**

@@ -11,7 +11,7 @@ import {
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NextBatch, type NextBatchOptions } from '../batches/next-batch.ts';
-import { INTENDED_BYTES_MAX, unpackedBytesMax } from '../batches/sending-limits.ts';
+import { INTENDED_BYTES_MAX } from '../batches/sending-limits.ts';
 import type { LoggedStep } from '../journal/log-records.ts';
 import { BatchSize, packed } from './small-writes.ts';
 
@@ -86,7 +86,7 @@ async function sent(
       );
     });
   };
-  return { fills: (await packed(steps, store, INTENDED_BYTES_MAX)).flatMap(fillsOf), chunks };
+  return { fills: (await packed(steps, store)).flatMap(fillsOf), chunks };
 }
 
 describe('small writes of a batch', () => {
@@ -134,7 +134,7 @@ describe('small writes of a batch', () => {
     const length = Math.floor(INTENDED_BYTES_MAX / write(2, 0, 1).bytes);
     const steps = Array.from({ length }, (_, i) => write(2, 2 * i * PAGE, 1));
     const refuse = () => Promise.reject(new HoldfastError('ENOSPC'));
-    const batch = await packed(steps, refuse, INTENDED_BYTES_MAX);
+    const batch = await packed(steps, refuse);
     expect(encode(batch).length).toBeGreaterThan(length * PAGE);
     expect(encode(batch).length).toBeLessThan(LIMITS.batchBytesMax);
   });
@@ -173,7 +173,6 @@ describe('small writes of a batch', () => {
       const batch = await packed(
         steps.filter((one) => size.add(one)),
         async () => '1'.repeat(32) as ChunkId,
-        unpackedBytesMax(2),
       );
       expect(encode(batch).length).toBeLessThan((512 + 64) * 1024);
     });
@@ -260,7 +259,7 @@ it.each([8, 30, 60, 100])(
       if (left < 0) break;
       steps.push({ ...next, bytes });
     }
-    const sent = await packed(steps, async () => '1'.repeat(32) as ChunkId, INTENDED_BYTES_MAX);
+    const sent = await packed(steps, async () => '1'.repeat(32) as ChunkId);
     expect(encode(sent).length).toBeLessThan(LIMITS.batchBytesMax);
   },
 );

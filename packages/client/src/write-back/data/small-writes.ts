@@ -12,6 +12,7 @@ import {
   type InodeNumber,
   LIMITS,
 } from '@holdfast/protocol';
+import { INTENDED_BYTES_MAX } from '../batches/sending-limits.ts';
 import { coalesce } from '../coalesce/coalesce.ts';
 import type { AnsweredStep, LoggedStep } from '../journal/log-records.ts';
 import { allocatedBy, bytesOf, chunkLengths, EXTENT_BYTES } from '../steps.ts';
@@ -94,24 +95,20 @@ export class BatchSize {
   }
 }
 
-/**
- * Coalesces a batch's steps, and packs small writes into chunks, which `store` makes durable. For `bytesMax`, see
- * unpackedBytesMax.
- */
+/** Coalesces a batch's steps, and packs small writes into chunks, which `store` makes durable. */
 export async function packed(
   logged: readonly LoggedStep[],
   store: (bytes: Uint8Array) => Promise<ChunkId>,
-  bytesMax: number,
   bytesMin = PACKED_BYTES_MIN,
 ): Promise<readonly BatchStep[]> {
   const steps = coalesce(logged);
   const moved = new Map<ExtentWrite, ExtentWrite>();
   const packs = packsOf(steps, bytesMin);
-  const storing = (growsTooMuch(logged, packs, bytesMax) ? [] : packs).map(async (writes) => {
+  const storing = (growsTooMuch(logged, packs) ? [] : packs).map(async (writes) => {
     const body = Buffer.concat(writes.map(({ source }) => source.bytes));
     const chunk = await store(body).catch((error: unknown) => {
       const isRefused = error instanceof HoldfastError && error.kind !== 'outage';
-      if (!isRefused || !fitsUnpacked(logged, bytesMax)) throw error;
+      if (!isRefused || !fitsUnpacked(logged)) throw error;
     });
     if (chunk === undefined) return;
     let chunkOffset = 0;
@@ -134,15 +131,11 @@ export async function packed(
  * Whether packing would make the batch too large: a reference into a chunk takes more bytes than a
  * tiny write, and a batch that is in intent logs cannot be split.
  */
-function growsTooMuch(
-  logged: readonly LoggedStep[],
-  packs: readonly Pack[],
-  bytesMax: number,
-): boolean {
+function growsTooMuch(logged: readonly LoggedStep[], packs: readonly Pack[]): boolean {
   let bytes = logged.reduce((sum, step) => sum + step.bytes, 0);
-  if (bytes > bytesMax) return false; // BatchSize has allowed for it
+  if (bytes > INTENDED_BYTES_MAX) return false; // BatchSize has allowed for it
   for (const writes of packs) bytes += Math.max(0, writes.length * EXTENT_BYTES - bytesOf(writes));
-  return bytes > bytesMax;
+  return bytes > INTENDED_BYTES_MAX;
 }
 
 /** The extent with the final length of its chunk. */
@@ -153,8 +146,8 @@ function withLength(extent: ExtentWrite, lengths: ReadonlyMap<ChunkId, number>):
 }
 
 /** Whether a batch fits into the shard's log without packing. */
-export function fitsUnpacked(logged: readonly LoggedStep[], bytesMax: number): boolean {
-  if (logged.reduce((sum, { bytes }) => sum + bytes, 0) <= bytesMax) return true;
+export function fitsUnpacked(logged: readonly LoggedStep[]): boolean {
+  if (logged.reduce((sum, { bytes }) => sum + bytes, 0) <= INTENDED_BYTES_MAX) return true;
   const size = new BatchSize(Number.POSITIVE_INFINITY);
   return logged.every((step) => size.add(step));
 }
