@@ -25,6 +25,7 @@ import { startTestS3 } from '../s3/server.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
 import { type Seen, seeTree } from '../trees/whole-tree.ts';
 import { type Ended, holdfast } from './command-line.ts';
+import { intercept } from './intercepted-call.ts';
 
 const KEYS = { accessKeyId: 'AKIA', secretAccessKey: 'secret' };
 const FILES = 16;
@@ -196,11 +197,10 @@ describe('a volume from a backup', () => {
     onTestFinished(() => client.close());
     const source = { repository: 'r', volume: 'v', backup: 'latest' };
     await client.volumes.createRestored('noted', { source, withPolicy: false });
-    const note = client.volumes.noteRestore.bind(client.volumes);
     let notes = 0;
-    vi.spyOn(client.volumes, 'noteRestore').mockImplementation(async (volume, told, signal) => {
+    intercept(client, 'registry.restore-note', async (told, pass) => {
       if (told.backupId !== undefined && ++notes === 1) throw new HoldfastError('NO_QUORUM');
-      await note(volume, told, signal);
+      return pass(told);
     });
     const { signal } = new AbortController();
     await restoreClaimed(client, 'noted', { report() {}, localVolume: async () => '', signal });

@@ -21,6 +21,7 @@ import {
 import { presentOf } from '../../packages/volume-jobs/src/snapshot-hold.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
 import { endSession } from './end-session.ts';
+import { intercept } from './intercepted-call.ts';
 
 let cluster: LocalCluster;
 let client: ClusterClient;
@@ -406,14 +407,11 @@ describe('work on a volume that is given up', () => {
       await client.volumes.createRestored('unnoted', { source, withPolicy: false });
       return restoreClaimed(client, 'unnoted', options);
     };
-    const note = client.volumes.noteRestore.bind(client.volumes);
     let tries = 0;
-    const notes = vi.spyOn(client.volumes, 'noteRestore').mockImplementation(async (...told) => {
-      if (told[1].isComplete === true && ++tries === 1)
-        throw new HoldfastError('INTERNAL', 'killed');
-      await note(...told);
+    intercept(client, 'registry.restore-note', async (told, pass) => {
+      if (told.isComplete === true && ++tries === 1) throw new HoldfastError('INTERNAL', 'killed');
+      return pass(told);
     });
-    onTestFinished(() => notes.mockRestore());
     expect([await fill(), await fill()]).toEqual(['failed', 'done']);
     // Else a third try, after all was moved up, would take the content for somebody else's.
     expect(tries).toBe(2);
@@ -434,11 +432,12 @@ describe('work on a volume that is given up', () => {
     const own = await connect();
     onTestFinished(() => own.close());
     const pid = cluster.peer(0).nodePid as number;
-    const note = own.volumes.noteRestore.bind(own.volumes);
     const unanswered = Promise.withResolvers<void>();
-    vi.spyOn(own.volumes, 'noteRestore').mockImplementationOnce((...told) => {
+    let notes = 0;
+    intercept(own, 'registry.restore-note', (told, pass) => {
+      if (++notes > 1) return pass(told);
       process.kill(pid, 'SIGSTOP');
-      return note(...told).finally(() => {
+      return pass(told).finally(() => {
         process.kill(pid, 'SIGCONT');
         unanswered.resolve();
       });

@@ -178,7 +178,7 @@ describe('a snapshot of a group', () => {
       await expect(holdfast('snapshot', command, ...project)).rejects.toThrow(
         /nothing but their names says that blog_db, blog_eu_db belong to 'blog'/,
       );
-    await client.volumes.noteProjects('blog_db', ['blog']);
+    await client.call('registry.projects-note', { name: 'blog_db', projects: ['blog'] });
     await expect(holdfast('snapshot', 'rollback', ...project)).rejects.toThrow(
       /such as blog_db,site@day/,
     );

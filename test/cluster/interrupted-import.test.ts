@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { takeOverVolume } from '../../packages/volume-jobs/src/restore/take-over.ts';
 import { restoreClaimed } from '../../packages/volume-jobs/src/restore/volume-restorer.ts';
 import { type LocalCluster, startLocalCluster } from '../demo/local-cluster.ts';
+import { intercept } from './intercepted-call.ts';
 
 let cluster: LocalCluster;
 let client: ClusterClient;
@@ -39,10 +40,7 @@ const INTERRUPTIONS = {
     );
   },
   after(): void {
-    const end = client.volumes.endRestore.bind(client.volumes);
-    vi.spyOn(client.volumes, 'endRestore').mockImplementation((volume, told) =>
-      end(volume, { ...told, outcome: 'failed' }),
-    );
+    intercept(client, 'registry.restore-end', (told, pass) => pass({ ...told, outcome: 'failed' }));
   },
 };
 
@@ -76,10 +74,7 @@ describe.each(['before', 'after'] as const)('an import that ends %s it moves its
   });
 
   it('fails when an earlier version has not noted what it copied', async () => {
-    const note = client.volumes.noteRestore.bind(client.volumes);
-    vi.spyOn(client.volumes, 'noteRestore').mockImplementation(
-      (volume, { sourceStamp: _, ...told }) => note(volume, told),
-    );
+    intercept(client, 'registry.restore-note', ({ sourceStamp: _, ...told }, pass) => pass(told));
     await expect(takeOver(await interrupted('unknown'))).rejects.toThrow('may have changed since');
   });
 });
@@ -87,11 +82,7 @@ describe.each(['before', 'after'] as const)('an import that ends %s it moves its
 it('succeeds when the word of its end is sent again, since the answer was lost', async () => {
   await mkdir(join(cluster.root, 'twice', 'below'), { recursive: true });
   await writeLocal('twice', 'old');
-  const end = client.volumes.endRestore.bind(client.volumes);
-  vi.spyOn(client.volumes, 'endRestore').mockImplementationOnce(async (...told) => {
-    await end(...told);
-    await end(...told);
-  });
+  intercept(client, 'registry.restore-end', (told, pass) => pass(told).then(() => pass(told)));
   await takeOver('twice');
   expect(await imported('twice')).toBe('old');
 });

@@ -48,8 +48,9 @@ beforeAll(async () => {
   );
   await client.volumes.create('shop_db', { type: 'block', quotaBytes: 2 ** 26 });
   for (const name of ['shop_uploads', 'shop_eu_db']) await client.volumes.create(name, {});
-  for (const name of SHOP) await client.volumes.noteProjects(name, ['shop']);
-  await client.volumes.noteProjects('shop_eu_db', ['shop_eu']);
+  for (const name of SHOP)
+    await client.call('registry.projects-note', { name, projects: ['shop'] });
+  await client.call('registry.projects-note', { name: 'shop_eu_db', projects: ['shop_eu'] });
 });
 afterAll(async () => {
   await client?.close();

@@ -302,8 +302,7 @@ describe('a removed volume', () => {
         };
         const job = { kind: 'backup', volume: volume.number } as const;
         const order = { job, due, volume, volumes: [], repository, secrets };
-        const jobs = { renew: async () => [] };
-        const held = new HeldRun({ jobs, worker: 'w', order, clock: () => 0 });
+        const held = new HeldRun({ renew: async () => [], order, clock: () => 0 });
         // A run asks for the rule again at its end, and this cluster knows neither it nor the repository.
         const asked = vi.spyOn(client.volumes, 'list').mockResolvedValue([volume]);
         await doRun(order, { client, held, ...UNHEARD }).finally(() => held.close());

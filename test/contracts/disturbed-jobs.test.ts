@@ -263,9 +263,7 @@ it('a volume is filled from a local one after it has got another name', async ()
   writeFileSync(join(scratch, 'old'), '');
   const source = { repository: '', volume: 'local', backup: '', host: 'n1' };
   await admin.volumes.createRestored('w', { source, withPolicy: false });
-  before(client.volumes, 'claimRestore', async () =>
-    before(client.volumes, 'get', () => replace('w')),
-  );
+  before(client, 'call', async () => before(client.volumes, 'get', () => replace('w')));
   const options = { report() {}, localVolume: async () => scratch, signal };
   expect(await restoreClaimed(client, 'w', options)).toBe('done');
   expect([await namesIn('former'), await namesIn('w')]).toEqual([['old'], []]);

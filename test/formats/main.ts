@@ -91,7 +91,7 @@ async function useCluster(root: string): Promise<void> {
     consistency: 'close-to-open',
     group: 'shop',
   });
-  await client.volumes.noteProjects('files', ['shop']);
+  await client.call('registry.projects-note', { name: 'files', projects: ['shop'] });
   await client.volumes.create('block', { type: 'block', quotaBytes: 2 ** 24 });
   await client.volumes.create('removed', { class: 'hdd' });
   await client.volumes.remove('removed', { force: true });

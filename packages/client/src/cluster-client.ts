@@ -26,9 +26,8 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/runtime';
-import { BackupRuns } from './admin/backup-jobs.ts';
 import { HookCalls } from './admin/hooks.ts';
-import { registryCaller } from './admin/registry-calls.ts';
+import { type CallRegistry, registryCaller } from './admin/registry-calls.ts';
 import { Repositories } from './admin/repositories.ts';
 import { Snapshots } from './admin/snapshots.ts';
 import { Volumes } from './admin/volumes.ts';
@@ -134,10 +133,11 @@ interface Files {
 /** A program's connection to a cluster. */
 export class ClusterClient {
   readonly cluster: Cluster;
+  /** Any method of the table of calls. The objects below add a cache, or the steps that make a change safe to repeat. */
+  readonly call: CallRegistry;
   readonly volumes: Volumes;
   readonly snapshots: Snapshots;
   readonly repositories: Repositories;
-  readonly jobs: BackupRuns;
   readonly hooks: HookCalls;
   readonly #reads: ReadReports;
   readonly #options: ClusterClientOptions;
@@ -152,10 +152,10 @@ export class ClusterClient {
   private constructor(cluster: Cluster, options: ClusterClientOptions) {
     this.cluster = cluster;
     this.#reads = new ReadReports(cluster);
+    this.call = registryCaller(cluster);
     this.volumes = new Volumes(cluster);
     this.repositories = new Repositories(cluster);
-    this.jobs = new BackupRuns(cluster);
-    this.hooks = new HookCalls(registryCaller(cluster));
+    this.hooks = new HookCalls(this.call);
     this.snapshots = new Snapshots({
       cluster,
       volumes: this.volumes,

@@ -1,5 +1,4 @@
-export { BackupRuns } from './admin/backup-jobs.ts';
-export { type CallRegistry, registryCaller } from './admin/registry-calls.ts';
+export type { CallRegistry } from './admin/registry-calls.ts';
 export { Repositories } from './admin/repositories.ts';
 export { type NamedDifference, Snapshots } from './admin/snapshots.ts';
 export { Volumes } from './admin/volumes.ts';

@@ -102,20 +102,25 @@ export class ClusterBackend extends ClusterUses implements VolumeBackend {
     return this.#client.cluster.level >= 4;
   }
 
-  noteProjects(name: string, projects: readonly string[], signal?: AbortSignal): Promise<void> {
-    return this.#client.volumes.noteProjects(name, projects, signal);
+  async noteProjects(
+    name: string,
+    projects: readonly string[],
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await this.#client.call('registry.projects-note', { name, projects }, signal);
   }
 
-  claimPopulate(
+  async claimPopulate(
     name: string,
     claim: Pick<PopulateClaim, 'host' | 'token'>,
     signal?: AbortSignal,
   ): Promise<boolean> {
-    return this.#client.volumes.claimPopulate(name, claim, signal);
+    return (await this.#client.call('registry.populate-claim', { name, ...claim }, signal))
+      .isGranted;
   }
 
-  releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void> {
-    return this.#client.volumes.releasePopulate(name, token, signal);
+  async releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void> {
+    await this.#client.call('registry.populate-release', { name, token }, signal);
   }
 
   missingPeers(isPatient: boolean): Promise<string | undefined> {

@@ -1,6 +1,5 @@
 /** The backup repositories that the cluster knows. */
 
-import type { RegistryReply } from '@holdfast/api/client';
 import { HoldfastError, type RepositoryAccess, type RepositoryRecord } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type CallRegistry, registryCaller } from './registry-calls.ts';
@@ -33,10 +32,5 @@ export class Repositories {
       );
     const method = 'registry.repository-access';
     return (await this.#call(method, { name }, signal)).access;
-  }
-
-  /** The cluster's settings, with all their secrets. Needs feature level 3. FORBIDDEN as {@link access}. */
-  settings(signal?: AbortSignal): Promise<RegistryReply<'registry.settings'>> {
-    return this.#call('registry.settings', {}, signal);
   }
 }

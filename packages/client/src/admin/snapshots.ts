@@ -124,15 +124,6 @@ export class Snapshots {
     return (await this.#call('registry.snapshots', ofVolume(volume), signal)).snapshots;
   }
 
-  /** One snapshot, with the bytes that removing it would free. NOT_FOUND. */
-  async measure(
-    volume: string,
-    name: string,
-    signal?: AbortSignal,
-  ): Promise<Snapshot & ViewAnswers['snapshot-space']> {
-    return (await this.#call('registry.snapshot-measure', { volume, name }, signal)).snapshot;
-  }
-
   /** Removes the snapshot that has the name now; while it has clones, its space stays with them. NOT_FOUND. */
   async remove(meant: MeantVolume, name: string, signal?: AbortSignal): Promise<void> {
     // All tries carry the same numbers, so a late one cannot remove a new owner of these names.

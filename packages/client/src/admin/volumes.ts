@@ -10,16 +10,11 @@ import {
   HoldfastError,
   type ImageNews,
   type ImageReport,
-  type KubernetesClaim,
-  type LastBackup,
-  type LastVerification,
   LIMITS,
   lastRemovedFirst,
   type MeantVolume,
   nameAndNumber,
-  type PopulateClaim,
   type RemovedVolume,
-  type RestoreProgress,
   type VolumeNumber,
   type VolumePolicy,
   type VolumeRecord,
@@ -140,97 +135,6 @@ export class Volumes {
     return this.#make(request, signal);
   }
 
-  /**
-   * Claims a volume's restore for this process, whose random id is `by`. The claim expires 15 s
-   * after the last {@link noteRestore}. CONFLICT if another process has it, or there is nothing to
-   * restore.
-   */
-  async claimRestore(
-    volume: VolumeNumber,
-    claim: { readonly by: string; readonly host: string },
-    signal?: AbortSignal,
-  ): Promise<VolumeRecord> {
-    const method = 'registry.restore-claim';
-    return (await this.#call(method, { volume, ...claim }, signal)).volume;
-  }
-
-  /** Renews the claim, and reports progress. Throws NOT_FOUND, and CONFLICT if it is another's. */
-  async noteRestore(
-    volume: VolumeNumber,
-    note: {
-      readonly by: string;
-      readonly backupId?: string;
-      readonly sourceStamp?: string;
-      readonly progress?: RestoreProgress;
-      readonly isComplete?: boolean;
-      readonly trouble?: string;
-    },
-    signal?: AbortSignal,
-  ): Promise<void> {
-    await this.#call('registry.restore-note', { volume, ...note }, signal);
-  }
-
-  /**
-   * Ends the claim. The volume is then usable (done), never will be (failed), or is left to another
-   * process (left).
-   */
-  async endRestore(
-    volume: VolumeNumber,
-    end: {
-      readonly by: string;
-      readonly outcome: 'done' | 'failed' | 'left';
-      readonly trouble?: string;
-    },
-    signal?: AbortSignal,
-  ): Promise<void> {
-    await this.#call('registry.restore-end', { volume, ...end }, signal);
-  }
-
-  /** Gives the volume that is being restored the policy that its backup has. CONFLICT, BAD_REQUEST. */
-  async setRestoredPolicy(
-    volume: VolumeNumber,
-    { by, policy }: { readonly by: string; readonly policy: Partial<VolumePolicy> },
-    signal?: AbortSignal,
-  ): Promise<void> {
-    await this.#call('registry.restore-policy', { volume, by, policy }, signal);
-  }
-
-  /** Notes that all of a volume was restored from a backup, so that its own backups continue that one. Needs feature level 3. */
-  async noteRestored(volume: VolumeNumber, backupId: string, signal?: AbortSignal): Promise<void> {
-    await this.#call('registry.restore-done', { volume, backupId }, signal);
-  }
-
-  /** Adds a restore to the volume's IncompleteMark. Needs feature level 4. */
-  async markIncomplete(
-    volume: VolumeNumber,
-    mark: { readonly restore: string; readonly kept: string },
-  ): Promise<void> {
-    await this.#call('registry.restore-mark', { volume, ...mark });
-  }
-
-  /** Takes a restore out of the mark, or without one clears the mark. Needs feature level 4. */
-  async unmarkIncomplete(volume: VolumeNumber, restore?: string): Promise<void> {
-    await this.#call('registry.restore-unmark', { volume, ...(restore && { restore }) });
-  }
-
-  /** Needs feature level 3. CONFLICT when the volume is another claim's, and FORBIDDEN except for peers and administrators. */
-  async noteKubernetesClaim(
-    volume: VolumeNumber,
-    claim: KubernetesClaim,
-    signal?: AbortSignal,
-  ): Promise<void> {
-    await this.#call('registry.kubernetes-claim', { volume, ...claim }, signal);
-  }
-
-  /** Adds to the projects that use a volume. Needs feature level 4. NOT_FOUND. */
-  async noteProjects(
-    name: string,
-    projects: readonly string[],
-    signal?: AbortSignal,
-  ): Promise<void> {
-    await this.#call('registry.projects-note', { name, projects }, signal);
-  }
-
   async #make(
     header: RegistryRequest<'registry.volume-create'>,
     signal: AbortSignal | undefined,
@@ -322,43 +226,9 @@ export class Volumes {
     return volume;
   }
 
-  /** Takes or renews the claim to populate a volume from an image. `token` is a UUID. False: another token has it. NOT_FOUND. */
-  async claimPopulate(
-    name: string,
-    claim: Pick<PopulateClaim, 'host' | 'token'>,
-    signal?: AbortSignal,
-  ): Promise<boolean> {
-    const method = 'registry.populate-claim';
-    return (await this.#call(method, { name, ...claim }, signal)).isGranted;
-  }
-
-  /** Ends that claim; success when it has ended already. */
-  async releasePopulate(name: string, token: string, signal?: AbortSignal): Promise<void> {
-    await this.#call('registry.populate-release', { name, token }, signal);
-  }
-
   /** Reports the block volumes that this host has mounted, and waits up to 4 s for what it is to do with them. */
   async pollImages(report: ImageReport, signal: AbortSignal): Promise<ImageNews> {
     return this.#call('registry.images-poll', report, signal, { isLongPoll: true });
-  }
-
-  /** Notes a backup of the volume that has succeeded. */
-  async noteBackup(volume: VolumeNumber, backup: LastBackup, signal?: AbortSignal): Promise<void> {
-    await this.#call('registry.backup-note', { volume, backup }, signal);
-  }
-
-  /** Notes that the volume's last backup is gone. */
-  async forgetBackup(volume: VolumeNumber, backupId: string, signal?: AbortSignal): Promise<void> {
-    await this.#call('registry.backup-forget', { volume, backupId }, signal);
-  }
-
-  /** Records a repository's verification on all volumes whose last backup is in it. */
-  async noteVerification(
-    repository: string,
-    verification: LastVerification,
-    signal?: AbortSignal,
-  ): Promise<void> {
-    await this.#call('registry.verification-note', { repository, verification }, signal);
   }
 
   /**

@@ -18,7 +18,7 @@ export async function claimVolume(
   name: string,
   request: CreateVolumeRequest,
 ): Promise<VolumeRecord> {
-  const { volumes, cluster } = parts.cluster.client;
+  const { volumes, cluster, call } = parts.cluster.client;
   const claim = claimIn(request.parameters);
   if (claim === undefined) return createVolume(parts, name, request);
   const all = await volumes.list();
@@ -31,7 +31,8 @@ export async function claimVolume(
     rebuilt === undefined
       ? await createVolume(parts, name, request)
       : await fitted(parts.cluster, rebuilt, request);
-  await volumes.noteKubernetesClaim(volume.number, { name: claim, boundAs: request.name });
+  const note = { volume: volume.number, name: claim, boundAs: request.name };
+  await call('registry.kubernetes-claim', note);
   return volume;
 }
 

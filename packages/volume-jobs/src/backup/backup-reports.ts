@@ -51,7 +51,7 @@ export async function noteBackup(
     bytesSent: written.packedBytes,
     tookMs: Math.round(tookMs),
   };
-  await client.volumes.noteBackup(volume, backup, AbortSignal.timeout(TELL_MS_MAX));
+  await client.call('registry.backup-note', { volume, backup }, AbortSignal.timeout(TELL_MS_MAX));
 }
 
 /** Has the cluster remember a backup that was found complete: who made it died before it could tell. */
@@ -76,7 +76,7 @@ export async function noteFound(
     bytes,
     ...unknown,
   };
-  await client.volumes.noteBackup(volume, backup, AbortSignal.timeout(TELL_MS_MAX));
+  await client.call('registry.backup-note', { volume, backup }, AbortSignal.timeout(TELL_MS_MAX));
 }
 
 /**
@@ -102,7 +102,7 @@ export async function noteGone(
   for (const { number: volume, lastBackup, otherBackups = [] } of volumes) {
     const last = [lastBackup, ...otherBackups].find((one) => one?.repository === placeName(place));
     if (last === undefined || ids.has(last.id)) continue;
-    await client.volumes.forgetBackup(volume, last.id, told());
+    await client.call('registry.backup-forget', { volume, backupId: last.id }, told());
     const snapshot = ofVolume.get(volume)?.at(-1);
     if (snapshot === undefined) continue;
     const held = await heldIn(repository, snapshot, told());
@@ -117,7 +117,11 @@ export async function noteVerification(
   verification: LastVerification,
 ): Promise<void> {
   const signal = AbortSignal.timeout(TELL_MS_MAX);
-  await client.volumes.noteVerification(placeName(place), verification, signal);
+  await client.call(
+    'registry.verification-note',
+    { repository: placeName(place), verification },
+    signal,
+  );
 }
 
 /** A verification as the cluster remembers it. `nowMs`: milliseconds since the epoch. */

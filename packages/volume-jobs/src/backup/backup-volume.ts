@@ -451,7 +451,11 @@ async function noteIfWhole(
     const volume = await volumes.byName(name, signal);
     const over = overQuotaText(volume, found.record);
     if (over !== undefined) onNotice?.(over);
-    await volumes.noteRestored(volume.number, snapshot.id, signal);
+    await client.call(
+      'registry.restore-done',
+      { volume: volume.number, backupId: snapshot.id },
+      signal,
+    );
     await noteProjectsOf(client, name, snapshot, signal);
   } catch (error) {
     onNotice?.(`the cluster has not noted which backup '${name}' has: ${describeFailure(error)}`);

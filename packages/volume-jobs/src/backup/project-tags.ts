@@ -36,12 +36,13 @@ export function volumeInTags(
 
 /** Gives a restored volume the projects of its backup. Under another name it is a copy, and gets none. Throws an outage. */
 export async function noteProjectsOf(
-  { volumes, cluster }: ClusterClient,
+  { call, cluster }: ClusterClient,
   name: string,
   backup: Tagged,
   signal: AbortSignal,
 ): Promise<void> {
   const then = volumeInTags(backup);
   if (then.name !== name || then.projects.length === 0 || levelOf(cluster.map) < 4) return;
-  await volumes.noteProjects(name, then.projects.slice(-VOLUME_PROJECTS_MAX), signal);
+  const projects = then.projects.slice(-VOLUME_PROJECTS_MAX);
+  await call('registry.projects-note', { name, projects }, signal);
 }

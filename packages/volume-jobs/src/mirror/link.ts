@@ -3,7 +3,7 @@ import { addAbortListener } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import type { MirrorNote } from '@holdfast/api/calls/mirrors';
 import { MIRROR_NEWS } from '@holdfast/api/shapes/mirror';
-import { type CallRegistry, ClusterClient, registryCaller } from '@holdfast/client';
+import { type CallRegistry, ClusterClient } from '@holdfast/client';
 import {
   codeOf,
   describeFailure,
@@ -141,7 +141,7 @@ export class MirrorLink {
       ...(synced && { synced }),
       ...(offered && { invitation: offered }),
     };
-    const call = registryCaller(client.cluster);
+    const { call } = client;
     const news = MIRROR_NEWS.parse(
       await call('registry.mirror-exchange', said, signal).catch(unreached),
     );

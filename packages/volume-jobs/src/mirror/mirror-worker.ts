@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { type ClusterClient, registryCaller } from '@holdfast/client';
+import type { ClusterClient } from '@holdfast/client';
 import { describeFailure, type MirrorRecord } from '@holdfast/protocol';
 import { type Log, type Rounds, type WorkerRound, Workers } from '@holdfast/runtime';
 import type { MirrorLink, MirrorLinkOptions } from './link.ts';
@@ -42,7 +42,7 @@ function reported(round: WorkerRound, report: MirrorLinkOptions['report']): Work
 export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
   const { client, signal: stopping, log, ...given } = options;
   const [worker, workers] = [randomBytes(12).toString('hex'), new Workers(log)];
-  const call = registryCaller(client.cluster);
+  const { call } = client;
   const { clusterId } = client.cluster.identity;
   const links = new Map<string, MirrorLink>();
   /** Links that are ending. One that waits for its partner must not keep the leases of others from being renewed. */

@@ -5,7 +5,7 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MIRROR_TERMS } from '@holdfast/api/shapes/mirror';
-import { ClusterClient, registryCaller } from '@holdfast/client';
+import { ClusterClient } from '@holdfast/client';
 import { DATA_NAMES } from '@holdfast/data-directory/names';
 import type { MirrorAccess, MirrorInvitation } from '@holdfast/protocol';
 
@@ -91,7 +91,7 @@ export class MirrorPartner {
   /** Asks what the mirror is that the token was made for. Throws FORBIDDEN if there is none, and outages. */
   async terms() {
     this.#client ??= await this.newClient();
-    const call = registryCaller(this.#client.cluster);
+    const { call } = this.#client;
     return MIRROR_TERMS.parse(await call('registry.mirror-describe', {}));
   }
 

@@ -160,16 +160,13 @@ async function make(
 
 /** Has the next claim of that name get the volume, unless one has got it already. */
 async function awaitClaim(
-  { volumes }: ClusterClient,
+  { volumes, call }: ClusterClient,
   { name, claim }: PlannedVolume,
   signal: AbortSignal,
 ): Promise<void> {
   if (claim === undefined) return;
-  await volumes.noteKubernetesClaim(
-    (await volumes.byName(name, signal)).number,
-    { name: claim },
-    signal,
-  );
+  const { number } = await volumes.byName(name, signal);
+  await call('registry.kubernetes-claim', { volume: number, name: claim }, signal);
 }
 
 /** Waits while another process fills the volume, as the volume driver does for a container that needs it. */

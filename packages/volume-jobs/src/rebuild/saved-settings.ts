@@ -103,7 +103,7 @@ function isSame(one: SavedSettings | undefined, other: SavedSettings): boolean {
 }
 
 async function presentSettings(client: ClusterClient, signal: AbortSignal): Promise<SavedSettings> {
-  const { repositories, ...others } = await client.repositories.settings(signal);
+  const { repositories, ...others } = await client.call('registry.settings', {}, signal);
   const volumes = await client.volumes.list(signal);
   const places = new Map<string | undefined, string>(
     repositories.map(({ repository }) => [repository.place, repository.name]),

@@ -25,7 +25,7 @@ export async function keepSettings(
   const rounds = new Workers(log).add('settings', LOOK_MS, async (signal) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 4) return LOOK_MS;
-    const { repositories, bucket, webhook } = await client.repositories.settings(signal);
+    const { repositories, bucket, webhook } = await client.call('registry.settings', {}, signal);
     if (repositories.length > 0 && performance.now() >= volumes.dueMs) {
       const numbers = (await client.volumes.list(signal)).map(({ number }) => number);
       volumes = { numbers, dueMs: performance.now() + VOLUMES_MS };

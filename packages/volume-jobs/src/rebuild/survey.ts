@@ -107,7 +107,7 @@ async function withSecretsAtHand(
   given: GivenRepository,
 ): Promise<SavedSettings> {
   if (settings.withheld === undefined) return settings;
-  const present = await client.repositories.settings();
+  const present = await client.call('registry.settings', {});
   const { repositories, bucket, webhook } = settings.withheld;
   const atHand = repositories.filter(
     ({ id, name }) =>

@@ -17,7 +17,7 @@ export interface RestoreMarks extends Pick<OverRequest, 'keptAs' | 'beforeChange
 
 /** For a restore into one volume. A later one of the same files, from whichever backup, clears what an interrupted one has left. */
 export function marksOfOne(
-  { volumes, cluster }: ClusterClient,
+  { call, cluster }: ClusterClient,
   request: Pick<RestoreOptions, 'path' | 'filter' | 'overwrite' | 'isExact' | 'entryName'> &
     Pick<OverRequest, 'names'>,
 ): RestoreMarks {
@@ -31,11 +31,11 @@ export function marksOfOne(
   let marked: VolumeNumber | undefined;
   return {
     async beforeChange({ number }, kept) {
-      await volumes.markIncomplete(number, { restore, kept });
+      await call('registry.restore-mark', { volume: number, restore, kept });
       marked = number;
     },
     async finish() {
-      if (marked !== undefined) await volumes.unmarkIncomplete(marked, restore);
+      if (marked !== undefined) await call('registry.restore-unmark', { volume: marked, restore });
     },
   };
 }
@@ -45,7 +45,7 @@ export function marksOfOne(
  * all marked before the first changes, and until the last is done. Throws as a snapshot of a group.
  */
 export async function marksOfGroup(
-  { volumes, snapshots, cluster }: ClusterClient,
+  { call, volumes, snapshots, cluster }: ClusterClient,
   { all, overwritten }: Readonly<Record<'all' | 'overwritten', readonly string[]>>,
 ): Promise<RestoreMarks> {
   const level = levelOf(cluster.map);
@@ -62,12 +62,15 @@ export async function marksOfGroup(
     async beforeChange(_, kept) {
       if (level < MARKS_LEVEL) return;
       const mark = { restore: GROUP_RESTORE, kept };
-      marking ??= Promise.all(records.map(({ number }) => volumes.markIncomplete(number, mark)));
+      marking ??= Promise.all(
+        records.map(({ number }) => call('registry.restore-mark', { volume: number, ...mark })),
+      );
       await marking;
     },
     async finish() {
       for (const { number, mark } of await recordsOf(all))
-        if (mark !== undefined) await volumes.unmarkIncomplete(number, GROUP_RESTORE);
+        if (mark !== undefined)
+          await call('registry.restore-unmark', { volume: number, restore: GROUP_RESTORE });
     },
   };
 }

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { RegistryRequest } from '@holdfast/api/client';
 import type { Repository, RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { isBeingFilled, type TreeSink, VolumeStage } from '@holdfast/file-tree';
@@ -12,6 +13,7 @@ import {
   isRefusal,
   type RepositoryAccess,
   type RestoreProgress,
+  type VolumeNumber,
   type VolumeRecord,
   type VolumeRestore,
 } from '@holdfast/protocol';
@@ -44,6 +46,8 @@ const LOCK_WAIT_MS = 60_000;
 
 /** What a restorer tells; `fields` are JSON values. */
 export type RestorerReport = (event: string, fields: Readonly<Record<string, unknown>>) => void;
+
+type RestoreNews = Omit<RegistryRequest<'registry.restore-note'>, 'volume' | 'by'>;
 
 type Outcome = 'done' | 'failed' | 'left';
 
@@ -182,15 +186,14 @@ class Restorer {
   }
 
   async #fill(open: OpenContent, signal: AbortSignal): Promise<void> {
-    const { name, number } = this.#volume;
+    const { name } = this.#volume;
     const fileSystem = this.#client.fileSystem();
     // The claim lasts in the trash, and the volume may have another name by the next try.
     const now = await this.#client.volumes.getAgain(this.#volume, signal);
     if (now === undefined) throw new HoldfastError('NOT_FOUND', `volume '${name}' was removed`);
     const root = presentOf(now);
     const restore = now.restore ?? this.#restore;
-    const noteComplete = (): Promise<void> =>
-      this.#client.volumes.noteRestore(number, { by: this.#by, isComplete: true });
+    const noteComplete = (): Promise<void> => this.#renew({ isComplete: true });
     const isMoving = await VolumeStage.isMoving(fileSystem, root, STAGE_ID);
     // The last try may have ended before it could note that.
     if (isMoving) await noteComplete();
@@ -282,8 +285,7 @@ class Restorer {
       });
       // A container that was started meanwhile would go on writing to the old volume.
       await find(source.volume);
-      const note = { by: this.#by, sourceStamp: stamp };
-      await this.#client.volumes.noteRestore(this.#volume.number, note, signal);
+      await this.#renew({ sourceStamp: stamp }, signal);
     };
   }
 
@@ -295,12 +297,7 @@ class Restorer {
         ? await chooseSource(repository, source, this.#client.cluster.identity.clusterId, onDamaged)
         : await chooseBackup(repository, backupId);
     // Before anything is written: a later attempt must not go on with a backup that is the latest by then.
-    if (backupId === undefined)
-      await this.#client.volumes.noteRestore(
-        this.#volume.number,
-        { by: this.#by, backupId: snapshot.id },
-        signal,
-      );
+    if (backupId === undefined) await this.#renew({ backupId: snapshot.id }, signal);
     const lockWaitMs = this.#needsLock ? LOCK_WAIT_MS : 0;
     return { snapshot, overwrite: 'if-changed', isExact: false, lockWaitMs } as const;
   }
@@ -344,7 +341,7 @@ class Restorer {
       this.#report('restore.policy-left', { volume: this.#volume.name, left: ofThen.left });
     const policy = ofThen === undefined ? {} : { ...ofThen.policy, ...asked };
     if (Object.keys(policy).length === 0) return;
-    await this.#client.volumes.setRestoredPolicy(this.#volume.number, { by: this.#by, policy });
+    await this.#client.call('registry.restore-policy', { ...this.#claim, policy });
     await this.#client.volumes.getAgain(this.#volume); // so that what is written is kept by it
   }
 
@@ -373,15 +370,20 @@ class Restorer {
     }
   }
 
+  get #claim(): { readonly volume: VolumeNumber; readonly by: string } {
+    return { volume: this.#volume.number, by: this.#by };
+  }
+
+  /** Renews the claim, which expires 15 s after the last renewal. Throws NOT_FOUND, and CONFLICT if it is another's. */
+  async #renew(news: RestoreNews, signal?: AbortSignal): Promise<void> {
+    await this.#client.call('registry.restore-note', { ...this.#claim, ...news }, signal);
+  }
+
   /** One heartbeat; when it gets no answer, the next one will do. */
   async #note(): Promise<void> {
     const progress = this.#progress === undefined ? {} : { progress: this.#progress };
     try {
-      await this.#client.volumes.noteRestore(
-        this.#volume.number,
-        { by: this.#by, ...progress, trouble: this.#trouble },
-        AbortSignal.timeout(NOTE_MS),
-      );
+      await this.#renew({ ...progress, trouble: this.#trouble }, AbortSignal.timeout(NOTE_MS));
     } catch (error) {
       if (isRefusal(error)) this.#stop.abort(error);
     }
@@ -390,11 +392,7 @@ class Restorer {
   /** Gives the claim back; an outage leaves it to end by itself. */
   async end(outcome: Outcome): Promise<void> {
     const trouble = outcome === 'done' || this.#trouble === '' ? {} : { trouble: this.#trouble };
-    await this.#client.volumes.endRestore(this.#volume.number, {
-      by: this.#by,
-      outcome,
-      ...trouble,
-    });
+    await this.#client.call('registry.restore-end', { ...this.#claim, outcome, ...trouble });
   }
 }
 
@@ -418,8 +416,8 @@ export async function restoreClaimed(
     );
   const open = await opener(client, known.restore, localVolume);
   const by = randomBytes(8).toString('hex');
-  const claim = { by, host: client.cluster.identity.name };
-  const volume = await client.volumes.claimRestore(known.number, claim, signal);
+  const claim = { volume: known.number, by, host: client.cluster.identity.name };
+  const { volume } = await client.call('registry.restore-claim', claim, signal);
   const restore = volume.restore ?? known.restore;
   report('restore.began', { volume: name, from: restore.source, by });
   const restorer = new Restorer(client, { volume, restore, by }, { report, ...more });

@@ -142,7 +142,8 @@ export class BackupRun {
       ),
     ];
     const numbers = volumes.map(({ number }) => number);
-    await client.jobs.noteGroupRun(numbers, whyApart ?? lacks[0], signal);
+    const failure = whyApart ?? lacks[0];
+    await client.call('registry.group-run-note', { volumes: numbers, failure }, signal);
   }
 
   #fail({ number }: VolumeRecord, error: unknown): void {

@@ -7,13 +7,11 @@ const order = { job: { kind: 'prune', repository: 'r' }, due: '2026-01-01T00:00:
 /** A run, and the cluster's answers to its heartbeats. */
 function bench(clock = (): number => performance.now()) {
   const world = { answer: async (): Promise<readonly string[]> => [], told: [] as unknown[] };
-  const jobs = {
-    renew: async (_worker: string, reports: readonly unknown[]) => {
-      world.told.push(...reports);
-      return world.answer();
-    },
+  const renew = (report: unknown) => {
+    world.told.push(report);
+    return world.answer();
   };
-  const held = new HeldRun({ jobs, worker: 'w', order, clock });
+  const held = new HeldRun({ renew, order, clock });
   return { world, held };
 }
 

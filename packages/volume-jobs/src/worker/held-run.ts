@@ -1,5 +1,4 @@
 /** Keeps a scheduled run for this worker, by a heartbeat every few seconds. */
-import type { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
   JOB_TIMES,
@@ -11,8 +10,8 @@ import {
 
 /** What {@link HeldRun} works with. */
 export interface HeldRunOptions {
-  readonly jobs: Pick<ClusterClient['jobs'], 'renew'>;
-  readonly worker: string;
+  /** Sends a heartbeat. Resolves to the keys of jobs that are no longer assigned to this worker. */
+  readonly renew: (report: RunReport, signal: AbortSignal) => Promise<readonly string[]>;
   readonly order: Pick<JobOrder, 'job' | 'due'>;
   /** Milliseconds that only grow, also while the process stands still. */
   readonly clock: () => number;
@@ -68,7 +67,7 @@ export class HeldRun {
   }
 
   async #renew(): Promise<void> {
-    const { jobs, worker, order, clock } = this.#options;
+    const { renew, order, clock } = this.#options;
     const { job, due } = order;
     const sentMs = clock();
     const report: RunReport = {
@@ -80,7 +79,7 @@ export class HeldRun {
     const leftMs = Math.max(1, Math.ceil(JOB_TIMES.claimMs - (sentMs - this.#heardMs)));
     const late = AbortSignal.timeout(leftMs);
     try {
-      const lost = await jobs.renew(worker, [report], late);
+      const lost = await renew(report, late);
       if (lost.includes(jobKey(job)))
         this.#lose('the cluster has cancelled this run, or taken it back');
       else this.#heardMs = sentMs;

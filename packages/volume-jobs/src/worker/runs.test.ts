@@ -89,9 +89,8 @@ async function backupsLeft(cluster: string, volumeNow: object | undefined): Prom
   const volumes = {
     get: async () => volumeNow,
     list: async () => [volumeNow],
-    noteBackup: async () => {},
   };
-  const client = { cluster: { map: { clusterId: 'c' } }, volumes };
+  const client = { cluster: { map: { clusterId: 'c' } }, volumes, call: async () => ({}) };
   const parts = { client, signal: new AbortController().signal, report: () => {} };
   const failures = await doRun(order as unknown as JobOrder, parts as unknown as RunParts);
   if (failures.size > 0) throw failures.values().next().value;

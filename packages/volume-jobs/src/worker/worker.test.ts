@@ -11,12 +11,20 @@ function stopTimers(): void {
   onTestFinished(() => void vi.useRealTimers());
 }
 
+interface Answers {
+  readonly renew: () => Promise<string[]>;
+  readonly end: (end: RunEnd, signal: AbortSignal) => Promise<void>;
+}
+
 /** What a worker logs that takes ORDER and gets these answers, until the signal stops it. */
-async function eventsOfRun(answers: object, signal: AbortSignal): Promise<string[]> {
+async function eventsOfRun({ renew, end }: Answers, signal: AbortSignal): Promise<string[]> {
   const events: string[] = [];
-  const jobs = { take: async () => ORDER, ...answers };
+  const call = async (method: string, request: RunEnd, late: AbortSignal) => {
+    if (method === 'registry.job-take') return { order: ORDER };
+    return method === 'registry.job-renew' ? { lost: await renew() } : end(request, late);
+  };
   await new BackupWorker({
-    client: { jobs, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
+    client: { call, cluster: { identity: { name: 'h1' } } } as unknown as ClusterClient,
     // So that the run fails at once.
     dataDirectory: '/nonexistent',
     jobsMax: 1,
@@ -45,7 +53,7 @@ it('names the end of a run, so that the cluster knows it when it is told again',
   const requests: unknown[] = [];
   const jobs = {
     renew: async () => [],
-    end: async (_worker: string, _order: JobOrder, { request }: RunEnd) => {
+    end: async ({ request }: RunEnd) => {
       stop.abort();
       if (requests.push(request) === 1) throw new HoldfastError('NO_QUORUM');
     },
@@ -65,7 +73,7 @@ it.each([
     const stop = new AbortController();
     const jobs = {
       renew: async () => [jobKey(ORDER.job)],
-      end: async (_worker: string, _order: JobOrder, _end: RunEnd, signal: AbortSignal) => {
+      end: async (_end: RunEnd, signal: AbortSignal) => {
         signal.throwIfAborted();
         if (!stop.signal.aborted) {
           stop.abort();

@@ -10,7 +10,7 @@ import {
   type RunEnd,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { HeldRun } from './held-run.ts';
+import { HeldRun, type HeldRunOptions } from './held-run.ts';
 
 /** Milliseconds between questions whether there is something to do; after one without an answer. */
 const ASK_MS = 2_000;
@@ -64,7 +64,8 @@ export class BackupWorker {
     const { client, signal, report } = this.#options;
     const as = { worker: this.#worker, host: client.cluster.identity.name };
     try {
-      const order = await client.jobs.take(as, [...this.#running], signal);
+      const asked = { ...as, running: [...this.#running] };
+      const { order } = await client.call('registry.job-take', asked, signal);
       this.#isUnanswered = false;
       // Asked for by two at once: the cluster told both of the same.
       if (order === undefined || this.#running.has(jobKey(order.job))) return undefined;
@@ -83,7 +84,10 @@ export class BackupWorker {
     const { client, report, signal } = this.#options;
     const key = jobKey(order.job);
     const clock = (): number => performance.now();
-    const held = new HeldRun({ jobs: client.jobs, worker: this.#worker, order, clock });
+    const renew: HeldRunOptions['renew'] = async (one, late) =>
+      (await client.call('registry.job-renew', { worker: this.#worker, reports: [one] }, late))
+        .lost;
+    const held = new HeldRun({ renew, order, clock });
     report('backup.begun', { job: key, due: order.due });
     try {
       const end = await this.#attempt(order, held);
@@ -136,9 +140,11 @@ export class BackupWorker {
 
   /** Tries until the cluster answers, or the run is gone. Throws its refusal, or why it did not answer. */
   async #tell(order: JobOrder, held: HeldRun, end: RunEnd): Promise<void> {
-    const told = { ...end, request: randomUUID() };
-    const tell = (signal: AbortSignal): Promise<void> =>
-      this.#options.client.jobs.end(this.#worker, order, told, signal);
+    const { job, due } = order;
+    const told = { worker: this.#worker, job, due, ...end, request: randomUUID() };
+    const tell = async (signal: AbortSignal): Promise<void> => {
+      await this.#options.client.call('registry.job-end', told, signal);
+    };
     while (!held.isLost) {
       try {
         return await tell(held.signal);
