@@ -1,6 +1,7 @@
 /**
  * The part of the protobuf wire format that raft.proto needs
- * (https://protobuf.dev/programming-guides/encoding/), for numbers below 2^53.
+ * (https://protobuf.dev/programming-guides/encoding/), for numbers below 2^53. protobufjs writes the same bytes, but takes
+ * longer for large entries, and costs a peer megabytes of memory to load.
  */
 import { HoldfastError } from '@holdfast/protocol';
 
