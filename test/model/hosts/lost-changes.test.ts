@@ -29,7 +29,7 @@ describe('when the shard refuses unsent changes', () => {
     await beforeRefusal(async (a, b) => {
       const node = await a.node('/good');
       const [, write] = await Promise.allSettled([
-        a.mount.volume.changes.refresh(),
+        a.mount.volume.changes.transitions.refresh(),
         a.write('/good', 'late'),
         a.files.releaseLocks(node, LOCK.family, LOCK.owner),
       ]);
@@ -44,7 +44,7 @@ describe('when the shard refuses unsent changes', () => {
       const node = await a.node('/good');
       const range = { mode: 'zero', offset: 0, length: 2 ** 31, keepSize: false } as const;
       const outcomes = await Promise.allSettled([
-        a.mount.volume.changes.refresh(),
+        a.mount.volume.changes.transitions.refresh(),
         a.call((context) => a.files.allocate(node, range, context)),
       ]);
       expect(outcomes).toMatchObject([{ reason: LOST }, { reason: LOST }]);

@@ -448,7 +448,9 @@ export class ClusterFileSystem implements FileSystem {
   }
 
   delegationEpochOf(node: NodeReference, mustLast = false): number | undefined {
-    return this.#volumes.get(node.volume)?.changes.delegationEpochOf(node.ino, mustLast);
+    return this.#volumes
+      .get(node.volume)
+      ?.changes.transitions.delegationEpochOf(node.ino, mustLast);
   }
 
   onInvalidate(listener: (what: Invalidation) => Promise<void>): void {

@@ -290,7 +290,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     }
     expect(operations()).toEqual([]);
     fault();
-    await client.volume.changes.endWhole();
+    await client.volume.changes.transitions.endWhole();
     expect((await client.volume.changes.view({ view: 'attributes', ino })).attributes.size).toBe(
       65_536,
     );
@@ -448,7 +448,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     await new Promise((resolve) => setImmediate(resolve));
     await change('synced', 8);
     await client.volume.changes.makeDurable();
-    await client.volume.changes.endWhole();
+    await client.volume.changes.transitions.endWhole();
     await client.volume.changes.view({ view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
 
@@ -461,7 +461,7 @@ describe('what a program syncs in a volume that its host has to itself', () => {
     await vi.advanceTimersByTimeAsync(LIMITS.sessionKeepaliveMs);
     await change('synced', 6);
     await client.volume.changes.makeDurable();
-    await client.volume.changes.endWhole();
+    await client.volume.changes.transitions.endWhole();
     await client.volume.changes.view({ view: 'lookup', parent: ROOT_INODE, name: 'synced' });
   });
 

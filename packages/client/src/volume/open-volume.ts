@@ -94,13 +94,13 @@ export class OpenVolume {
    */
   recalled(directory?: InodeNumber): void {
     if (directory !== undefined) {
-      this.changes.returnDirectory(directory).catch(leaveRefusal);
+      this.changes.transitions.returnDirectory(directory).catch(leaveRefusal);
       return;
     }
     this.delegation.recalled();
-    if (!this.changes.mayDowngrade) this.#return();
+    if (!this.changes.transitions.mayDowngrade) this.#return();
     else
-      this.changes.downgrade().then((isStillWanted) => {
+      this.changes.transitions.downgrade().then((isStillWanted) => {
         if (isStillWanted) this.recalled();
       }, leaveRefusal);
   }
@@ -111,7 +111,7 @@ export class OpenVolume {
 
   /** Flushes first and invalidates second. Only then may the delegation be returned. */
   async #clear(validMs: number): Promise<void> {
-    await this.changes.endWhole();
+    await this.changes.transitions.endWhole();
     if (!(await this.#invalidate(validMs)))
       await this.#options.invalidations.overdue(this.address.volume);
   }
@@ -159,8 +159,8 @@ export class OpenVolume {
   async release(): Promise<void> {
     if (this.delegation.local === undefined) return;
     const { session, inUse } = this.#options;
-    await this.changes.endWhole();
-    await this.changes.returnDirectories();
+    await this.changes.transitions.endWhole();
+    await this.changes.transitions.returnDirectories();
     const op = inUse.openIn(this.address.volume).size > 0 ? 'return-delegation' : 'leave-volume';
     await session.execute(this.address, { op }, session.internalContext());
   }

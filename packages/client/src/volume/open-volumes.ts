@@ -108,7 +108,7 @@ export class OpenVolumes {
       isCached: ({ volume, ino }) => this.get(volume)?.metadata.isCached(ino) === true,
       cachedAttributes: known,
       isDelegated: ({ volume, ino }) => this.get(volume)?.delegation.covers(ino) === true,
-      refresh: async (volume) => this.get(volume)?.changes.refresh(),
+      refresh: async (volume) => this.get(volume)?.changes.transitions.refresh(),
     });
     this.invalidations = new Invalidations({ data: this.data, volumes: records });
     this.inUse = new FilesInUse({

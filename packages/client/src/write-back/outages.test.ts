@@ -37,7 +37,7 @@ const names = async (): Promise<string[]> =>
 it('loses nothing that follows on a change which timed out and takes effect later', async () => {
   await changes.execute(create('first'), request(2));
   await names();
-  expect(changes.mayDowngrade).toBe(true);
+  expect(changes.transitions.mayDowngrade).toBe(true);
   const { callLeader } = shard;
   let late: unknown;
   shard.callLeader = async (_shard, method, header) => {

@@ -150,7 +150,7 @@ describe('changes of a volume', () => {
     const killed = { ...request(6), signal: AbortSignal.abort() };
     const eintr = { code: 'EINTR' };
     await expect(changes.execute(create('third'), killed)).rejects.toMatchObject(eintr);
-    const ended = changes.endWhole();
+    const ended = changes.transitions.endWhole();
     await expect(changes.view({ view: 'space' }, killed.signal)).rejects.toMatchObject(eintr);
     silence.resolve();
     await ended;
@@ -320,7 +320,7 @@ describe('changes of a volume', () => {
   it('are told to the shard before others get the volume, and one by one from then on', async () => {
     const daemon = await holding();
     await daemon.changes.execute(create('f'), request(4));
-    await daemon.changes.endWhole();
+    await daemon.changes.transitions.endWhole();
     expect(await names(daemon)).toEqual(['first', 'f']);
     await daemon.changes.execute(create('g'), request(6));
     expect(operations().slice(2)).toEqual(['batch', 'create']);
@@ -344,7 +344,10 @@ describe('changes of a volume', () => {
   it('are sent to the shard before others read, and the delegation stays', async () => {
     const daemon = await holding();
     await daemon.changes.execute(create('f'), request(4));
-    await Promise.all([daemon.changes.downgrade(), daemon.changes.downgrade()]);
+    await Promise.all([
+      daemon.changes.transitions.downgrade(),
+      daemon.changes.transitions.downgrade(),
+    ]);
     expect(operations().slice(2)).toEqual(['batch', 'downgrade-delegation']);
     expect(daemon.delegation.local).toBeUndefined();
   });
@@ -398,7 +401,7 @@ describe('changes of a volume', () => {
       clock.mockReturnValue(performance.now() + 30_000);
       throw new HoldfastError('NO_QUORUM');
     };
-    const recalled = changes.endWhole();
+    const recalled = changes.transitions.endWhole();
     await sending.promise;
     const calls = [
       changes.view({ view: 'attributes', ino: ROOT_INODE }),

@@ -1,15 +1,11 @@
 /** The changes of one volume: write-back under a write delegation, and write-through otherwise. */
 
-import { type DelegatedVolume, isLocalQuery, type StepHooks } from '@holdfast/metadata';
+import type { DelegatedVolume, StepHooks } from '@holdfast/metadata';
 import {
-  type AwaitedLock,
   type BatchStep,
   type CommandResult,
-  DELEGATION_TUNING,
-  type DelegationOffer,
   HoldfastError,
   type InodeNumber,
-  LIMITS,
   type Operation,
   type OperationAnswer,
   type RequestContext,
@@ -21,29 +17,27 @@ import { touchesAny } from '../delegation/awaited-locks.ts';
 import type { Delegation } from '../delegation/delegation.ts';
 import type { ExecuteOptions, VolumeAddress } from '../session/session.ts';
 import { tellAfterRefusal } from './batches/after-refusal.ts';
-import { sendAll } from './batches/send-all.ts';
 import { type SendingOptions, VolumeSender } from './batches/volume-sender.ts';
 import { ChangeGate } from './change-gate.ts';
 import { SequentialWrites } from './data/sequential-writes.ts';
-import { DirectoryReturns } from './directory-returns.ts';
+import {
+  DelegationTransitions,
+  type DelegationTransitionsOptions,
+} from './delegation-transitions.ts';
 import type { MemoryBudget } from './memory-budget.ts';
 import { answerOf, isConflict, isOutage, leaveRefusal } from './outcomes.ts';
 import { endingFor, isStep, type WriteExtents } from './steps.ts';
-
-const WAITING = { mayWait: true };
+import { VolumeQueries, type VolumeQueriesOptions } from './volume-queries.ts';
 
 /** What {@link VolumeChanges} works with. */
-export interface VolumeChangesOptions extends SendingOptions {
+export interface VolumeChangesOptions
+  extends SendingOptions,
+    Pick<DelegationTransitionsOptions, 'beforeOthersRead' | 'hasRepeats'>,
+    Pick<VolumeQueriesOptions, 'beforeLockWait'> {
   readonly delegation: Delegation;
   readonly budget?: MemoryBudget;
   /** See SequentialWritesOptions. */
   readonly runBytesMin?: number | undefined;
-  /** Called before a write delegation ends, while changes are still accepted. Never rejects. */
-  readonly beforeOthersRead?: (() => Promise<void>) | undefined;
-  /** Called before a program waits for a lock in the shard. Never rejects. */
-  readonly beforeLockWait?: () => Promise<unknown>;
-  /** See WriteBack.hasRepeats. */
-  readonly hasRepeats?: () => boolean;
 }
 
 /** See VolumeChanges.#obstacleTo. */
@@ -62,29 +56,18 @@ interface Bulk {
  * delegation. Callers see no difference, because queries are answered as if all had been sent.
  */
 export class VolumeChanges {
+  readonly transitions: DelegationTransitions;
   readonly #options: VolumeChangesOptions;
   readonly #delegation: Delegation;
   readonly #sender: VolumeSender;
   readonly #writes: SequentialWrites;
   readonly #gate = new ChangeGate();
-  /** The locks that programs here wait for. */
-  readonly #lockWaits: AwaitedLock[] = [];
-  readonly #returns: DirectoryReturns;
-  /** Set while the write delegation is being downgraded for readers on other hosts. */
-  #downgrade: Promise<boolean> | undefined;
-  /** Counts the calls that are about to end the write delegation or a part of it. */
-  #endings = 0;
-  /** The offers that will be taken once the running changes have ended. */
-  #offers: DelegationOffer[] | undefined;
+  readonly #queries: VolumeQueries;
   #bulk: Bulk | undefined;
 
   constructor(options: VolumeChangesOptions) {
     this.#options = options;
     this.#delegation = options.delegation;
-    this.#returns = new DirectoryReturns({
-      delegation: this.#delegation,
-      afterSending: (act) => this.#afterSending(true, act),
-    });
     this.#writes = new SequentialWrites(options);
     this.#sender = new VolumeSender({
       ...options,
@@ -92,10 +75,16 @@ export class VolumeChanges {
       beforeBatch: () => this.#writes.beforeBatch(),
       onLost: (reason) => this.refused(reason),
     });
+    const shared = { ...options, gate: this.#gate, sender: this.#sender };
+    this.transitions = new DelegationTransitions({
+      ...shared,
+      mayAccept: () => !this.#isWaitedFor,
+    });
+    this.#queries = new VolumeQueries({ ...shared, refresh: () => this.transitions.refresh() });
     // Send an earlier process's changes before anything else. The gate closes now, but sending must
     // not begin yet: it calls back into the owners of this object, which are still being constructed.
     if (this.#sender.hasUnsent)
-      void this.#gate.exclusively(() => Promise.resolve().then(() => this.#sendAll()));
+      void this.#gate.exclusively(() => Promise.resolve().then(() => this.transitions.sendAll()));
   }
 
   get address(): VolumeAddress {
@@ -111,24 +100,9 @@ export class VolumeChanges {
     return this.unsentCount > 0;
   }
 
-  /** Whether the write delegation covers the whole volume, or is just being downgraded. */
-  get mayDowngrade(): boolean {
-    return this.#delegation.isWhole || this.#downgrade !== undefined;
-  }
-
-  /** See FileSystem.delegationEpochOf. */
-  delegationEpochOf(ino: InodeNumber, mustLast = false): number | undefined {
-    const delegation = this.#delegation;
-    if (!delegation.isWritable || !delegation.covers(ino)) return undefined;
-    if (!mustLast) return delegation.writeEpoch;
-    // `beforeOthersRead` is not called for a file that leaves a subtree by gaining or losing a name.
-    const mayLeave = !delegation.isWhole && delegation.local?.hasOneName(ino) !== true;
-    return this.#endings > 0 || mayLeave ? undefined : delegation.writeEpoch;
-  }
-
   /** Whether the shard knows of programs here that wait for a lock. */
   get hasLockWaits(): boolean {
-    return this.#lockWaits.length > 0;
+    return this.#queries.lockWaits.length > 0;
   }
 
   /** As Session.execute. */
@@ -218,7 +192,7 @@ export class VolumeChanges {
     if (known !== undefined) return known;
     const { lostFiles } = this.#sender;
     if (lostFiles.mayRefuse(operation))
-      await lostFiles.refuseNewName(operation, (view) => this.#view(view, context.signal));
+      await lostFiles.refuseNewName(operation, (view) => this.#queries.view(view, context.signal));
     if (this.#delegation.local !== undefined) await this.#throttle(operation, context);
     if (this.#writes.needsChunk(operation) && this.#delegation.isWritable)
       await this.#writes.begin(operation.ino, context.signal);
@@ -298,7 +272,7 @@ export class VolumeChanges {
         if (answer.created === false) return;
         const request = Math.max(0, requestId);
         this.#sender.add({ timeNs, operation: logged, answer, request, nextInode });
-        if (touchesAny(logged, this.#lockWaits)) this.#sender.sendUnasked();
+        if (touchesAny(logged, this.#queries.lockWaits)) this.#sender.sendUnasked();
         this.#writes.done(operation, logged, answer);
       },
     };
@@ -316,7 +290,7 @@ export class VolumeChanges {
     if (!this.#delegation.isWhole) {
       // Other hosts may have delegations that the change needs, and be waiting for ours.
       await this.#before(operation, context, this.sync());
-      await this.#before(operation, context, this.#makeWayFor(operation));
+      await this.#before(operation, context, this.transitions.returnTouched(operation));
       if (this.#delegation.local !== undefined) return this.#execute(operation, context, options);
       return this.#writeThrough(operation, context, options);
     }
@@ -381,8 +355,8 @@ export class VolumeChanges {
       const answer = await session.execute(address, sent, context, options);
       const isCachedAgain = answer.noCache && this.#delegation.local?.hasEndedPart(answer.noCache);
       // The local records refer to other chunks than were sent, or still forbid caching.
-      if (told !== operation || isCachedAgain) this.refresh().catch(leaveRefusal);
-      if (answer.offer !== undefined) this.#offered(answer.offer);
+      if (told !== operation || isCachedAgain) this.transitions.refresh().catch(leaveRefusal);
+      if (answer.offer !== undefined) this.transitions.offered(answer.offer);
       return answer;
     } finally {
       if (operation.op !== 'batch') contents.forget(operation);
@@ -392,64 +366,8 @@ export class VolumeChanges {
   /** As Session.view. */
   view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     this.#countMemory();
-    if (view.view !== 'wait-for-lock') return this.#view(view, signal);
-    return this.#waitForLock(view, signal) as Promise<ViewAnswers[V['view']]>;
-  }
-
-  async #waitForLock(
-    view: Extract<View, { view: 'wait-for-lock' }>,
-    signal: AbortSignal | undefined,
-  ): Promise<ViewAnswers['wait-for-lock']> {
-    await interruptible(this.#options.beforeLockWait?.() ?? Promise.resolve(), signal);
-    const awaited = { ...view.lock, ino: view.ino };
-    // The shard reports when the lock is free, so from now on unlocks must reach it at once.
-    this.#lockWaits.push(awaited);
-    try {
-      return await this.#view(view, signal);
-    } finally {
-      this.#lockWaits.splice(this.#lockWaits.indexOf(awaited), 1);
-    }
-  }
-
-  async #view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
-    const { session, address } = this.#options;
-    if (view.at === undefined) {
-      while (this.#gate.isClosed) await interruptible(this.#gate.opened(), signal);
-      const local = this.#delegation.local;
-      if (local !== undefined && this.#delegation.isWritable && isLocalQuery(view)) {
-        const epoch = this.#delegation.writeEpoch;
-        try {
-          const answer = await local.view(view);
-          if (epoch !== this.#delegation.writeEpoch) return await this.#view(view, signal);
-          if (answer === 'outside') {
-            const found = await this.#viewOutside(view, signal);
-            return epoch === this.#delegation.writeEpoch ? found : await this.#view(view, signal);
-          }
-          if (answer === undefined) await interruptible(this.refresh(), signal);
-          else if (answer !== 'across') return answer;
-        } catch (error) {
-          // The delegation was returned while more of its records were being fetched.
-          if (epoch === this.#delegation.writeEpoch || !isConflict(error)) throw error;
-        }
-      }
-      await interruptible(this.sync(), signal);
-    }
-    return session.view(address, view, signal);
-  }
-
-  /**
-   * Sends a query outside the delegated subtrees to the shard. If it finds a delegated directory,
-   * the attributes come from the local copy, since the shard's may be older.
-   */
-  async #viewOutside<V extends View>(
-    view: V,
-    signal: AbortSignal | undefined,
-  ): Promise<ViewAnswers[V['view']]> {
-    const { session, address } = this.#options;
-    const answer = await session.view(address, view, signal);
-    const ino = 'attributes' in answer ? answer.attributes.ino : undefined;
-    if (ino === undefined || !this.#delegation.directories.has(ino)) return answer;
-    return { ...answer, ...(await this.#view({ view: 'attributes', ino }, signal)) };
+    if (view.view !== 'wait-for-lock') return this.#queries.view(view, signal);
+    return this.#queries.waitForLock(view, signal) as Promise<ViewAnswers[V['view']]>;
   }
 
   /**
@@ -470,88 +388,6 @@ export class VolumeChanges {
   /** See VolumeSender.sync. */
   sync(): Promise<void> {
     return this.#sender.sync();
-  }
-
-  /**
-   * Flushes and ends the write delegation of the whole volume. From then on everything goes to the
-   * shard. Subtree delegations are returned separately.
-   */
-  async endWhole({ mayWait } = WAITING): Promise<void> {
-    if (!this.#delegation.isWhole && !this.#gate.isClosed) return;
-    await this.#ending(mayWait, async () => {
-      if (!this.#delegation.isWhole) return;
-      await this.#sendAll();
-      this.#delegation.endWrite();
-    });
-  }
-
-  /** Flushes, and returns one subtree delegation. Throws outages. */
-  returnDirectory(directory: InodeNumber): Promise<void> {
-    return this.#returns.add(directory);
-  }
-
-  /** Flushes, and returns all subtree delegations. Throws outages. */
-  returnDirectories({ mayWait } = WAITING): Promise<void> {
-    return this.#afterSending(mayWait, () => this.#delegation.returnDirectories());
-  }
-
-  #afterSending(mayWait: boolean, returnDelegation: () => Promise<void>): Promise<void> {
-    return this.#ending(mayWait, async () => {
-      await this.#sendAll();
-      await returnDelegation();
-    });
-  }
-
-  /** Returns the subtrees that an operation for the shard touches, or all if none can be identified. */
-  #makeWayFor(operation: Operation): Promise<void> {
-    const isOfNames = 'parent' in operation;
-    if (!this.#delegation.isWritable || !isOfNames)
-      return this.returnDirectories(endingFor(operation));
-    return this.#afterSending(true, async () => {
-      const { directories, local } = this.#delegation;
-      const touched =
-        directories.size > 1 ? await local?.directoriesAt(operation).catch(leaveRefusal) : [];
-      const own = touched?.filter((one) => this.#delegation.directories.has(one)) ?? [];
-      await this.#delegation.returnDirectories(own.length > 0 ? own : undefined);
-    });
-  }
-
-  /**
-   * Runs `end`, which may end the write delegation, after the changes that were deferred under it.
-   */
-  async #ending(mayWait: boolean, end: () => Promise<void>): Promise<void> {
-    this.#endings += 1;
-    try {
-      const lastChanges = this.#options.beforeOthersRead?.();
-      if (mayWait && lastChanges !== undefined) await lastChanges;
-      await this.#gate.exclusively(end);
-    } finally {
-      this.#endings -= 1;
-    }
-  }
-
-  /**
-   * Flushes, and downgrades the write delegation of the volume. Once this resolves, other hosts may
-   * read, and the cache stays valid. Returns as Delegation.downgrade does.
-   */
-  downgrade(): Promise<boolean> {
-    this.#downgrade ??= this.endWhole()
-      .then(() => this.#delegation.downgrade())
-      .finally(() => {
-        this.#downgrade = undefined;
-      });
-    return this.#downgrade;
-  }
-
-  /**
-   * Flushes and drops the local records, which may be old: the shard moves bytes without notice.
-   */
-  async refresh(): Promise<void> {
-    if (this.#delegation.local === undefined) return;
-    await this.#gate.exclusively(async () => {
-      await this.sync();
-      this.#delegation.forgetRecords();
-    });
   }
 
   /** The shard refuses the unsent changes, but the session goes on. */
@@ -595,13 +431,14 @@ export class VolumeChanges {
     if (obstacle === 'awaited-lock' || obstacle === 'unsafe') {
       await wait(this.sync()); // this gives up in an outage
       const how = endingFor(operation);
-      if (!this.#delegation.isWhole) return wait(this.returnDirectories(how));
-      return wait(obstacle === 'awaited-lock' ? this.downgrade() : this.endWhole(how));
+      if (!this.#delegation.isWhole) return wait(this.transitions.returnDirectories(how));
+      return wait(
+        obstacle === 'awaited-lock' ? this.transitions.downgrade() : this.transitions.endWhole(how),
+      );
     }
     const { local } = this.#delegation;
-    if (obstacle === 'records') await wait(this.refresh());
-    else if (obstacle === 'grant')
-      await wait(this.#ending(false, () => this.sync().then(() => this.#delegation.renew())));
+    if (obstacle === 'records') await wait(this.transitions.refresh());
+    else if (obstacle === 'grant') await wait(this.transitions.renew());
     else if (obstacle === 'recounts') await wait(this.sync().then(() => local?.caughtUp()));
     else if (obstacle === 'unsent') await wait(this.sync());
     else this.#sender.sendWhenMuch();
@@ -621,43 +458,4 @@ export class VolumeChanges {
     if (local?.isCostly === true) return 'recounts';
     return log.isFull(address.volume) || this.#sender.isStuck ? 'unsent' : undefined;
   }
-
-  /** Takes the leader's offer of a write delegation, together with those for other running changes. */
-  #offered(offer: DelegationOffer): void {
-    const { session, address, hasRepeats } = this.#options;
-    const { isWhole, directories } = this.#delegation;
-    if (isWhole || (offer !== 'volume' && offer.some((top) => directories.has(top)))) return;
-    if (this.#offers !== undefined) return void this.#offers.push(offer);
-    if (this.#gate.isClosed || this.#endings > 0 || this.#isWaitedFor) return;
-    // A downgrade in flight could reach the leader after a new request, and cancel the new grant.
-    if (this.#downgrade !== undefined || hasRepeats?.() === true) return;
-    if (!session.hasAmpleSpace(address.shard)) return;
-    const offers = [offer];
-    this.#offers = offers;
-    const acquire = async (): Promise<void> => {
-      await this.sync();
-      await this.#delegation.acquireWrite(unionOf(offers));
-    };
-    this.#gate
-      .quiesced(acquire, DELEGATION_TUNING.quiesceMs)
-      .catch(leaveRefusal)
-      .finally(() => {
-        this.#offers = undefined;
-      });
-  }
-
-  #sendAll(): Promise<void> {
-    return sendAll({
-      isLeft: () => this.#sender.hasUnsent,
-      send: () => this.sync(),
-      onLongOutage: (error) => this.#gate.turnAway(error),
-    });
-  }
-}
-
-/** The scope that covers all offers. The last one tells best whether the whole volume is free. */
-function unionOf(offers: readonly DelegationOffer[]): DelegationOffer {
-  if (offers.at(-1) === 'volume') return 'volume';
-  const tops = new Set(offers.flatMap((offer) => (offer === 'volume' ? [] : offer)));
-  return [...tops].slice(0, LIMITS.delegatedDirectoriesMax);
 }

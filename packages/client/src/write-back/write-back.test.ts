@@ -132,7 +132,7 @@ it('takes no write delegation before it has answered what an earlier process sen
   const first = begin(false, undefined, shard);
   const answer = await first.volume.changes.execute(create('once'), request(20));
   await first.volume.changes.execute(create('answered'), request(22));
-  await first.volume.changes.endWhole();
+  await first.volume.changes.transitions.endWhole();
   first.volumes.abandon();
   const next = begin(false, undefined, shard);
   next.volumes.writeBack.resumed((id) => id === 20);
@@ -165,12 +165,12 @@ it('lets no change of contents wait for the last changes of a write delegation t
 it('applies a change that relies on a write delegation only in that epoch', async () => {
   const client = begin(false);
   await makeThreeFiles(client);
-  const delegationEpoch = client.volume.changes.delegationEpochOf(ROOT_INODE) as number;
+  const delegationEpoch = client.volume.changes.transitions.delegationEpochOf(ROOT_INODE) as number;
   const under = (id: number, one: number) =>
     client.volume.changes.execute(create(`f${id}`), request(id), { delegationEpoch: one });
   await under(8, delegationEpoch);
   await expect(under(10, delegationEpoch - 1)).rejects.toMatchObject({ code: 'EAGAIN' });
-  await client.volume.changes.endWhole();
+  await client.volume.changes.transitions.endWhole();
   await expect(under(12, delegationEpoch)).rejects.toMatchObject({ code: 'EAGAIN' });
 });
 
@@ -182,15 +182,15 @@ it.each(['volume', 'directory'])(
     const seen: unknown[] = [];
     beforeOthersRead(client, async () => {
       await client.volume.changes.execute(create('last'), request(8));
-      expect(client.volume.changes.delegationEpochOf(ROOT_INODE)).toBeDefined();
+      expect(client.volume.changes.transitions.delegationEpochOf(ROOT_INODE)).toBeDefined();
       seen.push(
-        client.volume.changes.delegationEpochOf(ROOT_INODE, true),
+        client.volume.changes.transitions.delegationEpochOf(ROOT_INODE, true),
         client.volumes.holdings.unsentChanges,
       );
     });
     await (what === 'volume'
-      ? client.volume.changes.endWhole()
-      : client.volume.changes.returnDirectory(ROOT_INODE));
+      ? client.volume.changes.transitions.endWhole()
+      : client.volume.changes.transitions.returnDirectory(ROOT_INODE));
     expect(seen).toEqual([undefined, 3]);
     expect(client.volumes.holdings.unsentChanges).toBe(0);
   },

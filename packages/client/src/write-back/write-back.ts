@@ -46,7 +46,9 @@ export interface WriteBackOptions
 export class WriteBack {
   readonly #options: WriteBackOptions;
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
-  readonly #budget = new MemoryBudget(async (volume) => this.#volumes.get(volume)?.refresh());
+  readonly #budget = new MemoryBudget(async (volume) =>
+    this.#volumes.get(volume)?.transitions.refresh(),
+  );
   readonly #late: LateAnswers | undefined;
   readonly #intents = new Map<ShardId, IntentLog>();
   /** See {@link hasRepeats}. */
@@ -143,7 +145,7 @@ export class WriteBack {
   mayGather({ volume, ino }: NodeReference, minReplicas: number): boolean {
     const { log, intents } = this.#options;
     const changes = this.#volumes.get(volume);
-    if (changes?.delegationEpochOf(ino) === undefined) return false;
+    if (changes?.transitions.delegationEpochOf(ino) === undefined) return false;
     const voters = intents?.votersOf(changes.address.shard).length ?? 0;
     const majority = Math.floor(voters / 2) + 1;
     return minReplicas <= majority && log.unsentBytes < GATHERED_BYTES_MAX;
