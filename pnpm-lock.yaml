@@ -714,6 +714,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       lru-cache:
         specifier: 'catalog:'
         version: 11.6.12

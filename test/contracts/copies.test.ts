@@ -141,7 +141,7 @@ describe.each(Object.keys(PLACES))('a copy into a %s', (kind) => {
     const original = new DirectorySource(join(scratch, 'original'));
     expect(await below(place.source(), 'all')).toEqual(await seeTree(original));
     // 'holes' and 'all-hole' are 4 MiB long; of them a few blocks were written.
-    expect(counts.bytes).toBeLessThan(600_000);
+    expect(counts.bytesWritten).toBeLessThan(600_000);
     expect(counts.files + counts.directories + counts.others).toBe((await seeTree(original)).size);
   });
 

@@ -127,7 +127,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'volume-options': ['protocol', 'schedule'],
   'object-store': ['protocol', 'runtime'],
   encryption: ['durable', 'linux', 'protocol'],
-  'file-tree': ['linux', 'protocol'],
+  'file-tree': ['linux', 'protocol', 'runtime'],
   archive: ['file-tree', 'protocol'],
   backup: ['file-tree', 'object-store', 'protocol', 'runtime', 'schedule'],
   'send-stream': ['file-tree', 'protocol'],

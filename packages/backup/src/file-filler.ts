@@ -1,6 +1,6 @@
 /** Writes the content of restored files: what differs from what is there, and holes for zeros. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { ByteRange, SinkFile } from '@holdfast/file-tree';
+import type { ByteRange, OnFilled, SinkFile } from '@holdfast/file-tree';
 import { HoldfastError } from '@holdfast/protocol';
 import { type StorageId, storageIdOf } from './format/ids.ts';
 import type { TreeNode } from './format/tree.ts';
@@ -32,11 +32,7 @@ export class FileFiller {
   }
 
   /** Blob by blob; the next ones are fetched while one is written. CORRUPT. */
-  async fill(
-    file: SinkFile,
-    node: TreeNode,
-    onBlob: (bytesDone: number, bytesWritten: number) => void,
-  ): Promise<void> {
+  async fill(file: SinkFile, node: TreeNode, onBlob: OnFilled): Promise<void> {
     const ahead: { length: number; runs: Promise<Run[]> }[] = [];
     let dataEnd = 0;
     /** A run, and the hole before it. Calls must begin in the order of the file. */
@@ -78,13 +74,6 @@ export class FileFiller {
         detail: { size: node.size, blobs: offset },
       });
     await put({ offset, length: 0 });
-  }
-
-  /** Reads all that {@link fill} would need, and changes nothing. CORRUPT. */
-  async rehearse(file: SinkFile, node: TreeNode): Promise<void> {
-    const skip = async (): Promise<void> => {};
-    const changes = { write: skip, punch: skip, finish: skip, abandon: skip };
-    await this.fill({ isNew: file.isNew, read: file.read.bind(file), ...changes }, node, () => {});
   }
 
   /** The data of a blob at its place in the file. */

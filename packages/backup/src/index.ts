@@ -35,7 +35,6 @@ export { ownSurroundings, type Surroundings } from './repository/surroundings.ts
 export { type VerifyOptions, type VerifyResult, verify } from './repository/verify.ts';
 export {
   noneRestored,
-  type Overwrite,
   type RestoreCounts,
   type RestoreOptions,
   restore,

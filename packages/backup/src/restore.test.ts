@@ -13,12 +13,11 @@ import {
 } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySink, DirectorySource, DrySink } from '@holdfast/file-tree';
+import { COPY_LIMITS, DirectorySink, DirectorySource, DrySink } from '@holdfast/file-tree';
 import { DirectoryStore } from '@holdfast/object-store';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { backup } from './backup.ts';
 import type { BackupSnapshot } from './format/snapshot.ts';
-import { BACKUP_LIMITS } from './limits.ts';
 import { initRepository, type Repository } from './repository/repository.ts';
 import { type RestoreCounts, type RestoreOptions, restore } from './restore.ts';
 import { quickSurroundings } from './testing/quick-surroundings.ts';
@@ -71,13 +70,13 @@ describe('a restore of a part', () => {
 
   it('begins no further files after one has failed', async () => {
     await mkdir(at('many'));
-    for (let i = 0; i < 3 * BACKUP_LIMITS.restoresMax; i++) await writeFile(at('many', `${i}`), '');
+    for (let i = 0; i < 3 * COPY_LIMITS.entriesMax; i++) await writeFile(at('many', `${i}`), '');
     const many = await backup(repository, { source: new DirectorySource(at('many')), path: '/v' });
     const directory = await new DirectorySink(at('failing')).root();
     const file = vi.spyOn(directory, 'file').mockRejectedValue(new Error('no quorum'));
     const sink = { root: async () => directory };
     await expect(run('failing', { snapshot: many.snapshot, sink })).rejects.toThrow('no quorum');
-    expect(file.mock.calls.length).toBeLessThanOrEqual(BACKUP_LIMITS.restoresMax);
+    expect(file.mock.calls.length).toBeLessThanOrEqual(COPY_LIMITS.entriesMax);
   });
 
   it('leaves directories that are there as they are, where they only lead to what is meant', async () => {

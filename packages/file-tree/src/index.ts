@@ -1,7 +1,8 @@
 export { ahead } from './ahead.ts';
 export { ChangedSource, type TreeChange } from './changed-source.ts';
 export type { CopyPlace, CopyTarget } from './copy-place.ts';
-export { type CopyCounts, copyEntry, copyTree } from './copy-tree.ts';
+export type { CopySource, OnFilled } from './copy-source.ts';
+export { copyEntry, copyTree } from './copy-tree.ts';
 export { DirectoryCopyPlace } from './directory-copy-place.ts';
 export { DirectorySink } from './directory-sink.ts';
 export { DirectorySource, isPathGone } from './directory-source.ts';
@@ -24,6 +25,14 @@ export type { SearchableSource, SourceEntry, SourceFile, TreeSource } from './so
 export { StageFiles } from './stage-files.ts';
 export { isReservedName } from './stage-names.ts';
 export { syncFileSystem } from './system-calls.ts';
+export {
+  COPY_LIMITS,
+  type CopyCounts,
+  type CopyOptions,
+  noneCopied,
+  type Overwrite,
+  TreeCopier,
+} from './tree-copier.ts';
 export { VolumeCopyPlace } from './volume-copy-place.ts';
 export type { ReadableFileSystem } from './volume-read.ts';
 export { VolumeSink, type VolumeSinkOptions } from './volume-sink.ts';

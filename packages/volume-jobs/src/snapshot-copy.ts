@@ -10,37 +10,28 @@ import {
   DirectoryCopyPlace,
   isSafeName,
   ownMounts,
-  VolumeCopyPlace,
-  withDirectory,
 } from '@holdfast/file-tree';
 import {
   codeOf,
   type FileKind,
-  type FileSystem,
   HoldfastError,
-  type NodeReference,
   nameBytes,
   parseWholeSnapshotName,
-  type VolumeNumber,
 } from '@holdfast/protocol';
 import { attributeWarning } from './attribute-warning.ts';
 import type { WorkReport } from './backup/backup-volume.ts';
-import {
-  isDirectory as isDirectoryIn,
-  type OnThisHost,
-  withBlockFolder,
-} from './block/image-files.ts';
+import type { OnThisHost } from './block/image-files.ts';
 import { openSnapshotFiles } from './block/snapshot-source.ts';
 import { type Destination, goesInto, isDirectoryFor } from './destination.ts';
+import { type LiveVolume, withLiveVolume } from './live-volume.ts';
 import { CLUSTER_ADDRESS, isHarmedByRemoving, locationOf } from './locations.ts';
 import { withQuotaAdvice } from './quota-advice.ts';
 import { withSnapshot } from './snapshot-hold.ts';
 import { narrowedTo, storedNames } from './snapshot-paths.ts';
-import { rootOf } from './volume-root.ts';
 import { whyStopped } from './why-stopped.ts';
 
 /** What is copied: a whole snapshot, or what a path in one leads to. */
-export interface CopySource {
+export interface SnapshotPath {
   readonly volume: string;
   readonly snapshot: string;
   /** From the snapshot's root, without empty names and dots; none for all. */
@@ -65,7 +56,7 @@ function namesOf(path: string): string[] {
 }
 
 /** VOLUME@SNAPSHOT[/PATH]. BAD_REQUEST. */
-export function parseCopySource(text: string): CopySource {
+export function parseCopySource(text: string): SnapshotPath {
   const slash = text.indexOf('/');
   const whole = slash < 0 ? text : text.slice(0, slash);
   const { volume, name: snapshot } = parseWholeSnapshotName(whole);
@@ -88,7 +79,7 @@ export function parseCopyDestination(text: string): CopyDestination {
 }
 
 /** What a path leads to is not there: in words of who asked. */
-export function missingIn(error: unknown, { volume, snapshot, names }: CopySource): unknown {
+export function missingIn(error: unknown, { volume, snapshot, names }: SnapshotPath): unknown {
   if (!(error instanceof HoldfastError) || error.code !== 'NOT_FOUND') return error;
   return new HoldfastError('NOT_FOUND', `${volume}@${snapshot} has no '${names.join('/')}'`, {
     cause: error,
@@ -97,28 +88,35 @@ export function missingIn(error: unknown, { volume, snapshot, names }: CopySourc
 
 /** What is copied, and what may happen. */
 export interface SnapshotCopyRequest extends OnThisHost {
-  readonly from: CopySource;
+  readonly from: SnapshotPath;
   readonly to: CopyDestination;
-  /** Whether what has the name gives way. */
+  /** Whether what has the name is replaced. */
   readonly overwrite: boolean;
-  /** Of this host: it never gives way. */
+  /** Of this host: it is never replaced. */
   readonly dataDirectory?: string;
+}
+
+/** The counts that `snapshot cp` shows. `bytes` leaves out holes. */
+export interface SnapshotCopyCounts extends Pick<CopyCounts, 'files' | 'directories' | 'others'> {
+  readonly bytes: number;
+}
+
+function shownCounts({ files, directories, others, bytesWritten }: CopyCounts): SnapshotCopyCounts {
+  return { files, directories, others, bytes: bytesWritten };
 }
 
 /** What was copied. */
 export interface CopyResult {
   /** Where it is now: a path of this host, or VOLUME:/PATH. */
   readonly to: string;
-  readonly counts: CopyCounts;
+  readonly counts: SnapshotCopyCounts;
 }
 
 /** A place that was made, and what the copy will be called by users. */
 interface Prepared {
   readonly place: CopyPlace;
   /** Absent for a directory of the host. */
-  readonly inVolume?: VolumeNumber;
-  /** Also aborts when the place in a volume has lost its lock. */
-  readonly locked?: AbortSignal;
+  readonly live?: LiveVolume;
   readonly to: string;
 }
 
@@ -187,32 +185,19 @@ async function prepareOnHost(
 }
 
 async function prepareInVolume(
-  client: ClusterClient,
+  live: LiveVolume,
   { volume, names, mustBeDirectory }: CopyDestination & { where: 'volume' },
   options: PlaceOptions,
 ): Promise<Prepared> {
-  const { isDirectory, overwrite, onAttributeProblem, signal } = options;
-  const fileSystem = client.fileSystem();
-  const root = await rootOf(fileSystem, volume);
-  const last = await directoryAt(fileSystem, root, names.map(options.bytesOf));
+  const { isDirectory, overwrite, bytesOf } = options;
   const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
-  if (last === undefined && mustBeDirectory) throw noDirectory(shown(names));
-  const { into, called } = placeIn(names, options, {
-    mustBeDirectory,
-    isDirectory: last !== undefined,
-  });
-  const directory = await directoryAt(fileSystem, root, into.map(options.bytesOf));
-  if (directory === undefined) throw noDirectory(shown(into));
-  const locked = client.untilSessionEnds(root.volume, signal);
-  const place = await VolumeCopyPlace.begin(fileSystem, directory, {
-    target: { name: options.bytesOf(called), overwrite, isDirectory },
-    onAttributeProblem,
-    sessions: client,
-    signal: locked,
-  }).catch((error: unknown) => {
-    throw whyStopped(error, locked);
-  });
-  return { place, inVolume: root.volume, locked, to: shown([...into, called]) };
+  const isThere = (to: readonly string[]): Promise<boolean> => live.isDirectory(to.map(bytesOf));
+  const destination = { mustBeDirectory, isDirectory: await isThere(names) };
+  const { into, called } = placeIn(names, options, destination);
+  if (!(await isThere(into))) throw noDirectory(shown(into));
+  const target = { name: bytesOf(called), overwrite, isDirectory };
+  const place = await live.stage(into.map(bytesOf), target);
+  return { place, live, to: shown([...into, called]) };
 }
 
 /** The directory of a volume that takes the copy, and its name there. */
@@ -225,50 +210,6 @@ function placeIn(
   return name === undefined || isInto(options, { ...destination, name })
     ? { into: names, called: options.name }
     : { into: names.slice(0, -1), called: name };
-}
-
-/** The directory at a path of a volume, in latin1 names, without following links; `undefined` when there is none. */
-export async function directoryAt(
-  fileSystem: FileSystem,
-  root: NodeReference,
-  names: readonly string[],
-): Promise<NodeReference | undefined> {
-  const context = { uid: 0, gid: 0, pid: 0, requestId: 0 };
-  let node = root;
-  for (const name of names) {
-    try {
-      const found = await fileSystem.lookup(node, name, context);
-      if (found.attributes.kind !== 'directory') return undefined;
-      node = found.node;
-    } catch (error) {
-      const code = error instanceof HoldfastError ? error.code : '';
-      if (code !== 'ENOENT') throw error;
-      return undefined;
-    }
-  }
-  return node;
-}
-
-/** Prepares the place in a block volume, whose files are in `folder`. */
-async function prepareInFolder(
-  folder: string,
-  { volume, names, mustBeDirectory }: CopyDestination & { where: 'volume' },
-  options: PlaceOptions,
-): Promise<Prepared> {
-  const { isDirectory, overwrite, onAttributeProblem } = options;
-  const shown = (to: readonly string[]): string => `${volume}:/${to.join('/')}`;
-  const isThere = (to: readonly string[]) =>
-    isDirectoryIn(folder, to.map(options.bytesOf).join('/'));
-  const { into, called } = placeIn(names, options, {
-    mustBeDirectory,
-    isDirectory: await isThere(names),
-  });
-  if (!(await isThere(into))) throw noDirectory(shown(into));
-  const target = { name: options.bytesOf(called), overwrite, isDirectory };
-  const place = await withDirectory(folder, into.map(options.bytesOf).join('/'), (directory) =>
-    DirectoryCopyPlace.begin(directory, { target, onAttributeProblem, shownAs: shown(into) }),
-  );
-  return { place, to: shown([...into, called]) };
 }
 
 function isOwnPlace({ from, to }: SnapshotCopyRequest): boolean {
@@ -289,16 +230,12 @@ async function withPlace<T>(
   const { to, dataDirectory } = request;
   if (to.where === 'host') return copy(await prepareOnHost(to, options, dataDirectory));
   const volume = await client.volumes.get(to.volume);
-  if (volume?.policy.type !== 'block')
-    return prepareInVolume(client, to, options)
-      .then(copy)
-      .catch((error: unknown) => {
-        throw withQuotaAdvice(error, to.volume);
-      });
-  return withBlockFolder(client, volume, request, (folder) =>
-    prepareInFolder(folder, to, options)
+  if (volume === undefined) throw new HoldfastError('ENOENT', `no volume '${to.volume}'`);
+  return withLiveVolume(client, volume, { ...options, mounts: request.mounts }, (live) =>
+    prepareInVolume(live, to, options)
       .then(copy)
       .catch((cause: unknown) => {
+        if (volume.policy.type !== 'block') throw withQuotaAdvice(cause, to.volume);
         if (codeOf(cause) !== 'ENOSPC') throw cause;
         const message = `volume '${to.volume}' is full; remove files from it, or enlarge it ('holdfast volume set ${to.volume} size=…'), and try again`;
         throw new HoldfastError('ENOSPC', message, { cause });
@@ -324,7 +261,7 @@ function oneLevelUp(request: SnapshotCopyRequest): SnapshotCopyRequest | undefin
 export async function copyFromSnapshot(
   client: ClusterClient,
   wanted: SnapshotCopyRequest,
-  report: WorkReport<CopyCounts>,
+  report: WorkReport<SnapshotCopyCounts>,
 ): Promise<CopyResult> {
   const { names } = wanted.from;
   for (let request = wanted; ;) {
@@ -345,7 +282,7 @@ async function copyPath(
   client: ClusterClient,
   wanted: SnapshotCopyRequest,
   only: readonly string[],
-  { onExpected, onProgress, onWarning, signal }: WorkReport<CopyCounts>,
+  { onExpected, onProgress, onWarning, signal }: WorkReport<SnapshotCopyCounts>,
 ): Promise<CopyResult> {
   const { from, overwrite } = wanted;
   const volume = await client.volumes.get(from.volume);
@@ -375,23 +312,24 @@ async function copyPath(
         onAttributeProblem: attributeWarning(onWarning),
       };
       return await withPlace(client, wanted, options, async (prepared) => {
-        const { place, inVolume, locked = signal, to: shown } = prepared;
+        const { place, live, to: shown } = prepared;
         try {
-          const request = { source, path, entry, name: place.name, signal, onProgress };
+          const request = { source, path, entry, name: place.name, signal };
           const copy = async (): Promise<CopyCounts> => {
-            const copied = await copyEntry(place.sink, request);
+            const copied = await copyEntry(place.sink, {
+              ...request,
+              onProgress: (counts) => onProgress(shownCounts(counts)),
+            });
             signal.throwIfAborted();
-            // Within the bulk, which ends at a rollback: that may bring back a copy that was half done.
             await place.publish();
             return copied;
           };
-          const counts = await (inVolume === undefined ? copy() : client.inBulk(inVolume, copy));
-          return { to: shown, counts };
+          return { to: shown, counts: shownCounts(await (live?.inBulk(copy) ?? copy())) };
         } catch (error) {
           await place.discard().catch(() => {
             leftBeside = shown;
           });
-          throw whyStopped(error, locked);
+          throw whyStopped(error, live?.signal ?? signal);
         }
       });
     });

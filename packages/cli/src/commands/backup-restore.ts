@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
 import {
   type BackupSnapshot,
-  type Overwrite,
   PathFilter,
   type Repository,
   type RestoreCounts,
 } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
+import type { Overwrite } from '@holdfast/file-tree';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import {

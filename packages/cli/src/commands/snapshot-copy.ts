@@ -1,8 +1,8 @@
-import type { CopyCounts } from '@holdfast/file-tree';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
 import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
+import type { SnapshotCopyCounts } from '@holdfast/volume-jobs/snapshot-copy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -38,7 +38,7 @@ export function addCopy(snapshot: Command): void {
           const report = {
             signal: stopReason((signal) => `stopped by ${signal}; nothing is left behind`),
             onExpected: line.expect.bind(line),
-            onProgress: ({ files, bytes }: CopyCounts) => line.update({ files, bytes }),
+            onProgress: ({ files, bytes }: SnapshotCopyCounts) => line.update({ files, bytes }),
             onWarning: (path: string, what: string) => warnings.add(path, what),
           };
           const { to: shown, counts } = await copyFromSnapshot(

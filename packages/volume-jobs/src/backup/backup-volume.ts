@@ -11,7 +11,6 @@ import {
   backup,
   listSnapshots,
   noneRestored,
-  type Overwrite,
   type PathFilter,
   type Repository,
   type RestoreCounts,
@@ -22,6 +21,7 @@ import type { ClusterClient } from '@holdfast/client';
 import {
   DirectorySink,
   DrySink,
+  type Overwrite,
   syncFileSystem,
   type TreeSink,
   type TreeSource,

@@ -79,7 +79,7 @@ export async function copyDirectory(
   await copyTree(sink, {
     source: new DirectorySource(directory),
     signal,
-    onProgress: ({ files, bytes }) =>
+    onProgress: ({ files, bytesWritten: bytes }) =>
       onProgress({ files, bytes, filesExpected: expected.files, bytesExpected: expected.bytes }),
   });
   const stamp = stampOf(expected);

@@ -3,19 +3,18 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Repository, RestoreCounts } from '@holdfast/backup';
-import { DirectorySink, DrySink, type TreeSink, VolumeSink } from '@holdfast/file-tree';
+import { DirectorySink, DrySink } from '@holdfast/file-tree';
 import {
   lookInto,
   type RestoreRequest,
   restoreInto,
   type WorkReport,
 } from '../backup/backup-volume.ts';
-import { withBlockFolder } from '../block/image-files.ts';
+import { PlaceInVolume, withLiveVolume } from '../live-volume.ts';
 import { hasContent, presentOf } from '../snapshot-hold.ts';
 import { connectToCluster } from '../this-host.ts';
-import { rootOf } from '../volume-root.ts';
 import { whyStopped } from '../why-stopped.ts';
-import { PlaceInVolume, type RestoreTarget } from './restore-over.ts';
+import type { RestoreTarget } from './restore-over.ts';
 
 /**
  * Counts what a restore to a target would write, leave and remove, by names, sizes and times of what is
@@ -47,19 +46,15 @@ export async function previewRestore(
   try {
     const volume = await client.volumes.get(target.volume);
     if (volume === undefined) return await run(new DrySink(undefined));
-    const fileSystem = client.fileSystem();
-    const { signal } = report;
-    const runIn = (sink: TreeSink): Promise<RestoreCounts> =>
-      run(new DrySink(new PlaceInVolume(new DrySink(sink), target.names)));
-    if (volume.policy.type !== 'block')
-      return await runIn(
-        new VolumeSink(fileSystem, await rootOf(fileSystem, target.volume), { signal }),
-      );
     // Attaching would give it a file system.
-    if (!(await hasContent(fileSystem, presentOf(volume))))
+    if (
+      volume.policy.type === 'block' &&
+      !(await hasContent(client.fileSystem(), presentOf(volume)))
+    )
       return await run(new DrySink(undefined));
-    return await withBlockFolder(client, volume, request, (folder) =>
-      runIn(new DirectorySink(folder)),
+    const options = { mounts: request.mounts, signal: report.signal };
+    return await withLiveVolume(client, volume, options, ({ whole }) =>
+      run(new DrySink(new PlaceInVolume(new DrySink(whole), target.names))),
     );
   } finally {
     await client.close();

@@ -1,30 +1,22 @@
 /** Restores into a volume that is not empty, or into a place in one. */
 
-import { readdir } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '@holdfast/client';
-import {
-  DirectorySink,
-  type SinkDirectory,
-  type SinkEntry,
-  type TreeSink,
-  VolumeSink,
-  withDirectory,
-} from '@holdfast/file-tree';
+import type { TreeSink } from '@holdfast/file-tree';
 import {
   type FileSystem,
   HoldfastError,
   isIncompleteError,
   type NodeReference,
   nameBytes,
-  nameText,
   RESTORE_SNAPSHOTS,
   RESTORES_AT,
   type VolumeRecord,
 } from '@holdfast/protocol';
 import { attributeWarning } from '../attribute-warning.ts';
-import { isDirectory, makePlace, type OnThisHost, withBlockFolder } from '../block/image-files.ts';
+import type { OnThisHost } from '../block/image-files.ts';
 import { DEAD_WAIT_MS } from '../fill-volume.ts';
+import { pathIn, withLiveVolume } from '../live-volume.ts';
 import { presentName } from '../present-name.ts';
 import { withQuotaAdvice } from '../quota-advice.ts';
 import { presentOf, setLock } from '../snapshot-hold.ts';
@@ -60,39 +52,6 @@ export function parseRestoreTarget(text: string): RestoreTarget {
   return isDirectory
     ? { where: 'host', directory: text, mustBeDirectory }
     : { where: 'volume', volume: text, names: [], mustBeDirectory };
-}
-
-/** A directory that is made on the way: what it is in the backup comes at the end, if it is in there. */
-function onTheWay(name: string, mode: number): SinkEntry {
-  const now = BigInt(Date.now()) * 1_000_000n;
-  const times = { mtimeNs: now, atimeNs: now };
-  const owner = { mode, uid: 0, gid: 0 };
-  const none = { size: 0, rdev: 0n, target: '', xattrs: [] };
-  return { name, kind: 'directory', ...owner, ...times, ...none };
-}
-
-/** A {@link TreeSink} over a place in a volume; directories that lead there are made. */
-export class PlaceInVolume implements TreeSink {
-  readonly #volume: TreeSink;
-  readonly #names: readonly string[];
-
-  constructor(volume: TreeSink, names: readonly string[]) {
-    this.#volume = volume;
-    this.#names = names;
-  }
-
-  async root(): Promise<SinkDirectory> {
-    let at = await this.#volume.root();
-    for (const [index, name] of this.#names.entries()) {
-      // The place itself is private until it gets the mode that the backup has.
-      const entry = onTheWay(name, index === this.#names.length - 1 ? 0o700 : 0o755);
-      const found = await at.enter(name);
-      const next = found ?? (await at.directory(entry));
-      if (found === undefined) await next.finish(entry);
-      at = next;
-    }
-    return at;
-  }
 }
 
 /** What is asked for. */
@@ -157,27 +116,15 @@ export async function restoreOver<T>(
       await setLock(fileSystem, root, { start: RESTORES_AT, type: 'unlock' }).catch(() => {});
     }
   };
-  if (record.policy.type === 'block') {
-    const path = names.join('/');
-    return withBlockFolder(client, record, { mounts }, async (folder) => {
-      const there = (await isDirectory(folder, path))
-        ? await withDirectory(folder, path, (place) => readdir(place, 'latin1'))
-        : undefined;
-      refuseLoss(request, record, there);
-      return keeping(async (into) => {
-        const isNewRoot = await makePlace(folder, names);
-        return withDirectory(folder, path, (place) =>
-          into(new DirectorySink(place, onAttributeProblem, { syncsFiles: true }), isNewRoot),
-        );
-      });
-    });
-  }
-  const sink = new VolumeSink(fileSystem, root, { signal, linksFrom: names, onAttributeProblem });
-  refuseLoss(request, record, await namesAt(sink, request));
-  return keeping(async (into) => {
-    const isNewRoot = (await directoryAt(sink, names)) === undefined;
-    return client.inBulk(record.number, () => into(new PlaceInVolume(sink, names), isNewRoot));
-  });
+  return withLiveVolume(
+    client,
+    record,
+    { mounts, signal: report.signal, onAttributeProblem },
+    async (live) => {
+      refuseLoss(request, record, await live.namesIn(names, namesAtRisk(request)));
+      return keeping((into) => live.inPlace(names, into));
+    },
+  );
 }
 
 /**
@@ -239,25 +186,10 @@ function withKept(error: unknown, kept: string): unknown {
   });
 }
 
-async function directoryAt(
-  sink: TreeSink,
-  names: readonly string[],
-): Promise<SinkDirectory | undefined> {
-  let at: SinkDirectory | undefined = await sink.root();
-  for (const name of names) at = await at?.enter(name);
-  return at;
-}
-
-/** The names in the place that can be in the way; undefined when there is no such place. */
-async function namesAt(
-  sink: TreeSink,
-  { names, entryName, mayOverwrite }: OverRequest,
-): Promise<readonly string[] | undefined> {
-  const at = await directoryAt(sink, names);
-  if (at === undefined) return undefined;
+/** The names that would be in the way in the place. Undefined: any. */
+function namesAtRisk({ entryName, mayOverwrite }: OverRequest): readonly string[] | undefined {
   if (mayOverwrite) return [];
-  if (entryName === undefined) return at.names();
-  return (await at.look(entryName)) === undefined ? [] : [entryName];
+  return entryName === undefined ? undefined : [entryName];
 }
 
 /** CONFLICT unless the restore may go to a place with these names. A place that is not there yet is in nobody's use. */
@@ -267,9 +199,9 @@ function refuseLoss(
   there: readonly string[] | undefined,
 ): void {
   if (there === undefined) return;
-  const shown = (path: readonly string[]): string => `${volume}:/${nameText(path.join('/'))}`;
   if (entryName !== undefined) {
-    if (!mayOverwrite && there.includes(entryName)) throw nameTaken(shown([...names, entryName]));
+    if (!mayOverwrite && there.includes(entryName))
+      throw nameTaken(pathIn(volume, [...names, entryName]));
     return;
   }
   if (attachedTo.length > 0 && !force)
@@ -281,7 +213,7 @@ function refuseLoss(
   if (!mayOverwrite && there.length > 0)
     throw new HoldfastError(
       'CONFLICT',
-      `${shown(names)} is not empty; say with --overwrite what happens to its files (always, if-changed, if-newer, never)`,
+      `${pathIn(volume, names)} is not empty; say with --overwrite what happens to its files (always, if-changed, if-newer, never)`,
     );
 }
 

@@ -3,9 +3,8 @@ import { basename, dirname, resolve } from 'node:path';
 import { type Repository, SnapshotContent } from '@holdfast/backup';
 import { nameBytes } from '@holdfast/protocol';
 import { lookInto, type RestoreRequest } from '../backup/backup-volume.ts';
-import { isDirectory as isDirectoryIn, withBlockFolder } from '../block/image-files.ts';
 import { goesInto, isDirectoryFor } from '../destination.ts';
-import { directoryAt } from '../snapshot-copy.ts';
+import { type LiveVolumeOptions, withLiveVolume } from '../live-volume.ts';
 import { hasContent, presentOf } from '../snapshot-hold.ts';
 import { connectToCluster } from '../this-host.ts';
 import type { RestoreTarget } from './restore-over.ts';
@@ -40,7 +39,7 @@ export async function placeSingleEntry(
   }
   const name = target.names.at(-1);
   if (name === undefined || mustBeDirectory) return into;
-  const isDirectory = await hasDirectory(dataDirectory, target, request);
+  const isDirectory = await hasDirectory(dataDirectory, target, { mounts: request.mounts, signal });
   if (goesInto(entry.name, { name, mustBeDirectory, isDirectory })) return into;
   const names = target.names.slice(0, -1);
   return { request: { ...request, entryName: name }, target: { ...target, names } };
@@ -49,20 +48,19 @@ export async function placeSingleEntry(
 async function hasDirectory(
   dataDirectory: string,
   { volume, names }: RestoreTarget & { where: 'volume' },
-  request: RestoreRequest,
+  options: LiveVolumeOptions,
 ): Promise<boolean> {
   const client = await connectToCluster(dataDirectory);
   try {
     const record = await client.volumes.get(volume);
     if (record === undefined) return false;
-    const [fileSystem, root] = [client.fileSystem(), presentOf(record)];
-    if (record.policy.type !== 'block')
-      return (await directoryAt(fileSystem, root, names)) !== undefined;
     // Attaching would give it a file system.
-    if (!(await hasContent(fileSystem, root))) return false;
-    return await withBlockFolder(client, record, request, (folder) =>
-      isDirectoryIn(folder, names.join('/')),
-    );
+    if (
+      record.policy.type === 'block' &&
+      !(await hasContent(client.fileSystem(), presentOf(record)))
+    )
+      return false;
+    return await withLiveVolume(client, record, options, (live) => live.isDirectory(names));
   } finally {
     await client.close();
   }
