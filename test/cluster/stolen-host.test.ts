@@ -1,4 +1,4 @@
-/** docs/how-to/stolen-host.md with real processes, under writers. Each test goes on from the one before. */
+/** docs/how-to/stolen-host.md with real processes, under writers. */
 import { randomBytes } from 'node:crypto';
 import { cpSync, readFileSync } from 'node:fs';
 import { open, readFile, writeFile } from 'node:fs/promises';
@@ -47,7 +47,11 @@ async function writersGoOn(): Promise<void> {
   await Promise.all(writers.map((writer) => writer.atLeast(writer.acknowledged.length + 20)));
 }
 
-beforeAll(async () => {
+const startWriter = (path: string): Acknowledger =>
+  new Acknowledger(process.execPath, [WRITER, path, '--paced']);
+
+/** Three peers and a restricted client, with a writer on the first peer and one on the client. */
+async function startCluster(): Promise<void> {
   cluster = await startLocalCluster({ peers: 3, mounts: false, discovery: true });
   first = cluster.peer(0);
   first.startDashboard('--ui-http');
@@ -63,15 +67,16 @@ beforeAll(async () => {
   await Promise.all([first.startMount(), shop.startMount(), cluster.untilThreeMembers()]);
   await Promise.all([cluster.volume('v'), cluster.volume('shop')]);
   await writeFile(join(first.mountPath, 'shop', 'large'), LARGE, { flush: true });
-  writers = [join(first.mountPath, 'v'), join(shop.mountPath, 'shop')].map(
-    (path) => new Acknowledger(process.execPath, [WRITER, join(path, 'written'), '--paced']),
+  writers = [join(first.mountPath, 'v'), join(shop.mountPath, 'shop')].map((path) =>
+    startWriter(join(path, 'written')),
   );
-});
-afterAll(async () => {
+}
+
+async function stopCluster(): Promise<void> {
   await Promise.all(writers.map((writer) => writer.kill()));
   await shop?.stopMount();
   await cluster?.close();
-});
+}
 
 async function signIn(link: string): Promise<Response> {
   const [origin, code] = link.split('/#code=');
@@ -89,6 +94,9 @@ async function statusWith(link: string, key: string): Promise<number> {
 }
 
 describe('after a peer was stolen', () => {
+  beforeAll(startCluster);
+  afterAll(stopCluster);
+
   it('one command makes its key worthless, while writers go on', async () => {
     const stolen = cluster.peer(2);
     const copy = join(cluster.root, 'copy');
@@ -132,10 +140,26 @@ describe('after a peer was stolen', () => {
 });
 
 describe('with a new authority', { tags: 'long' }, () => {
+  let added: LocalPeer;
+
+  // Each test begins and ends with three peers that run, and with all hosts on one authority.
+  beforeAll(async () => {
+    await startCluster();
+    const stolen = cluster.peer(2);
+    await stolen.killNode();
+    await first.holdfast('node', 'rm', '--force', stolen.name);
+    await first.holdfast(...REPLACE, '--yes');
+    const { token } = cluster;
+    cluster.token = await newToken();
+    added = await cluster.addPeer();
+    cluster.token = token;
+    await untilAllCurrent();
+  });
+  afterAll(stopCluster);
+
   it('a new peer joins with a new token only', async () => {
     await expect(cluster.addPeer()).rejects.toThrow('from before a replacement');
-    cluster.token = await newToken();
-    const { authorityKeys } = await identityOf((await cluster.addPeer()).dataDirectory);
+    const { authorityKeys } = await identityOf(added.dataDirectory);
     expect(authorityKeys).toBe((await identityOf(first.dataDirectory)).authorityKeys);
     await writersGoOn();
   });
@@ -257,5 +281,6 @@ describe('with a new authority', { tags: 'long' }, () => {
     expect(await identityOf(away.dataDirectory)).toMatchObject({ number, incarnation });
     await writeFile(join(shop.mountPath, 'shop', 'back'), LARGE, { flush: true });
     expect(LARGE.equals(await readFile(join(first.mountPath, 'shop', 'back')))).toBe(true);
+    writers.push(startWriter(join(shop.mountPath, 'shop', 'written-later')));
   });
 });

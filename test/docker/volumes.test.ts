@@ -465,8 +465,10 @@ describe('Docker volumes on three hosts', () => {
     // Only then can the cluster lose another host.
     const isWhole = async (): Promise<boolean> => {
       const ask = ['exec', 'holdfast', 'holdfast', '--json', 'status'];
-      // While a shard has no leader, the exit status is not 0.
-      const { shards } = JSON.parse((await host(1).docker(ask, { check: false })).stdout) as {
+      const { status, stdout } = await host(1).docker(ask, { check: false });
+      // 6: the health is error, as while a shard has no leader.
+      expect([0, 6]).toContain(status);
+      const { shards } = JSON.parse(stdout) as {
         shards: { leader: number; members: unknown[] }[];
       };
       return shards.every(({ leader, members }) => leader !== 0 && members.length === 3);
