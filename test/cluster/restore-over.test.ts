@@ -254,9 +254,12 @@ describe('a restore into what is there', () => {
 
   it('deletes neither its own repository in a volume, nor all volumes', async () => {
     await done('volume', 'create', 'own');
+    // A repository in a volume takes no backups, but one that was moved there can be read.
+    const outside = join(scratch, 'moved');
+    await done('backup', 'repo', 'init', '--repo', outside);
+    await done('backup', 'create', 'own', '--repo', outside);
+    fs.cpSync(outside, at('own', 'r'), { recursive: true });
     const repo = ['--repo', at('own', 'r')];
-    await done('backup', 'repo', 'init', ...repo);
-    await done('backup', 'create', 'own', ...repo);
     const over = ['backup', 'restore', 'latest', ...repo, '--overwrite', '--delete', '--to'];
     expect((await here(...over, 'own')).stderr).toContain('would remove the repository');
     expect((await here(...over, at(), '--dry-run')).stderr).toContain('would empty all volumes');
