@@ -68,7 +68,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "shard {{ $labels.shard }} has no leader: its volumes stand still"
+          summary: "shard {{ $labels.shard }} has no leader: I/O on its volumes is blocked"
           description: start peers until a majority of its members runs; check the ports between them
       - alert: HoldfastPeerCutOff
         expr: holdfast_membership_heard == 0

@@ -171,9 +171,9 @@ describe('somebody who has only the page', () => {
 
   it('sees what a fire would take, as the command does', async () => {
     await visit(page, '/backups');
-    await page.getByRole('link', { name: 'What would a fire take?' }).click();
+    await page.getByRole('link', { name: 'What is at risk if the site is lost?' }).click();
     await page.getByRole('row', { name: /^disk everything nowhere/ }).waitFor();
-    await page.getByRole('row', { name: /^notes .*in doubt.* backup offsite/ }).waitFor();
+    await page.getByRole('row', { name: /^notes .*at risk.* backup offsite/ }).waitFor();
     await page.getByRole('row', { name: /^copy the last .* backup offsite/ }).waitFor();
     await page.getByText('offsite: the repository is a directory').waitFor();
     const printed = await run((await page.locator('code.command').textContent()) ?? '');

@@ -188,7 +188,7 @@ describe('the dashboard', () => {
         await page.getByText('Every volume keeps working').waitFor();
         await page.getByLabel('h2').check();
         await page.reload();
-        await page.getByRole('row', { name: /^notes stands still editor/ }).waitFor();
+        await page.getByRole('row', { name: /^notes I\/O is blocked editor/ }).waitFor();
       },
       '/volumes/notes/snapshots/monday': async () => {
         await button('inbox').click();

@@ -186,7 +186,7 @@ it('calls peers that stand still slow, names the volumes that wait, and advises 
   ]);
   const shown = await cluster.peer(0).holdfast('status');
   expect(shown).toMatch(
-    /shard\.leaderless: all volumes stand still: shards 0, 1, 2 have no leader/,
+    /shard\.leaderless: I\/O is blocked on all volumes: shards 0, 1, 2 have no leader/,
   );
   expect(shown).toMatch(/peer\.slow: peer 2 'h2' runs.*peer\.slow: peer 3 'h3' runs.* h3 +slow /s);
   expect(shown).not.toMatch(/recover|replace|unreachable/);

@@ -112,8 +112,8 @@ it('makes a cluster of one host of three, refuses the lost ones, and grows again
   // Together they are a majority of the old cluster.
   for (const peer of [lost, alsoLost]) peer.startNode();
   for (const peer of [lost, alsoLost])
-    await expect(peer.ready()).rejects.toThrow(/recovered without this host.*to join anew/);
-  await expect(lost.holdfast('status')).rejects.toThrow('to join anew');
+    await expect(peer.ready()).rejects.toThrow(/recovered without this host.*to join again/);
+  await expect(lost.holdfast('status')).rejects.toThrow('to join again');
 
   await cluster.rejoin(lost);
   await cluster.rejoin(alsoLost);

@@ -69,7 +69,7 @@ export async function killAndCompare(
     },
   ]);
   expect(Object.fromEntries(seen)).toEqual(Object.fromEntries(expected));
-  expect(fatesOf(await forecast(survivor)), 'as things stand now').toEqual(fatesOf(said));
+  expect(fatesOf(await forecast(survivor)), 'in the present state').toEqual(fatesOf(said));
 }
 
 async function use(volume: string, files: number): Promise<Record<string, boolean>> {

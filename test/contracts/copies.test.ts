@@ -39,21 +39,21 @@ afterEach(async () => {
   if (scratch !== '') await rm(scratch, { recursive: true, force: true });
 });
 
-interface Wish {
+interface Wanted {
   readonly name: string;
   readonly overwrite?: boolean;
   readonly isDirectory?: boolean;
 }
 
 interface Place {
-  begin(wish: Wish): Promise<CopyPlace>;
+  begin(wanted: Wanted): Promise<CopyPlace>;
   source(): TreeSource;
   /** Names in the directory that copies go to. */
   names(): Promise<string[]>;
   makeDirectory(name: string): Promise<void>;
 }
 
-function targetOf({ name, overwrite = false, isDirectory = true }: Wish) {
+function targetOf({ name, overwrite = false, isDirectory = true }: Wanted) {
   return { target: { name, overwrite, isDirectory }, onAttributeProblem: fail };
 }
 
@@ -64,7 +64,7 @@ function fail(name: string, what: string, error: unknown): void {
 function volumePlace(fileSystem: FileSystem): Place {
   const made = { kind: 'directory', mode: 0o755, rdev: 0, target: '', exclusive: true } as const;
   return {
-    begin: (wish) => VolumeCopyPlace.begin(fileSystem, ROOT, targetOf(wish)),
+    begin: (wanted) => VolumeCopyPlace.begin(fileSystem, ROOT, targetOf(wanted)),
     source: () => new VolumeSource(fileSystem, ROOT),
     names: async () => {
       const { entries } = await fileSystem.readDirectory(ROOT, 0, 100, CONTEXT);
@@ -80,7 +80,7 @@ const PLACES: Record<string, () => Place> = {
   directory: () => {
     const path = join(scratch, 'copies');
     return {
-      begin: (wish) => DirectoryCopyPlace.begin(path, targetOf(wish)),
+      begin: (wanted) => DirectoryCopyPlace.begin(path, targetOf(wanted)),
       source: () => new DirectorySource(path),
       names: async () => (await readdir(path)).sort(),
       makeDirectory: (name) => mkdir(join(path, name)),
@@ -159,8 +159,8 @@ describe.each(Object.keys(PLACES))('a copy into a %s', (kind) => {
 
   it('takes the place of what is there only when it may, and as a whole', async () => {
     await writeFile(join(scratch, 'original/one'), '1');
-    const copy = async (wish: Wish, path = ''): Promise<void> => {
-      const making = await place.begin(wish);
+    const copy = async (wanted: Wanted, path = ''): Promise<void> => {
+      const making = await place.begin(wanted);
       try {
         await fill(making, path);
         await making.publish();

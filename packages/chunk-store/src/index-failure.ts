@@ -22,7 +22,7 @@ export function indexFailure(cause: unknown): HoldfastError {
     return new HoldfastError('OVERLOADED', `the chunk index: ${failureText(cause)}`, { cause });
   return new HoldfastError(
     'DISK_FAILED',
-    `the chunk index failed: ${failureText(cause)}; start the peer again, and it is made anew`,
+    `the chunk index failed: ${failureText(cause)}; start the peer again, and it is rebuilt`,
     { cause, detail: { part: 'index' } },
   );
 }

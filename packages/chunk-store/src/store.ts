@@ -208,7 +208,7 @@ export class ChunkStore {
       } catch (error) {
         if (!isIndexFailure(error)) throw error;
         const aside = join(state, `${INDEX_NAME}-damaged`);
-        options.onDamage?.({ error, during: 'opening the index, which is made anew', aside });
+        options.onDamage?.({ error, during: 'opening the index, which is rebuilt', aside });
         await rm(aside, { recursive: true, force: true });
         await rename(join(state, INDEX_NAME), aside);
       }

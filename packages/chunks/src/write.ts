@@ -30,7 +30,7 @@ const PARTITION_TRIES = 32;
 /** Spreads consecutive chunks over the partitions (odd, so that every partition has its turn). */
 const PARTITION_STRIDE = 7_919;
 
-/** Bytes from which a chunk gives way to synced writes. A smaller one is likely to be part of one. */
+/** Bytes from which a chunk is throttled for synced writes. A smaller one is likely to be part of one. */
 const BULK_BYTES_MIN = 512 * 1024;
 
 /** A writer that tells programs of bytes before they are stored. Peers that say they have much free space set some aside for it. */
@@ -441,7 +441,7 @@ export class ChunkWriter {
 
   #stored(peer: PeerNumber, { hasAmpleSpace, second = 0, isYielding }: StoredAnswer): void {
     if (isYielding === true) this.bulk.slowed();
-    // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind gives way to the peers'.
+    // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind is overridden by the peers'.
     if (this.#reservationHolder !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
       this.fenced(Math.floor(second));
     if (hasAmpleSpace === true) this.#ampleAtMs.set(peer, this.#nowMs());

@@ -19,7 +19,7 @@ export function withCommands(command: Command, refused: string): Command {
   return command
     .option(
       '--pre <command>',
-      `run this by sh on this host first, such as one that makes a database hold still; when it fails ${refused}`,
+      `run this by sh on this host first, such as one that quiesces a database; when it fails ${refused}`,
       onlyOne('--pre'),
     )
     .option('--post <command>', 'run this afterwards, even if something failed', onlyOne('--post'))

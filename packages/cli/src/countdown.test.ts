@@ -20,8 +20,8 @@ it('does not count upward while nothing moves, and says so after a minute', () =
   expect(said([0, 100], [10, 50], [30, 50], [70, 50], [900, 50]).slice(1)).toEqual([
     ', some 10 s more',
     ', some 10 s more',
-    ', nothing moves at present',
-    ', nothing moves at present',
+    ', no progress at present',
+    ', no progress at present',
   ]);
 });
 

@@ -1,7 +1,7 @@
 /** Estimates how long work still takes, from how much is left. */
 import { durationText } from '@holdfast/protocol';
 
-/** Milliseconds without a step after which the work stands still. No more of a wait counts for the pace. */
+/** Milliseconds without a step after which the work stalls. No more of a wait counts for the pace. */
 const STILL_MS = 60_000;
 
 /** Measures from the first call on. The estimate changes only when what is left does. */
@@ -23,7 +23,7 @@ export class Countdown {
     }
     this.#last = left === last.left ? last : { left, sinceMs: nowMs };
     if (left === 0) return '';
-    if (nowMs - this.#last.sinceMs >= STILL_MS) return ', nothing moves at present';
+    if (nowMs - this.#last.sinceMs >= STILL_MS) return ', no progress at present';
     return this.#done === 0
       ? ''
       : `, some ${durationText((left * this.#tookMs) / this.#done)} more`;

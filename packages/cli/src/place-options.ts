@@ -46,7 +46,7 @@ export function withStoreOptions(command: Command): Command {
     .addOption(
       new Option(
         '--azure-endpoint <url>',
-        "of the account's blobs, such as http://127.0.0.1:10000/ACCOUNT, in place of Azure's own",
+        "the account's blob endpoint, such as http://127.0.0.1:10000/ACCOUNT, in place of Azure's own",
       ).env('AZURE_STORAGE_SERVICE_ENDPOINT'),
     )
     .option('--azure-ca <file>', 'PEM of the authority of such an endpoint');

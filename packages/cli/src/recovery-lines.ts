@@ -75,7 +75,7 @@ export function outcomeLines(report: RecoveryReport, lostVolumes: readonly strin
   return [
     `The cluster is recovered, on ${namesOf(survivors)}.`,
     ...(lostVolumes.length === 0 ? [] : [lost]),
-    "Add hosts with 'holdfast token create' and 'holdfast join', and the copies grow back.",
+    "Add hosts with 'holdfast token create' and 'holdfast join', and the data is replicated again.",
     `The old metadata is kept in the data directory as before-recovery-${incarnation}. Delete that when all is well.`,
   ];
 }

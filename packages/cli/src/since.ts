@@ -1,5 +1,5 @@
 /**
- * A peer that stands still may do a call long after the command has given up. So a command first reads where the cluster
+ * A peer that stalls may do a call long after the command has given up. So a command first reads where the cluster
  * stands, and sends that along: see docs/decisions/0028-late-changes.md.
  */
 import type { Admin } from '@holdfast/api/client';

@@ -44,7 +44,7 @@ export interface ScheduleCommands {
 /** Said in the help of `set`. */
 export const PATTERN_HELP = `
 <volume> may be a pattern in quotes, such as '*' or 'shop-*'. That sets the default of all volumes that fit it, present and
-future. The most exact pattern holds, and 'none' in place of <cron> exempts its volumes. A volume's own schedule goes first.`;
+future. The most specific pattern wins, and 'none' in place of <cron> exempts its volumes. A volume's own schedule takes precedence.`;
 
 type ShownDefault = AdminAnswer<'GET /v1/default-schedules'>['defaults'][number];
 type Wanted = Omit<AdminRequest<'POST /v1/default-schedules'>, 'kind' | 'pattern'>;

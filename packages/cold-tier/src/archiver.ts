@@ -25,7 +25,7 @@ export interface ArchiverParts {
 type ArchiveBucket = Pick<ChunkBucket, 'keep' | 'has' | 'read'>;
 
 /**
- * Bytes give way to a stub only after some peer has read the object back, and this one has seen that it is there. Nothing is
+ * Bytes are replaced by a stub only after some peer has read the object back, and this one has seen that it is there. Nothing is
  * recorded: after a crash the copy is due again, and each step can be repeated.
  */
 export class Archiver {

@@ -144,7 +144,7 @@ function refuseUnseenBytes(secret: Buffer, source: KeySource): void {
   );
 }
 
-/** A key also opens a directory after an editor has saved it anew. */
+/** A key also opens a directory after an editor has saved it again. */
 async function unwrapAsSaved(wrapped: Buffer, secret: Buffer): Promise<Buffer | undefined> {
   const [key, bare] = [await unwrapKey(wrapped, secret), bareKey(secret)];
   return key ?? (bare.equals(secret) ? undefined : unwrapKey(wrapped, bare));
@@ -223,7 +223,7 @@ export async function refuseForgottenKey(path: string): Promise<void> {
   if (typeof key !== 'string') return;
   throw new HoldfastError(
     'CONFLICT',
-    `${path} is encrypted, and would be locked after the next boot: ${key}; give its key with --key-file or --key-command, or remove the directory itself and make it anew`,
+    `${path} is encrypted, and would be locked after the next boot: ${key}; give its key with --key-file or --key-command, or remove the directory itself and create it again`,
   );
 }
 

@@ -6,9 +6,9 @@ import type { TreeSink } from './sink.ts';
 export interface CopyTarget {
   /** Checked with isSafeName. */
   readonly name: string;
-  /** Whether what has the name gives way, all of it. */
+  /** Whether what has the name is replaced, all of it. */
   readonly overwrite: boolean;
-  /** A directory never gives way to something else, nor something else to a directory. */
+  /** A directory never replaces something else, and nothing else replaces a directory. */
   readonly isDirectory: boolean;
 }
 

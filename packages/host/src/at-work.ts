@@ -1,4 +1,4 @@
-/** Tells a process that is slow from one that stands still. */
+/** Tells a process that is slow from one that stalls. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 /**

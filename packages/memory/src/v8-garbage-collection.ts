@@ -35,7 +35,7 @@ export function bodyPassed(body: Uint8Array): void {
   if (collect === undefined) {
     // Bodies that live longer count as the heap's own objects do. Else V8 marks the whole heap each time that some
     // dozen megabytes of them have come: a third of a mount's processor time for a large file.
-    // Not at the start: with another flag V8 refuses the compile cache, and all modules after this one are compiled anew.
+    // Not at the start: with another flag V8 refuses the compile cache, and all modules after this one are compiled again.
     setFlagsFromString('--external-memory-accounted-in-global-limit');
     collect = collector();
     leaveSpaceForGarbage();

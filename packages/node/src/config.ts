@@ -88,7 +88,7 @@ const KEYS = {
   ),
   'repair-rate': size().describe('bytes per second that repair copies at most; 0: no limit'),
   'orphan-age': duration(1_000, 30 * 86_400_000).describe(
-    'time after which chunks that nothing names are freed',
+    'time after which unreferenced chunks are freed',
   ),
   'warm-after': duration(1_000, 3_600_000).describe(
     'time after which a second read of data moves it to an SSD',

@@ -58,7 +58,7 @@ export interface StoreDialect {
 
 const IDLE_MS = 30_000;
 const CONNECTIONS_MAX = 16;
-/** A clock is learned anew when it is off by this much. */
+/** A clock is learned again when it is off by this much. */
 const SKEW_MS_MIN = 60_000;
 
 /** Sends the calls of one store. */
@@ -179,7 +179,7 @@ export class StoreClient {
   }
 
   /**
-   * A request refused for its time is signed anew by the store's clock, once it is known. The answer to
+   * A request refused for its time is signed again by the store's clock, once it is known. The answer to
    * a HEAD says no reason: a clock that differs is taken for one.
    */
   #learnClock(answer: HttpAnswer): boolean {

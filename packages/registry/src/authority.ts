@@ -73,7 +73,7 @@ function noteKey<Member extends { readonly key?: string }>(
   if (member.key !== undefined)
     return refuse(
       'CONFLICT',
-      'the cluster has another key on record for this host: remove the host, and let it join anew',
+      'the cluster has another key on record for this host: remove the host, and let it join again',
     );
   put({ ...member, key });
   return changed();

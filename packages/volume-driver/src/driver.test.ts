@@ -272,7 +272,7 @@ describe('calls of the engine', () => {
     await driver.create('v', {});
     const remove = backend.remove.bind(backend);
     backend.remove = async (name) => {
-      // A new leader begins the lease anew.
+      // A new leader begins the lease again.
       await new Promise((resolve) => setTimeout(resolve, 3_000 + LIMITS.sessionLeaseMs));
       return remove(name);
     };

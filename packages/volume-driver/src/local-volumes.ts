@@ -68,7 +68,7 @@ export class LocalVolumes {
     const place = dirname(dirname(directory));
     throw new HoldfastError(
       'NOT_FOUND',
-      `${directory}, where volume '${name}' lies, is not seen here: when Holdfast runs in a container, give it that directory ('${place}:${place}:ro' among the volumes in docker/compose.yaml), and start it anew`,
+      `${directory}, where volume '${name}' lies, is not seen here: when Holdfast runs in a container, give it that directory ('${place}:${place}:ro' among the volumes in docker/compose.yaml), and restart it`,
     );
   }
 

@@ -45,7 +45,7 @@ export class QuorumWatch {
         this.#missing = await backend.missingPeers(this.#misses === 0);
         this.#isStarting = false;
       } catch (error) {
-        this.#missing = `${(error as Error).message}. Start Holdfast there, or mend the network; then it goes on by itself`;
+        this.#missing = `${(error as Error).message}. Start Holdfast there, or repair the network; then it goes on by itself`;
         this.#isStarting = performance.now() < startedAtMs;
       }
       this.#misses = this.#missing === undefined ? 0 : this.#misses + 1;

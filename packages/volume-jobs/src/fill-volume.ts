@@ -245,7 +245,7 @@ async function whyNotNew(
     id === undefined
       ? 'something else'
       : `backup ${id}: to go on with that one, give REPOSITORY:VOLUME@${id}`;
-  return `volume '${name}' is partly filled from ${source}; to start anew, run 'holdfast volume rm --force ${name}' first`;
+  return `volume '${name}' is partly filled from ${source}; to start over, run 'holdfast volume rm --force ${name}' first`;
 }
 
 /** Stopped by the user, or fenced. */

@@ -15,7 +15,7 @@ export function withFillAdvice(error: unknown, volume: string): unknown {
 
 /** The same for a volume that gets its content as it is created, as by Docker's `-o from-backup` and `-o import`. */
 export function withCreateAdvice(error: unknown, volume: string): unknown {
-  const advice = `it needs space for all the content, and for one inode more: create it anew with a larger 'size' or 'inodes', after removing it if it is still there`;
+  const advice = `it needs space for all the content, and for one inode more: create it again with a larger 'size' or 'inodes', after removing it if it is still there`;
   return advised(error, volume, advice);
 }
 

@@ -35,7 +35,7 @@ export interface WireClientOptions {
   readonly expectPeer?: PeerNumber;
   /**
    * Milliseconds for the other host to answer at all. Its process then has WIRE_LIMITS.handshakeMsMax: a busy
-   * one takes seconds for what it must do for a connection, and would have to begin anew each time.
+   * one takes seconds for what it must do for a connection, and would have to start over each time.
    */
   readonly connectTimeoutMs: number;
   readonly onNotice?: (method: string, header: unknown) => void;
@@ -136,7 +136,7 @@ export class WireClient {
     }
   }
 
-  /** Ends the connection if either side has made it with the certificate of a replaced authority. The next call connects anew. */
+  /** Ends the connection if either side has made it with the certificate of a replaced authority. The next call connects again. */
   review(): void {
     if (this.#state !== 'open' || this.#checked === undefined) return;
     const { tls } = this.#options;

@@ -67,7 +67,7 @@ const RECOVERY_POINT = z
 
 const FIRE_LEVEL = z
   .enum(['error', 'warning', 'ok', 'none'])
-  .describe('error: gone for good; warning: its way back is in doubt; none: it needs no way back');
+  .describe('error: lost permanently; warning: its recovery is at risk; none: it needs no backup');
 
 const FIRE_LOSS = z
   .object({

@@ -10,7 +10,7 @@ const { EBUSY } = constants.errno;
 
 /**
  * The freeze of one file system, for all who ask for it. A hook may have frozen it already, with fsfreeze(8). That serves as well, and
- * is left for the hook to thaw. A hook may also thaw it at any time, so the kernel is asked anew for each request.
+ * is left for the hook to thaw. A hook may also thaw it at any time, so the kernel is asked again for each request.
  */
 export class HeldFreeze {
   readonly #onNews: () => void;

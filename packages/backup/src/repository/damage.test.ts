@@ -197,7 +197,7 @@ describe('an index', () => {
     latest = await findSnapshot(repository, 'latest');
   });
 
-  /** Nothing is removed before it is made anew, and then all is there. */
+  /** Nothing is removed before it is made again, and then all is there. */
   async function expectRepaired(indexesDamaged: number): Promise<void> {
     expect((await verify(repository)).problems).not.toEqual([]);
     await expect(prune(repository)).rejects.toMatchObject({ code: 'CORRUPT' });

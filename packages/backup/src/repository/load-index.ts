@@ -35,7 +35,7 @@ export async function loadIndex(
       if (onDamaged === undefined)
         throw new HoldfastError(
           'CORRUPT',
-          `${problem}; 'holdfast backup repo repair' makes it anew from the packs`,
+          `${problem}; 'holdfast backup repo repair' rebuilds it from the packs`,
           { cause: error },
         );
       onDamaged(id, problem);

@@ -285,7 +285,7 @@ export class RepositoryLock {
     });
   }
 
-  /** Writes the lock anew and removes the old file. */
+  /** Writes the lock again and removes the old file. */
   async refresh(): Promise<void> {
     const { surroundings } = this.#repository;
     const ids = await this.#repository.ids('locks', this.calls);

@@ -82,7 +82,7 @@ async function* cutStretch(
 
 /**
  * The parts of the file that must be read, between runs of the parent's blobs that did not change. The
- * blob at the old end was cut there by the end alone: when the file has grown it is cut anew, so that a
+ * blob at the old end was cut there by the end alone: when the file has grown it is cut again, so that a
  * file that is appended to again and again is not left in crumbs.
  */
 function* plan(
@@ -112,7 +112,7 @@ function* plan(
 
 /**
  * The pieces of an open file. With `known`, the blobs of the parent's file, and a source that names
- * what changed since, only blobs that a change touches are read and cut anew.
+ * what changed since, only blobs that a change touches are read and cut again.
  */
 export async function* filePieces(
   file: SourceFile,

@@ -34,7 +34,7 @@ function repairLines(result: RepairResult): string[] {
   const changes = indexesDamaged + packsFound + packsGone + packsDamaged;
   if (changes === 0) return ['nothing to repair'];
   return [
-    `${indexesDamaged} damaged indexes made anew, ${packsFound} packs listed again`,
+    `${indexesDamaged} damaged indexes rebuilt, ${packsFound} packs listed again`,
     `${packsGone} packs are gone; ${packsDamaged} were damaged and removed, ${blobsSaved} blobs copied out of them`,
     blobsLost === 0
       ? "all that the indexes listed is there; 'holdfast backup verify' says whether a backup lacks something"

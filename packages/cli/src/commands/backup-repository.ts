@@ -55,7 +55,7 @@ async function givenPlace(options: PlaceOptions): Promise<RepositoryPlace> {
 
 function addInit(repository: Command): void {
   withPlace(repository.command('init'))
-    .description('make an empty repository; keep its password well, nothing can be read without it')
+    .description('make an empty repository; keep its password safe: nothing can be read without it')
     .action(async (options: PlaceOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const at = await findPlace(options, dataDirectory, { mayBeNew: true });
@@ -68,7 +68,7 @@ function addInit(repository: Command): void {
 
 function addCheck(repository: Command): void {
   withPlace(repository.command('check'))
-    .description('check that the repository can be reached and opened, and show who works in it')
+    .description('check that the repository can be reached and opened, and show its locks')
     .action(async (options: PlaceOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const { repository } = await openPlace(options, dataDirectory, warningTo(output));
@@ -206,7 +206,7 @@ function addUpkeep(repository: Command): void {
     .description(
       "let the cluster prune and verify a repository at these times (cron's five fields in UTC, or @daily, @weekly …); without options, show it",
     )
-    .option('--prune <cron>', "when space of forgotten backups is given back, or 'none'", off)
+    .option('--prune <cron>', "when the space of forgotten backups is freed, or 'none'", off)
     .option('--verify <cron>', "when it is verified, or 'none'", off)
     .option(
       '--verify-parts <count>',
@@ -228,7 +228,7 @@ function addUpkeep(repository: Command): void {
     });
   repository
     .command('run <name> <prune|verify>')
-    .description('ask for a run of its schedule at once')
+    .description('start a scheduled run now')
     .action(async (name: string, kind: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
       if (kind !== 'prune' && kind !== 'verify')

@@ -159,7 +159,7 @@ async function chooseMembers(
   if (overwrites && guessed.length > 0)
     throw guessRefused(group.project, guessed, `--volume ${[...members.keys()].join(',')}`);
   const { warn } = warningTo(output);
-  for (const why of passedOver) warn(`${why}, and is passed over`);
+  for (const why of passedOver) warn(`${why}, and is skipped`);
   const staying = (isInPlace ? present : [])
     .filter((volume) => isSelected(group, volume) && !members.has(volume.name))
     .map(({ name }) => name)

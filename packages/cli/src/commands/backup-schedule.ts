@@ -36,7 +36,7 @@ export function addBackupSchedule(backup: Command): void {
   addSet(schedule);
   schedule
     .command('run <volume>')
-    .description('ask for a run of the schedule at once; see how it goes with show')
+    .description('start a scheduled backup now; follow it with show')
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
       await admin('POST /v1/volumes/{name}/backup', { name });

@@ -114,13 +114,13 @@ export async function pruneRepository(
 /** `holdfast backup prune` */
 export function addPrune(backup: Command): void {
   withPlace(backup.command('prune'))
-    .description('give back the space of what no backup needs any more')
+    .description('free the space that no backup needs any more')
     .option(
       '--max-unused <percent>',
       'how much of a pack may stay unused, 5 by default',
       parseCount('--max-unused', 0, 100),
     )
-    .option('-n, --dry-run', 'only say what would be given back')
+    .option('-n, --dry-run', 'only say what would be freed')
     .action(async (options: PruneCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const { repository } = await openPlace(options, dataDirectory, warningTo(output));
@@ -137,7 +137,7 @@ export function addPrune(backup: Command): void {
 export function addUnlock(backup: Command): void {
   withPlace(backup.command('unlock'))
     .description('remove locks of processes that are dead, or silent for 30 minutes')
-    .option('--all', 'remove every lock; a backup or prune that still lives then fails')
+    .option('--all', 'remove every lock; a backup or prune that still runs then fails')
     .action(async (options: PlaceOptions & { readonly all?: boolean }, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const { repository } = await openPlace(options, dataDirectory, warningTo(output));

@@ -116,7 +116,7 @@ interface ForgetCommandOptions extends PlaceOptions, KeepOptions {
 
 function addForget(backup: Command): void {
   const forgetting = withPlace(backup.command('forget [ids...]')).description(
-    'forget backups by id, or all that no rule keeps, separately for each host and path; the backups of a group stay or go as one; prune gives their space back',
+    'forget backups by id, or all that no rule keeps, separately for each host and path; the backups of a group stay or go as one; prune frees their space',
   );
   addKeepOptions(forgetting)
     .option(
@@ -130,7 +130,7 @@ function addForget(backup: Command): void {
     )
     .option('--tag <tags>', 'only backups that have this tag, or all of these: a,b')
     .option('-n, --dry-run', 'only say what would be forgotten')
-    .option('--prune', 'give the space back at once')
+    .option('--prune', 'prune at once')
     .action(async (ids: string[], options: ForgetCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       // It is restic's word for --hostname.

@@ -20,9 +20,9 @@ export function addReplaceAuthority(cluster: Command): void {
   cluster
     .command('replace-authority')
     .description(
-      'replace the key of the certificate authority while all runs, as after the theft of a peer; says who gets the new one, and changes nothing without --yes',
+      'replace the key of the certificate authority without downtime, as after the theft of a peer; says who gets the new one, and changes nothing without --yes',
     )
-    .option('--yes', 'do it')
+    .option('--yes', 'replace it')
     .addOption(
       new Option(
         '--wait <duration>',

@@ -20,7 +20,7 @@ export function addRecover(cluster: Command): void {
     .description(
       'make a working cluster of the hosts that are left, when a majority is gone for good; says what may be missing, and changes nothing without --yes',
     )
-    .option('--yes', 'give up the hosts that do not answer, and all that only they had')
+    .option('--yes', 'declare the hosts that do not answer lost, with the data that only they had')
     .addHelpText(
       'after',
       '\nRun it on one host, while Holdfast runs on all that are left. If it is interrupted, run it again, first without --yes.\nSee docs/how-to/recover.md.',

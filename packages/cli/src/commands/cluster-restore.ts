@@ -85,7 +85,7 @@ export async function restoreCluster(
     if (failures.length > 0)
       throw new HoldfastError(
         'CONFLICT',
-        `not everything is back; mend this, and run the command again: ${failures.join('; ')}`,
+        `not everything is back; fix this, and run the command again: ${failures.join('; ')}`,
         { detail: { failures } },
       );
     const waiting = (await client.volumes.list())
@@ -182,7 +182,7 @@ function cautions({ volumes, applications }: RebuildPlan): string[] {
   const passedOver = volumes.flatMap(({ name, newer, step }) =>
     newer === undefined || step !== 'restore' || !together.has(name)
       ? []
-      : `'${name}' has a newer backup of ${timeText(newer.timeNs)}, which is passed over so that it fits the other volumes of its group; --newest takes it`,
+      : `'${name}' has a newer backup of ${timeText(newer.timeNs)}, which is skipped so that it fits the other volumes of its group; --newest takes it`,
   );
   return [...split, ...passedOver];
 }

@@ -8,7 +8,9 @@ import { addClusterUpgrade } from './cluster-upgrade.ts';
 
 /** `holdfast cluster`: what concerns all hosts at once. */
 export function addCluster(program: Command): void {
-  const cluster = program.command('cluster').description('look after the cluster as a whole');
+  const cluster = program
+    .command('cluster')
+    .description('recover, restore and upgrade the cluster as a whole');
   addRecover(cluster);
   addReplaceAuthority(cluster);
   addRestore(cluster);
@@ -29,7 +31,7 @@ function addRestore(cluster: Command): void {
       '--newest',
       "take each volume's newest backup, even if the volumes of a group then come from different instants",
     )
-    .option('--yes', 'do it')
+    .option('--yes', 'restore the cluster')
     .addHelpText(
       'after',
       '\nRun it on a peer of the new cluster, before you deploy your stacks. If it is interrupted, run it again.\nSee docs/how-to/rebuild.md.',

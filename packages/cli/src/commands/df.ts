@@ -36,7 +36,7 @@ const OLD_MS = 10_000;
 export function addDf(program: Command): void {
   program
     .command('df')
-    .description('show what takes the disks: of the cluster, of each host and of each volume')
+    .description('show disk usage: of the cluster, of each host and of each volume')
     .option('--all', `list all volumes, not only the ${VOLUMES_SHOWN} largest`)
     .action(async (options: { all?: boolean }, command: Command) => {
       const { admin, output } = contextOf(command);

@@ -34,7 +34,7 @@ export function addDisk(program: Command): void {
         .choices(DISK_CLASSES)
         .makeOptionMandatory(),
     )
-    .option('--capacity <size>', 'how much data may lie there (default: all of it)', parseSize)
+    .option('--capacity <size>', 'how much data it may hold (default: all of it)', parseSize)
     .action(async (path: string, options: AddOptions, command: Command) => {
       const { admin, output, dataDirectory } = contextOf(command);
       const isHere = command.optsWithGlobals<{ host?: string }>().host === undefined;

@@ -31,7 +31,7 @@ interface DoctorOptions {
 export function addDoctor(program: Command): void {
   program
     .command('doctor')
-    .description('look for what keeps Holdfast from working on this host')
+    .description('check this host for problems that keep Holdfast from working')
     .option(
       '--mount-path <path>',
       `where the volumes are mounted (default: a mount of the data directory, or ${USUAL_MOUNT})`,

@@ -33,7 +33,7 @@ export function withPeerOptions(command: Command): Command {
 /** `holdfast init` */
 export function addInit(program: Command): void {
   withPeerOptions(
-    program.command('init').description('begin a cluster with this host as its first peer'),
+    program.command('init').description('create a cluster with this host as its first peer'),
   ).action(async (options: PeerCommandOptions, command: Command) => {
     await initHere(command, options);
   });

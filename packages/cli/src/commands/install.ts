@@ -44,7 +44,7 @@ export function addInstall(program: Command): void {
     .option('--token-file <path>', 'a new host joins with the token in this file')
     .addHelpText(
       'after',
-      '\ndocker run --rm -v /run/docker.sock:/run/docker.sock holdfast install\n\nNO_PROXY and variables that begin with HOLDFAST_ are handed on to the container. HOLDFAST_DATA\nnames the data directory on the host, by an absolute path.\n\nA container with another image is replaced, and keeps its settings. Open files stay open, and\nprograms wait for a few seconds. If this image does not come up, the earlier one is put back.',
+      '\ndocker run --rm -v /run/docker.sock:/run/docker.sock holdfast install\n\nNO_PROXY and variables that begin with HOLDFAST_ are passed to the container. HOLDFAST_DATA\nnames the data directory on the host, by an absolute path.\n\nA container with another image is replaced, and keeps its settings. Open files stay open, and\nprograms wait for a few seconds. If this image does not come up, the earlier one is put back.',
     )
     .action(async (options: InstallOptions, command: Command) => {
       const { output } = contextOf(command);

@@ -46,7 +46,7 @@ export function addKey(program: Command): void {
     key.command('change [directory...]'),
     'if the host does not know the present key, open the data',
   )
-    .description('replace the key, while all runs; the data is not rewritten')
+    .description('replace the key without downtime; the data is not rewritten')
     .option('--new-key-file <file>', "the new key is in this file; '-' reads standard input")
     .option('--new-key-command <command>', 'this shell command prints the new key')
     .addHelpText('after', DIRECTORIES)

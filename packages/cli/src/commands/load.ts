@@ -41,7 +41,7 @@ export function addLoad(program: Command): void {
     .option('--volume <name>', 'of this volume')
     .option('--since <time>', 'from when', '1h')
     .option('--until <time>', 'until when (default: now)')
-    .option('--rows <count>', 'at most so many', parseCount('--rows', 1, 3_000), 30)
+    .option('--rows <count>', 'the most rows to show', parseCount('--rows', 1, 3_000), 30)
     .addHelpText('after', `\n${TIMES_HELP}\n${COLUMNS_HELP}`)
     .action(async ({ node, rows, ...options }: HistoryOptions, command: Command) => {
       const { admin, output } = contextOf(command);

@@ -71,14 +71,10 @@ export function addMirror(program: Command): void {
 
 function withPace(command: Command): Command {
   return command
-    .option(
-      '--interval <time>',
-      'from one round to the next, 1s to 24h; 1m at first',
-      parseInterval,
-    )
+    .option('--interval <time>', 'time between rounds, 1s to 24h; default 1m', parseInterval)
     .option(
       '--limit <size>',
-      'bytes a second that the standby fetches at most, such as 10M; none at first',
+      'bytes a second that the standby fetches at most, such as 10M; default: no limit',
       (text) => (text === 'none' ? 0 : parseSize(text)),
     );
 }

@@ -17,7 +17,7 @@ export function addDrain(node: Command): void {
   node
     .command('drain <peer>')
     .description(
-      'empty a peer before it leaves, or is away for long: others get its data and its shards; it goes on when you stop waiting',
+      "move a peer's data and shards to the others, before it leaves or is down for long; this continues in the background",
     )
     .option('--force', 'even when too few copies would be left, or too little space')
     .option('--no-wait', 'do not wait until it is empty')
@@ -28,8 +28,8 @@ export function addDrain(node: Command): void {
       await admin('POST /v1/nodes/{number}/drain', { number, force: options.force === true });
       const outcome = options.wait ? await untilEmpty(context, number) : 'under-way';
       const said = {
-        empty: `is empty: stop it, or have it forgotten with 'holdfast node rm ${name}'`,
-        voting: `has given its data away, but no peer can take its shards: add a peer, or undo this with 'holdfast node activate ${name}'`,
+        empty: `is empty: stop it, or remove it with 'holdfast node rm ${name}'`,
+        voting: `is drained, but no peer can take its shards: add a peer, or undo this with 'holdfast node activate ${name}'`,
         'under-way': "is being emptied; 'holdfast node ls' shows what is left",
         activated: 'was activated meanwhile, and gets data again',
         unheard: "is not known to be draining, and may not be empty; see 'holdfast node ls'",
@@ -43,7 +43,7 @@ export function addDrain(node: Command): void {
     });
   node
     .command('activate <peer>')
-    .description('give a peer that was emptied data again')
+    .description('let a drained peer store data again')
     .action(async (peer: string, _options: unknown, command: Command) => {
       const context = contextOf(command);
       const { number, name } = await findPeer(context, peer);

@@ -29,7 +29,7 @@ const FLAGS = {
   '--repair-rate <size>':
     'bytes per second that repair copies at most (default: 100M; 0: no limit)',
   '--orphan-age <duration>':
-    'time after which chunks of writes that were given up are freed (default: 1d)',
+    'time after which chunks of uncommitted writes are freed (default: 1d)',
   '--warm-after <duration>': 'time after which a second read moves data to an SSD (default: 2m)',
   '--compress-after <duration>': 'time after which cold data is compressed (default: 7d)',
   '--seeds <host[:port],...>': 'where to look for peers when the known addresses do not answer',
@@ -85,7 +85,9 @@ export function addNode(program: Command): void {
   addReplace(node);
   node
     .command('rm <peer>')
-    .description('forget a peer for good: its data is copied elsewhere, its certificates end')
+    .description(
+      'remove a peer permanently: its data is copied elsewhere, and its certificates are revoked',
+    )
     .option('--force', 'even when it is up, or has data that others do not have yet')
     .action(async (peer: string, options: { force?: boolean }, command: Command) => {
       const context = contextOf(command);

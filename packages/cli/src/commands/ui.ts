@@ -33,7 +33,7 @@ export function addUi(program: Command): void {
       "print a link that signs in to this host's dashboard, once and within five minutes",
     )
     .addOption(
-      new Option('--role <role>', 'a viewer can only look, and sees no files')
+      new Option('--role <role>', 'a viewer is read-only, and sees no files')
         .choices(['admin', 'viewer'])
         .default('admin'),
     )
@@ -67,7 +67,7 @@ export function addUi(program: Command): void {
       );
     });
   ui.command('revoke <serial>')
-    .description('end a session on all hosts, or make an unused link worthless')
+    .description('end a session on all hosts, or invalidate an unused link')
     .action(async (serial: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
       await admin('DELETE /v1/certificates/{serial}', { serial });

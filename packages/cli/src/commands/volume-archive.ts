@@ -173,7 +173,7 @@ function addImport(volume: Command): void {
     )
     .option(
       '--code-page <name>',
-      'of the names in a zip archive that are not UTF-8, such as 850, 866, 932 or 936',
+      'code page of the names in a zip archive that are not UTF-8, such as 850, 866, 932 or 936',
     )
     .addOption(policyOption('type', 'type of the volume if it is made: file, or block with --size'))
     .addOption(policyOption('quotaBytes', 'quota of the volume if it is made, such as 10G'))

@@ -7,9 +7,9 @@ import { table } from '../output.ts';
 type VolumeFate = ShownForecast['volumes'][number];
 
 const ABOUT = `
-Hosts that do not answer now count as gone too, so without options it shows how things stand.
+Hosts that do not answer now count as gone too, so without options it shows the present state.
 It changes nothing, and works without a quorum. With --json, keepsWorking is the short answer.
---fire looks into each repository whether the last backups are still there.
+--fire checks that the last backups are still in their repositories.
 
 Examples:
   holdfast what-if --without h3        may I switch h3 off?
@@ -22,7 +22,7 @@ const FATE_TEXTS: Readonly<Record<VolumeFate['fate'], string>> = {
   'fewer-copies': 'has fewer copies',
   'stops-writing': 'stops writing',
   'unreadable-data': 'has unreadable data',
-  'stands-still': 'stands still',
+  'stands-still': 'I/O is blocked',
 };
 
 interface WhatIfOptions {
@@ -41,7 +41,7 @@ export function addWhatIf(program: Command): void {
     .addOption(
       new Option(
         '--fire',
-        'all hosts are destroyed: show what is left outside the cluster',
+        'the site is lost: show the data at risk, and what backups and mirrors have',
       ).conflicts(['without', 'zone']),
     )
     .addHelpText('after', ABOUT)
@@ -61,11 +61,11 @@ export function addWhatIf(program: Command): void {
 /** What `holdfast what-if` prints. */
 export function forecastLines(forecast: ShownForecast): string[] {
   const { without, alreadyAway, volumes, healing } = forecast;
-  const when = without.length === 0 ? 'as things stand' : `without ${without.join(', ')}`;
+  const when = without.length === 0 ? 'in the present state' : `without ${without.join(', ')}`;
   const rows = volumes.map((one) => [one.name, FATE_TEXTS[one.fate], usersText(one), one.why]);
   return [
     `${when}: ${verdict(forecast)}`,
-    ...(alreadyAway.length > 0 ? [`away already, and counted: ${alreadyAway.join(', ')}`] : []),
+    ...(alreadyAway.length > 0 ? [`already down, and counted: ${alreadyAway.join(', ')}`] : []),
     healing.message,
     ...(rows.length === 0 ? [] : ['', ...table(['VOLUME', 'THEN', 'USED BY', 'WHY'], rows)]),
   ];
@@ -77,9 +77,9 @@ function fireLines({ summary, notes, volumes }: ShownFire): string[] {
     const size = usedBytes === undefined ? '-' : bytesText(usedBytes);
     const nowhere = isOptedOut ? 'nowhere, by choice' : 'nowhere';
     const source = recoveryPoint ? `${recoveryPoint.kind} ${recoveryPoint.where}` : nowhere;
-    return [name, size, level === 'warning' ? `${loses} (in doubt)` : loses, source];
+    return [name, size, level === 'warning' ? `${loses} (at risk)` : loses, source];
   });
-  return [summary, ...notes, '', ...table(['VOLUME', 'SIZE', 'LOSES', 'COMES BACK FROM'], rows)];
+  return [summary, ...notes, '', ...table(['VOLUME', 'SIZE', 'LOSES', 'RECOVERED FROM'], rows)];
 }
 
 /** A service stands for its containers. Hosts are named only if none of their containers is known. */
@@ -98,6 +98,6 @@ function usersText({ services, containers, attachedTo }: VolumeFate): string {
 function verdict({ keepsWorking, volumes, stoppedShards }: ShownForecast): string {
   if (keepsWorking) return 'all volumes keep working';
   const harmed = volumes.filter(({ fate }) => fate !== 'safe' && fate !== 'fewer-copies').length;
-  if (harmed === 0) return `${countText(stoppedShards.length, 'shard')} would stand still`;
+  if (harmed === 0) return `${countText(stoppedShards.length, 'shard')} would have no quorum`;
   return `${harmed} of ${countText(volumes.length, 'volume')} would not work as before`;
 }

@@ -185,7 +185,7 @@ it('shows a change that took effect after its caller was told of an outage', asy
   const execute = world.session.execute.bind(world.session);
   const commit = Promise.withResolvers<void>();
   let log: Promise<unknown> = commit.promise;
-  // The log stands still and keeps its order. Queries are answered.
+  // The log stalls and keeps its order. Queries are answered.
   const append: typeof execute = (...command) => {
     const applied = log.then(() => execute(...command));
     log = applied;

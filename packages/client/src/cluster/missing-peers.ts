@@ -72,6 +72,6 @@ export async function missingPeers(
   const names = silent().map((peer) => recordOf(peer)?.name ?? `peer ${peer}`);
   const advice = doEnoughRun()
     ? 'Enough of them run, but are overloaded or paused; it goes on by itself when they answer'
-    : "Start Holdfast there, or mend the network; then it goes on by itself. 'holdfast status' says what to do if they are gone for good";
+    : "Start Holdfast there, or repair the network; then it goes on by itself. 'holdfast status' says what to do if they are gone for good";
   return `the cluster has no quorum: ${names.join(', ')} cannot be reached, and ${needed} of ${members.length} hosts must answer. ${advice}`;
 }

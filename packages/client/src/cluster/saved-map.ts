@@ -35,7 +35,7 @@ export class SavedMap {
     const addresses = addressesIn(map);
     const isSame = addresses.every((address, at) => address === this.#addresses[at]);
     if (isSame && levelOf(map) === this.#level) return;
-    // The host may have joined anew meanwhile.
+    // The host may have joined again meanwhile.
     const { clusterId, number } = await loadMember(this.#dataDirectory);
     if (clusterId !== this.#clusterId || number !== undefined) return;
     await noteLevel(this.#dataDirectory, levelOf(map));

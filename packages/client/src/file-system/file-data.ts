@@ -42,7 +42,7 @@ export interface ChunkSink {
 }
 
 /** Limit on rewrites of bytes whose chunks were freed for a reason other than the GC watermark. */
-const ANEW_MAX = 16;
+const REWRITES_MAX = 16;
 
 /**
  * Writes of up to this many bytes share a chunk with the others in their batch. A chunk's overhead
@@ -373,7 +373,7 @@ export class FileData {
     const { commit, keepSize = false, mayKeep = false } = options;
     const writeOf = (extents: readonly ExtentWrite[]): WriteExtents =>
       operationOf(node, pieces, extents, options, context);
-    for (let anew = 0; ; anew++) {
+    for (let rewrites = 0; ; rewrites++) {
       let extents = this.#withoutChunks(volume, node, pieces, mayKeep);
       if (extents === undefined) {
         if (options.delegationEpoch !== undefined && this.#refused.isAtQuota(node.volume))
@@ -397,7 +397,7 @@ export class FileData {
         if (error.code !== 'CHUNK_FREED') throw error;
         // The commit came so late that peers may have deleted the chunks. It had no effect.
         const before = gcWatermarkOf(error.detail);
-        if (before === 0 && anew >= ANEW_MAX) throw error;
+        if (before === 0 && rewrites >= REWRITES_MAX) throw error;
         this.#sink.fenced(before);
       }
     }

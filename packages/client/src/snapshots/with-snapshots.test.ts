@@ -166,7 +166,7 @@ describe('.snapshots of a volume', () => {
     const young = await world.past('s', 'f');
     expect(young.volume).not.toBe(old.volume);
     expect(await world.read(young)).toBe('new');
-    // The way to a file is queried anew each time; what is below may be cached.
+    // The way to a file is queried again each time; what is below may be cached.
     expect((await fileSystem.lookup(LIST, 's', CONTEXT)).validMs).toBe(0);
     const root = await world.past('s');
     // The kernel reads files by itself for so long: no longer than a removed snapshot may be read.

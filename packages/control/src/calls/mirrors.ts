@@ -165,7 +165,7 @@ function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
       }
       const mirror = await records.change(name, (one, now) => {
         if (one.token === token) return noted(one, note, now);
-        throw new HoldfastError('CONFLICT', `mirror '${name}' was paired anew`);
+        throw new HoldfastError('CONFLICT', `mirror '${name}' was paired again`);
       });
       if (note.kind === 'synced') await rounds.prune(mirror);
       if (note.kind === 'settled') await records.enforce(mirror);

@@ -169,7 +169,7 @@ function doubtsOf(
   const isScheduled = known !== undefined && policy.backupRepository === known.name;
   const unchecked =
     known === undefined
-      ? "the cluster cannot look whether the backups are still there; 'holdfast backup repo add' lets it"
+      ? "the cluster cannot check whether the backups are still there; 'holdfast backup repo add' lets it"
       : `the repository does not answer; see 'holdfast backup repo check --repo ${known.name}'`;
   const flaws = [
     !looks.get(place)?.found.has(id) && unchecked,
@@ -275,7 +275,7 @@ function summaryOf(volumes: readonly FireLoss[]): string {
   const gone = volumes.filter(({ level }) => level === 'error').length;
   if (gone > 0) return `${countText(gone, 'volume')} would be gone for good`;
   const doubted = volumes.filter(({ level }) => level === 'warning').length;
-  if (doubted > 0) return `the way back of ${countText(doubted, 'volume')} is in doubt`;
+  if (doubted > 0) return `the recovery of ${countText(doubted, 'volume')} is at risk`;
   const worst = volumes.find(({ isOptedOut }) => !isOptedOut);
   if (worst === undefined) return 'no volume needs a backup';
   return worst.loses === 'nothing'

@@ -40,7 +40,7 @@ export function unreadableData(
     const fix = `bring back ${out.join(', ')}, which may have the only copy`;
     return [{ code: 'data.absent', message, fix, volumes }];
   }
-  const message = `no peer has a good copy of ${absentText(data)}: reads of the bad places fail`;
+  const message = `no peer has a good copy of ${absentText(data)}: reads of the damaged ranges fail`;
   const trashed = data.find(({ state }) => state === 'trashed')?.name;
   const check = "'holdfast fsck' names the files, and the snapshots and backups that have them";
   const empty = `if you no longer need '${trashed}', delete it for good with 'holdfast trash empty ${trashed}'`;

@@ -27,11 +27,11 @@ export function leaderlessShards(
   const waiting = known.filter(({ shard }) => numbers.includes(shard));
   if (numbers.length === input.shards.length) {
     const volumes = waiting.map(({ name }) => name);
-    return [{ ...reason, message: `all volumes stand still: ${reason.message}`, volumes }];
+    return [{ ...reason, message: `I/O is blocked on all volumes: ${reason.message}`, volumes }];
   }
   const effect = numbers.includes(SYSTEM_SHARD)
     ? 'no volume can be made or changed'
-    : 'some volumes stand still';
+    : 'I/O is blocked on some volumes';
   return [concerning({ ...reason, message: `${effect}: ${reason.message}` }, waiting)];
 }
 
@@ -53,7 +53,7 @@ function causeOf(
   if (gone !== '')
     return {
       cause: ` without ${gone}`,
-      fix: `start ${gone}, or mend the network; if the hosts are gone for good, run 'holdfast cluster recover'`,
+      fix: `start ${gone}, or repair the network; if the hosts are gone for good, run 'holdfast cluster recover'`,
     };
   const slow = namesOf(membersOf(leaderless).filter(({ isSlow }) => isSlow));
   return {

@@ -83,7 +83,7 @@ function remedyFor(
   const remove = `holdfast node rm ${name}`;
   if (isDrained === true && left !== undefined && isEmpty(left))
     return {
-      fix: `stop it, or have it forgotten with '${remove}'; 'holdfast node activate ${name}' gives it data again`,
+      fix: `stop it, or remove it with '${remove}'; 'holdfast node activate ${name}' gives it data again`,
       command: remove,
     };
   if (state === 'draining') return { fix: 'nothing: its data is being copied to others' };

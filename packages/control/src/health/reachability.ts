@@ -107,5 +107,5 @@ export function silentPeers(input: Silences): StatusReason[] {
 export function leaderFirst(input: Silences): string | undefined {
   const leader = input.shards.find(({ shard }) => shard === SYSTEM_SHARD)?.leader;
   const name = unreached(input).find(({ number, isSlow }) => number === leader && !isSlow)?.name;
-  return name && `see to ${name} first: it leads, and lists all peers as down that cannot reach it`;
+  return name && `check ${name} first: it leads, and lists all peers as down that cannot reach it`;
 }

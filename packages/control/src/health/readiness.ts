@@ -31,13 +31,13 @@ export function notReady(
     reasons.push({
       code: 'map.absent',
       message: 'no map of the cluster has been seen yet',
-      fix: 'start the other peers, or look at the firewall between them',
+      fix: 'start the other peers, or check the firewall between them',
     });
   if (!isHeard)
     reasons.push({
       code: 'cluster.silent',
       message: 'the leader of the system shard does not answer',
-      fix: 'start peers until more than half run, or look at the firewall between them',
+      fix: 'start peers until more than half run, or check the firewall between them',
     });
   for (const { shard, leader } of shardStatuses(parts)) {
     if (parts.map.current?.shards.some((one) => one.shard === shard && one.isOpening)) continue;

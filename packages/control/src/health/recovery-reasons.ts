@@ -75,7 +75,7 @@ function wentBack({ self, map, note, awaited }: ConflictFacts): StatusReason[] {
   return [
     {
       code: 'peer.went-back',
-      message: `peer ${self} '${name}' went back in time, and does not vote until ${others} can tell it what it has forgotten`,
+      message: `peer ${self} '${name}' runs from an old copy of its data, and does not vote until ${others} can bring it up to date`,
       subject: hostNamed(name),
       fix: `start ${others}, and it catches up by itself; if they are gone for good, run 'holdfast cluster recover'`,
     },
@@ -123,6 +123,6 @@ function splits({ map, rival, stillCalling }: ConflictFacts): StatusReason[] {
   return causes.map((cause) => ({
     code: 'cluster.split',
     message: `${cause}: there may be two clusters now, and neither sees what is written in the other`,
-    fix: "choose one side, and stop Holdfast on the other; get its files out with 'holdfast volume export NAME --offline DIRECTORY' before its hosts join anew (docs/how-to/recover.md)",
+    fix: "choose one side, and stop Holdfast on the other; get its files out with 'holdfast volume export NAME --offline DIRECTORY' before its hosts join again (docs/how-to/recover.md)",
   }));
 }

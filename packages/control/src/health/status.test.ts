@@ -461,7 +461,7 @@ describe('an error names the volumes', () => {
     expect(reasons.filter(({ severity }) => severity === 'error')).toMatchObject([
       {
         code: 'shard.leaderless',
-        message: 'all volumes stand still: shards 0, 1, 2 have no leader without n2, n3',
+        message: 'I/O is blocked on all volumes: shards 0, 1, 2 have no leader without n2, n3',
         fix: expect.stringMatching(/^start n2, n3,/),
       },
     ]);

@@ -58,7 +58,7 @@ export function troubledMirrors(mirrors: readonly MirrorStatus[]): StatusReason[
       const message = `mirror '${name}' is split: the other cluster was a primary too when it was last heard, and nothing is copied`;
       const fix = mirror.isAlone
         ? `when the other cluster is back, run 'holdfast mirror resync ${name}' there; if it is gone for good, run 'holdfast mirror rm ${name}' here`
-        : `when both clusters run, run 'holdfast mirror resync ${name}' on the one that is to give way; it keeps its version as a snapshot`;
+        : `when both clusters run, run 'holdfast mirror resync ${name}' on the one that is to become the standby; it keeps its version as a snapshot`;
       return [{ code: 'mirror.split-brain', message, fix, volumes }];
     }
     if (!mirror.isBehind) return [];

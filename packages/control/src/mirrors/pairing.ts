@@ -58,7 +58,7 @@ export class MirrorPairing {
         `there is a mirror '${name}' already; --replace gives it these volumes and a new token, with which its standby has to join again`,
       );
     if (known !== undefined && known.role !== 'primary')
-      throw new HoldfastError('CONFLICT', `only the primary of '${name}' can pair it anew`);
+      throw new HoldfastError('CONFLICT', `only the primary of '${name}' can pair it again`);
     const found = await records.volumesNamed(volumes);
     const missing = volumes.find((volume) => found.every((one) => one.name !== volume));
     if (missing !== undefined)

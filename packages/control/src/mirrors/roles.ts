@@ -74,7 +74,7 @@ export function demoted(mirror: MirrorRecord, now: string): MirrorRecord {
   if (isSplitBrain(mirror))
     throw new HoldfastError(
       'CONFLICT',
-      `both clusters are the primary of '${name}'; first run 'holdfast mirror resync ${name}' on the one that is to give way`,
+      `both clusters are the primary of '${name}'; first run 'holdfast mirror resync ${name}' on the one that is to become the standby`,
     );
   if (role === 'demoted') return mirror;
   if (role !== 'primary')
@@ -123,7 +123,7 @@ export function givingWay(mirror: MirrorRecord, now: string): MirrorRecord {
   if (isSplitBrain(mirror) && mirror.isAlone === true)
     throw new HoldfastError(
       'CONFLICT',
-      `the other cluster has not answered since '${name}' was promoted here, and this would leave no volume that can be written; when it is back, run this on the cluster that is to give way`,
+      `the other cluster has not answered since '${name}' was promoted here, and this would leave no volume that can be written; when it is back, run this on the cluster that is to become the standby`,
     );
   if (isSplitBrain(mirror)) return role === 'demoted' ? mirror : inRole(mirror, 'demoted', now);
   const why =

@@ -58,7 +58,7 @@ export class SignIns {
     this.#save = sharingRuns(() => writeDurably(path, JSON.stringify(this.#sessions), 0o600));
   }
 
-  /** The list on disk is only for people: a session is valid without it. So a damaged one begins anew. */
+  /** The list on disk is only for people: a session is valid without it. So a damaged one starts over. */
   static async open(dataDirectory: string, secret: () => Buffer, log: Log): Promise<SignIns> {
     const path = join(dataDirectory, DATA_NAMES.dashboardSessions);
     const known = await readIfPresent(path)

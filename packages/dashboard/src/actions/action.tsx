@@ -15,7 +15,7 @@ interface ActionProps {
   title: string;
   icon?: LucideIcon;
   look?: 'primary' | 'plain' | 'row';
-  /** An {@link ActionForm}. It exists only while the dialog is open, so its fields begin anew each time. */
+  /** An {@link ActionForm}. It exists only while the dialog is open, so its fields start over each time. */
   children: ReactNode;
 }
 

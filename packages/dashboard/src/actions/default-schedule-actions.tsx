@@ -66,7 +66,7 @@ function DefaultForm({ before }: { before?: DefaultSchedule }) {
       verb="Schedule"
       missing={problem ? 'Correct the pattern.' : missing}
       obstacle={obstacle}
-      effect={`${effect} A volume's own schedule goes first, and then the most exact pattern.`}
+      effect={`${effect} A volume's own schedule takes precedence, and then the most specific pattern.`}
       command={holdfast('backup', 'schedule', 'set', pattern, ...settings)}
       run={async () => {
         // The call replaces all three, and the page may be half a minute behind.

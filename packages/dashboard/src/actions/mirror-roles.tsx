@@ -68,7 +68,7 @@ function DemoteForm({ mirror }: OfMirror) {
 
 function promotionEffect({ role, volumes }: Shapes['Mirror']): string {
   if (role === 'demoted')
-    return 'This takes the demotion back, and the volumes can be written here again. If the other cluster has taken over meanwhile, both are primaries until one gives way.';
+    return 'This takes the demotion back, and the volumes can be written here again. If the other cluster has taken over meanwhile, both are primaries until you resync one.';
   const [at] = volumes.flatMap(({ syncedAt }) => syncedAt ?? []);
   const lacking = volumes.flatMap(({ volume, syncedAt }) => (at && !syncedAt ? volume : []));
   const state =
@@ -112,9 +112,9 @@ function ResyncForm({ mirror }: OfMirror) {
       isHarmful
       obstacle={
         isAlone &&
-        'the other cluster has not answered since this one was promoted. When it is back, resync the one that is to give way; if it is gone for good, remove the mirror'
+        'the other cluster has not answered since this one was promoted. When it is back, resync the one that is to become the standby; if it is gone for good, remove the mirror'
       }
-      effect={`This cluster gives way and becomes the standby: its volumes become read-only, and get what the other cluster has. Each keeps its present version as a snapshot.${useUsersWarning(mirror)}`}
+      effect={`This cluster becomes the standby: its volumes become read-only, and get what the other cluster has. Each keeps its present version as a snapshot.${useUsersWarning(mirror)}`}
       command={holdfast('mirror', 'resync', name)}
       run={async ({ ifUnanswered }) => {
         ifUnanswered(async () => (await mirrorNow(name))?.role === 'standby' && done);

@@ -202,7 +202,7 @@ function UpkeepForm({ repository }: { repository: Shapes['Repository'] }) {
     <ActionForm
       verb="Schedule"
       missing={missing}
-      effect="A prune gives back the space of backups that are no longer kept. A verification looks for damage."
+      effect="A prune frees the space of backups that are no longer kept. A verification looks for damage."
       command={holdfast(
         'backup',
         'repo',

@@ -100,7 +100,7 @@ export function RetryRestore({ volume, restore }: { volume: Shapes['Volume']; re
             ? `${holdfast('volume', 'rm', name, '--force')} && ${command}`
             : holdfast('volume', 'fill', name)
         }
-        commandNote={isFailed ? 'These commands begin anew.' : undefined}
+        commandNote={isFailed ? 'These commands start over.' : undefined}
         run={async (means) => {
           await sinceRevisionOf(volume); // It throws if the volume has gone, which the restore would make again.
           return run(means);

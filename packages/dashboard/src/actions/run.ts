@@ -68,14 +68,14 @@ export function useRun(run: Run) {
   };
   const findOut = async (why: string, look: Look | undefined): Promise<void> => {
     const unknown = `it is not known whether this was done: ${why}`;
-    const doubt = `${unknown}. Look at the page before you try again`;
+    const doubt = `${unknown}. Check the page before you try again`;
     if (look === undefined) return fail({ doubt });
     const mine = tries.current;
-    fail({ doubt: `${unknown}. The page is finding out`, isLooking: true });
+    fail({ doubt: `${unknown}. The page is checking`, isLooking: true });
     const text = await keepLooking(
       look,
       () => isShown.current && tries.current === mine,
-      () => setState({ doubt: `${why}. So far it is not done; the page keeps looking` }),
+      () => setState({ doubt: `${why}. So far it is not done; the page keeps checking` }),
     );
     if (tries.current !== mine) return;
     if (text === undefined) fail({ doubt });

@@ -12,7 +12,7 @@ const KEY_WAIT_MS = 10_000;
 /** Opens the present page at an origin in a new tab, and gives it the key once it has answered a challenge. */
 export function openOnHost(origin: string): void {
   const key = session.value.signedIn?.key;
-  // Browsers offer no cryptography to a page that came by plain HTTP from another machine. Its user signs in anew.
+  // Browsers offer no cryptography to a page that came by plain HTTP from another machine. Its user signs in again.
   if (key === undefined || !isSecureContext) {
     open(`${origin}/#${presentPlace()}`, '_blank', 'noopener');
     return;
@@ -45,7 +45,7 @@ export async function receiveKey(challenge: string): Promise<string> {
     opener.postMessage(proof, '*');
   });
   if (typeof key === 'string') return key;
-  throw new Error("the session could not be taken along to this host; 'holdfast ui' prints a link");
+  throw new Error("the session could not be transferred to this host; 'holdfast ui' prints a link");
 }
 
 /** HMAC-SHA-256 (RFC 2104) in hexadecimal, as the server's proveKey makes it. */

@@ -1344,9 +1344,9 @@ export interface paths {
                              * @enum {string}
                              */
                             type?: "file" | "block";
-                            /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                            /** @description bytes: the size limit, such as 10G; 0: no limit */
                             quotaBytes?: number;
-                            /** @description how many files and directories fit in; 0: no limit */
+                            /** @description the limit on files and directories; 0: no limit */
                             quotaInodes?: number;
                             /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                             replicas?: number;
@@ -1373,7 +1373,7 @@ export interface paths {
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
-                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
@@ -1570,9 +1570,9 @@ export interface paths {
                              * @enum {string}
                              */
                             type?: "file" | "block";
-                            /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                            /** @description bytes: the size limit, such as 10G; 0: no limit */
                             quotaBytes?: number;
-                            /** @description how many files and directories fit in; 0: no limit */
+                            /** @description the limit on files and directories; 0: no limit */
                             quotaInodes?: number;
                             /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                             replicas?: number;
@@ -1599,7 +1599,7 @@ export interface paths {
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
-                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
@@ -5944,9 +5944,9 @@ export interface paths {
                              * @enum {string}
                              */
                             type?: "file" | "block";
-                            /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                            /** @description bytes: the size limit, such as 10G; 0: no limit */
                             quotaBytes?: number;
-                            /** @description how many files and directories fit in; 0: no limit */
+                            /** @description the limit on files and directories; 0: no limit */
                             quotaInodes?: number;
                             /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                             replicas?: number;
@@ -5973,7 +5973,7 @@ export interface paths {
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
-                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
@@ -6611,9 +6611,9 @@ export interface components {
                  * @enum {string}
                  */
                 type?: "file" | "block";
-                /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                /** @description bytes: the size limit, such as 10G; 0: no limit */
                 quotaBytes: number;
-                /** @description how many files and directories fit in; 0: no limit */
+                /** @description the limit on files and directories; 0: no limit */
                 quotaInodes: number;
                 /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                 replicas: number;
@@ -6640,7 +6640,7 @@ export interface components {
                 bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
-                /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                 archiveAfterMs?: number;
                 /** @description owner of the volume's root */
                 uid: number;
@@ -6748,9 +6748,9 @@ export interface components {
                      * @enum {string}
                      */
                     type?: "file" | "block";
-                    /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                    /** @description bytes: the size limit, such as 10G; 0: no limit */
                     quotaBytes?: number;
-                    /** @description how many files and directories fit in; 0: no limit */
+                    /** @description the limit on files and directories; 0: no limit */
                     quotaInodes?: number;
                     /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                     replicas?: number;
@@ -6777,7 +6777,7 @@ export interface components {
                     bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
-                    /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                    /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                     archiveAfterMs?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
@@ -6941,7 +6941,7 @@ export interface components {
             /** @description somebody has said that it needs no backup */
             isOptedOut: boolean;
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";
@@ -6968,7 +6968,7 @@ export interface components {
         };
         FireInput: {
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";
@@ -7865,9 +7865,9 @@ export interface components {
                  * @enum {string}
                  */
                 type?: "file" | "block";
-                /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                /** @description bytes: the size limit, such as 10G; 0: no limit */
                 quotaBytes: number;
-                /** @description how many files and directories fit in; 0: no limit */
+                /** @description the limit on files and directories; 0: no limit */
                 quotaInodes: number;
                 /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                 replicas: number;
@@ -7894,7 +7894,7 @@ export interface components {
                 bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
-                /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                 archiveAfterMs?: number;
                 /** @description owner of the volume's root */
                 uid: number;
@@ -8002,9 +8002,9 @@ export interface components {
                      * @enum {string}
                      */
                     type?: "file" | "block";
-                    /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                    /** @description bytes: the size limit, such as 10G; 0: no limit */
                     quotaBytes?: number;
-                    /** @description how many files and directories fit in; 0: no limit */
+                    /** @description the limit on files and directories; 0: no limit */
                     quotaInodes?: number;
                     /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                     replicas?: number;
@@ -8031,7 +8031,7 @@ export interface components {
                     bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
-                    /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                    /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                     archiveAfterMs?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
@@ -8195,7 +8195,7 @@ export interface components {
             /** @description somebody has said that it needs no backup */
             isOptedOut: boolean;
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";
@@ -8222,7 +8222,7 @@ export interface components {
         };
         Fire: {
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";

@@ -77,7 +77,7 @@ export function BackupsPage() {
             variant="default"
             leftSection={<Flame size={16} />}
           >
-            What would a fire take?
+            What is at risk if the site is lost?
           </Button>
           <CreateMirror />
           <AddRepository />

@@ -32,7 +32,7 @@ const FATES: Readonly<Record<Fate['fate'], { label: string; tone: Tone }>> = {
   'fewer-copies': { label: 'fewer copies', tone: 'warning' },
   'stops-writing': { label: 'stops writing', tone: 'error' },
   'unreadable-data': { label: 'unreadable data', tone: 'error' },
-  'stands-still': { label: 'stands still', tone: 'error' },
+  'stands-still': { label: 'I/O is blocked', tone: 'error' },
 };
 
 /** The page on which hosts are ticked. */

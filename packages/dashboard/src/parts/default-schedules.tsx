@@ -30,7 +30,7 @@ export function DefaultSchedules() {
             rows={defaults}
             empty={
               <Empty icon={CalendarClock} title="New volumes are not backed up">
-                A default schedule holds for all volumes that fit a pattern, present and future.
+                A default schedule applies to all volumes that match a pattern, present and future.
               </Empty>
             }
             columns={COLUMNS}

@@ -22,7 +22,7 @@ const TONES: Readonly<Record<Loss['level'], Tone>> = {
 function Lost({ loss: { level, loses, recoveryPoint: point } }: { loss: Loss }) {
   return (
     <span title={point && `Its copy is of ${momentText(point.at)}`}>
-      <Pill tone={TONES[level]}>{level === 'warning' ? `${loses} (in doubt)` : loses}</Pill>
+      <Pill tone={TONES[level]}>{level === 'warning' ? `${loses} (at risk)` : loses}</Pill>
     </span>
   );
 }
@@ -83,7 +83,7 @@ export function Fire() {
       sortBy: ({ lostMs = Number.MAX_SAFE_INTEGER }) => lostMs,
       cell: (loss) => <Lost loss={fire.isError ? { ...loss, level: 'none' } : loss} />,
     },
-    { title: 'Comes back from', isWide: true, cell: (loss) => <Source loss={loss} /> },
+    { title: 'Recovered from', isWide: true, cell: (loss) => <Source loss={loss} /> },
     {
       title: 'Size',
       from: 'sm',

@@ -9,7 +9,7 @@ import { Ago, Bar, Muted, Pill, Sentence, useNow, VolumeLink } from './marks.tsx
 
 type Volume = Shapes['Volume'];
 
-/** Milliseconds without a sign of life after which a restore counts as stopped. */
+/** Milliseconds without a heartbeat after which a restore counts as stopped. */
 const SILENT_MS = 30_000;
 
 /** All of them, or with `of` those into that volume and out of its backups. Nothing when there are none. */

@@ -4,7 +4,7 @@
 const AWAKE_MS = 0.08;
 /** Milliseconds for which requests are read one after the other, while sockets and timers wait for the event loop. */
 const WITHOUT_TURN_MS = 0.5;
-/** The most reads between two turns, counting those that find nothing. It ends the wait even if the clock stands still. */
+/** The most reads between two turns, counting those that find nothing. It ends the wait even if the clock stalls. */
 const READS_MAX = 1_000;
 /** The longest backoff, in replies, when requests do not arrive in time. */
 const SKIPPED_MAX = 64;

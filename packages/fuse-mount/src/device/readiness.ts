@@ -80,7 +80,7 @@ export class PipeReadiness implements Readiness {
 /** How long one poll(2) occupies a thread; bounds how late a pause or an end is noticed. */
 const POLL_MS = 1000;
 
-/** Readiness by poll(2) in a thread of the pool: a third slower, but rests on public interfaces only. */
+/** Readiness by poll(2) in a thread of the pool: a third slower, but relies on public interfaces only. */
 export class PollReadiness implements Readiness {
   readonly #descriptor: number;
   #onReady: (length: number) => void = () => {};

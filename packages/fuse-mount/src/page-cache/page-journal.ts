@@ -31,7 +31,7 @@ export const ALIVE_FILE = 'alive';
 const HEADER_BYTES = 12;
 /** Milliseconds after which a journal that could not be written is tried again. */
 export const AGAIN_MS = 1_000;
-/** Bytes by which a journal may grow before it is written anew; a larger one may double. */
+/** Bytes by which a journal may grow before it is rewritten; a larger one may double. */
 const GROWTH_BYTES = 4 * 2 ** 20;
 
 /** What {@link PageJournal} works with. */

@@ -93,7 +93,7 @@ export class WriteOrder {
 
   /**
    * Reads pages so that they have the bytes of each {@link writePages} that has begun. The kernel unlocks most pages before it
-   * sends the write (fuse_fill_write_pages), so it can drop one and read it anew meanwhile. Further writes wait for the read.
+   * sends the write (fuse_fill_write_pages), so it can drop one and read it again meanwhile. Further writes wait for the read.
    */
   async readPages<T>(node: NodeReference, range: ByteSpan, read: () => Promise<T>): Promise<T> {
     const call = { key: nodeKey(node), ...range };

@@ -14,7 +14,7 @@ import {
 import { dirname } from 'node:path';
 import { isShortage } from '@holdfast/protocol';
 
-/** Dead lines that a journal may have before it is written anew. */
+/** Dead lines that a journal may have before it is rewritten. */
 const DEAD_LINES_MAX = 4096;
 
 /**

@@ -35,7 +35,7 @@ function judge({ fromMs, untilMs, lifeMs, nowMs, isPeer }: Life): Finding {
     return wrong(`valid only from ${new Date(fromMs).toISOString()}; set the clock`);
   if (nowMs >= untilMs) {
     const next = isPeer
-      ? 'start Holdfast here anew, which extends it'
+      ? 'restart Holdfast here, which extends it'
       : "empty the data directory and join again with 'holdfast join TOKEN'";
     return wrong(`ended at ${until}; check the clock; if it is right, ${next}`);
   }

@@ -42,7 +42,7 @@ function judged(socketPath: string, status: number, text: string): string | unde
   const error = /^\{"Err":"((?:[^"\\]|\\.)+)"/.exec(text)?.[1];
   if (error !== undefined) return `it says: ${error}`;
   if (text.includes('"driver":"does not answer'))
-    return `it is stopped, starting or stands still, and Docker is told what was known last; start 'holdfast run', or see its log`;
+    return `it is stopped, starting or hung, and Docker gets cached answers; start 'holdfast run', or see its log`;
   if (status === 200 && text.startsWith('{"Volumes":')) return undefined;
   return `what answers at ${socketPath} is not a volume driver (status ${status}); stop it`;
 }

@@ -187,7 +187,7 @@ function withData(config: { readonly Binds: readonly string[] }, data = ''): obj
   return { ...config, Binds: config.Binds.map(moved) };
 }
 
-/** It keeps nothing, so one of before gives way: the two are always of one image. */
+/** It keeps nothing, so an earlier one is replaced: the two are always of one image. */
 export async function renewSocketContainer(
   api: EngineApi,
   image: string,

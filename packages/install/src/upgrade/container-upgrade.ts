@@ -80,7 +80,9 @@ export async function upgradeContainer(
   const image = await imageOf(api, own);
   const ofEarlier = await configOfImage(api, earlier.Image).catch((error: unknown) => {
     if (codeOf(error) !== 'NOT_FOUND') throw error;
-    progress('the image of the running container was deleted, so there is no way back to it');
+    progress(
+      'the image of the running container was deleted, so a failed upgrade cannot go back to it',
+    );
     return configOfImage(api, own.Image);
   });
   const settings = settingsOf(earlier, ofEarlier);

@@ -143,7 +143,7 @@ export function leftBehindRefusal(dataDirectory: string): HoldfastError {
     [
       "the cluster was recovered without this host ('holdfast cluster recover'), and refuses its peer",
       `it may have files that the cluster lacks: stop Holdfast here, and get them out with 'holdfast volume export NAME --offline ${dataDirectory}'`,
-      `only then, to join anew, empty ${dataDirectory}, delete /etc/holdfast/members, start Holdfast, and run 'holdfast join' with a token from 'holdfast token create' on another host`,
+      `only then, to join again, empty ${dataDirectory}, delete /etc/holdfast/members, start Holdfast, and run 'holdfast join' with a token from 'holdfast token create' on another host`,
     ].join('; '),
   );
 }

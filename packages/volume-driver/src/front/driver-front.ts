@@ -1,6 +1,6 @@
 /**
  * The socket that Docker talks to. It is there before the volume driver, outlives it, and hands each call on to it. While the
- * driver is away or stands still, questions are answered from what it has noted, and changes wait for the next driver.
+ * driver is away or stalls, questions are answered from what it has noted, and changes wait for the next driver.
  * An engine that boots never waits: its containers are started later (given-up-containers.ts).
  * This folder loads next to nothing but Node.js itself, since Docker waits for it.
  */
@@ -37,7 +37,7 @@ export interface DriverFrontOptions {
   readonly stateDirectories: readonly string[];
   /** The engine's API socket. Default: an engine that boots waits like any other. */
   readonly engineSocket?: string;
-  /** Default: a driver that stands still is not replaced. */
+  /** Default: a driver that stalls is not replaced. */
   readonly driver?: WatchedDriver;
   /** PATIENCE_MS, but for tests. */
   readonly patienceMs?: number;
@@ -98,12 +98,12 @@ export class DriverFront {
     }
     if (!this.#boot.isUnderWay) return (await handed) ?? json(refusal(call.path));
     refused.abort();
-    if (call.path === MOUNT) void this.#takeBack(call, handed); // the engine does not wait for it
+    if (call.path === MOUNT) void this.#undoMount(call, handed); // the engine does not wait for it
     return json(refusalAtBoot(call.path));
   }
 
   /** The driver may still grant a Mount that the engine was refused, and for that the engine sends no Unmount. */
-  async #takeBack(mount: PluginCall, handed: Promise<PluginReply | undefined>): Promise<void> {
+  async #undoMount(mount: PluginCall, handed: Promise<PluginReply | undefined>): Promise<void> {
     if (isGranted(await handed)) await this.#send({ ...mount, path: UNMOUNT });
   }
 

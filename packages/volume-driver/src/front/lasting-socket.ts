@@ -18,7 +18,7 @@ import { ACTIVATE, localAnswer, MOUNT, refusalWhileStopped, UNMOUNT } from './lo
 
 /** Milliseconds between two heartbeats while a call waits. */
 const TICK_MS = 100;
-/** Ticks without one after which `holdfast run` is away. They are counted, since the whole host may have stood still. */
+/** Ticks without one after which `holdfast run` is away. They are counted, since the whole host may have stalled. */
 const SILENT_TICKS = 13;
 
 /** Hands calls on to the front of `holdfast run` for as long as that lives, and answers in its place when it does not. */

@@ -144,7 +144,7 @@ async function startOf(
 function nothingInCommon(name: string): HoldfastError {
   return new HoldfastError(
     'EINVAL',
-    `volume '${name}' has no snapshot in common with the primary's, which may have been made anew`,
+    `volume '${name}' has no snapshot in common with the primary's, which may have been recreated`,
   );
 }
 

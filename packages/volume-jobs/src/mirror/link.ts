@@ -250,7 +250,7 @@ function unreached(error: unknown): never {
   // What a host is told that has missed a new authority does not help a mirror.
   const why = error.message.replace(
     /: [^:]*'holdfast join .*/s,
-    "; pair the mirror anew with 'holdfast mirror create --replace'",
+    "; pair the mirror again with 'holdfast mirror create --replace'",
   );
   const message = `the other cluster cannot be reached, or has cut this one off: ${why}`;
   throw new HoldfastError(error.code, message, { cause: error });

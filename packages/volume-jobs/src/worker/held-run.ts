@@ -13,7 +13,7 @@ export interface HeldRunOptions {
   /** Sends a heartbeat. Resolves to the keys of jobs that are no longer assigned to this worker. */
   readonly renew: (report: RunReport, signal: AbortSignal) => Promise<readonly string[]>;
   readonly order: Pick<JobOrder, 'job' | 'due'>;
-  /** Milliseconds that only grow, also while the process stands still. */
+  /** Milliseconds that only grow, also while the process stalls. */
   readonly clock: () => number;
 }
 

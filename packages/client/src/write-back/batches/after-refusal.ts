@@ -46,7 +46,7 @@ export function tellAfterRefusal(
     await begun;
     await forEachOf([...untold], RELEASING_MAX, tell, () => false);
   };
-  // Run exclusively, or it could end a lock that the owner takes anew, or the next write
+  // Run exclusively, or it could end a lock that the owner takes again, or the next write
   // delegation.
   void gate.exclusively(() =>
     sendAll({ isLeft: () => untold.size > 0, send, onLongOutage: (error) => gate.turnAway(error) }),
