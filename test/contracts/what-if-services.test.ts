@@ -25,9 +25,9 @@ it('names the services and containers of a volume, and refuses a host that there
     '',
     expect.stringMatching(/^VOLUME/),
     expect.stringMatching(
-      /^db +stands still +service wiki_db, shell on n1 +shard \d has no majority/,
+      /^db +I\/O is blocked +service wiki_db, shell on n1 +shard \d has no majority/,
     ),
-    expect.stringMatching(/^idle +stands still +- /),
+    expect.stringMatching(/^idle +I\/O is blocked +- /),
   ]);
   await expect(without('n2')).rejects.toThrow("no peer or zone is called 'n2'");
 });

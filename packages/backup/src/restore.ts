@@ -2,10 +2,10 @@
 
 import {
   type CopyCounts,
-  type CopyOptions,
   type CopySource,
   noneCopied,
   TreeCopier,
+  type TreeCopyOptions,
   type TreeSink,
 } from '@holdfast/file-tree';
 import { HoldfastError, nameBytes } from '@holdfast/protocol';
@@ -32,7 +32,7 @@ export function noneRestored(): RestoreCounts {
 }
 
 /** What to restore and where. `isExact` is EINVAL for a single file, and together with a filter. */
-export interface RestoreOptions extends Omit<CopyOptions, 'isInUse' | 'onProgress'> {
+export interface RestoreOptions extends Omit<TreeCopyOptions, 'isInUse' | 'onProgress'> {
   readonly snapshot: BackupSnapshot;
   readonly sink: TreeSink;
   /**

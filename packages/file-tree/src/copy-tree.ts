@@ -4,7 +4,7 @@ import type { CopiedEntry, CopySource, OnFilled } from './copy-source.ts';
 import type { ByteRange } from './entry.ts';
 import type { SinkEntry, SinkFile, TreeSink } from './sink.ts';
 import type { SourceEntry, SourceFile, TreeSource } from './source.ts';
-import { type CopyCounts, type CopyOptions, TreeCopier } from './tree-copier.ts';
+import { type CopyCounts, TreeCopier, type TreeCopyOptions } from './tree-copier.ts';
 
 /** Bytes of a file that are read and written at a time. */
 const PIECE_BYTES = 1024 * 1024;
@@ -12,7 +12,7 @@ const PIECE_BYTES = 1024 * 1024;
 const COMPARED_BYTES = 64 * 1024;
 
 /** A copy from a {@link TreeSource}. By default it compares the content of files that are there, as `overwrite: 'always'` does. */
-export interface TreeRequest extends CopyOptions {
+export interface TreeRequest extends TreeCopyOptions {
   readonly source: TreeSource;
 }
 

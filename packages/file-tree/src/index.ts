@@ -28,10 +28,10 @@ export { syncFileSystem } from './system-calls.ts';
 export {
   COPY_LIMITS,
   type CopyCounts,
-  type CopyOptions,
   noneCopied,
   type Overwrite,
   TreeCopier,
+  type TreeCopyOptions,
 } from './tree-copier.ts';
 export { VolumeCopyPlace } from './volume-copy-place.ts';
 export type { ReadableFileSystem } from './volume-read.ts';

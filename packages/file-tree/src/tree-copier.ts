@@ -48,7 +48,7 @@ export function noneCopied(): CopyCounts {
 export type Overwrite = 'always' | 'if-changed' | 'if-newer' | 'never';
 
 /** How a copy treats what the sink has, and what it tells. */
-export interface CopyOptions {
+export interface TreeCopyOptions {
   /** Default: 'if-changed'. */
   readonly overwrite?: Overwrite;
   /** Removes what the source does not have, below the directories that it has. */
@@ -93,7 +93,7 @@ interface Filling<Entry> {
 export class TreeCopier<Entry extends CopiedEntry> {
   readonly counts: CopyCounts = noneCopied();
   readonly #source: CopySource<Entry>;
-  readonly #options: CopyOptions;
+  readonly #options: TreeCopyOptions;
   readonly #gate = new Semaphore(COPY_LIMITS.entriesMax);
   #walks = 0;
   /** Aborted with the first error that ends the copy. Files are written in the background, so the walk would not hear of it. */
@@ -105,7 +105,7 @@ export class TreeCopier<Entry extends CopiedEntry> {
   /** Whether a file may be kept though it differs. The next attempt would then keep half a file, too. */
   readonly #mayKeep: boolean;
 
-  constructor(source: CopySource<Entry>, options: CopyOptions) {
+  constructor(source: CopySource<Entry>, options: TreeCopyOptions) {
     this.#source = source;
     this.#options = options;
     this.#mayKeep = options.overwrite === 'never' || options.overwrite === 'if-newer';

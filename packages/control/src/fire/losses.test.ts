@@ -102,7 +102,7 @@ it.each<[string, Partial<ExposedVolume>, Parameters<typeof fire>[1]]>([
   ['verification of the repository fails', {}, { repositories: failingVerification }],
   ['overdue', { policy: DAILY, lastBackup: backup(39 * DAY) }, {}],
   ['does not answer', {}, { lacking: { [BUCKET]: 'unchecked' } }],
-  ['cannot look', {}, { lacking: { [BUCKET]: 'unchecked' }, repositories: [] }],
+  ['cannot check', {}, { lacking: { [BUCKET]: 'unchecked' }, repositories: [] }],
 ])("doubts a backup with '%s', also of an unchanged volume", (doubt, more, outside) => {
   expect(fire([volume('idle', { lastBackup: backup(1), ...more })], outside)).toMatchObject({
     level: 'warning',

@@ -364,7 +364,7 @@ it('blames a leader that cannot be reached before the peers that it does not hea
   const peers = [peer(1, { state: 'down' }), peer(2), peer(3, { state: 'down' })];
   const { reasons } = lookAt({ shards, peers, silent: members.slice(1) });
   expect(reasons.map(({ code }) => code)).toEqual(['peer.silent', 'peer.down', 'peer.down']);
-  for (const { fix } of reasons.slice(1)) expect(fix).toMatch(/^see to n2 first/);
+  for (const { fix } of reasons.slice(1)) expect(fix).toMatch(/^check n2 first/);
 });
 
 it('is not ok while synced writes are on too few voters', () => {
