@@ -159,7 +159,7 @@ function volumeWorkHandlers(core: Core, jobs: ReturnType<typeof openJobs>, group
     trash: trashHandlers({ map, registry, volumes }),
     repositories: repositoryHandlers(registry, expiry, () => levelOf(map.current)),
     backups: backupHandlers({ registry, jobs: jobs.backupJobs, expiry }),
-    schedules: scheduleHandlers({ registry, map }),
+    schedules: scheduleHandlers({ registry }),
     hooks: hookHandlers(jobs.hooks),
     restores: restoreHandlers({ registry, volumes }),
   };

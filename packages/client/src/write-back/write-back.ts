@@ -26,7 +26,7 @@ const GATHERED_BYTES_MAX = 20 * 2 ** 20;
 export interface WriteBackOptions
   extends Pick<
     VolumeChangesOptions,
-    'session' | 'log' | 'isForBulkOnly' | 'mayPack' | 'runBytesMin' | 'level' | 'nowNs'
+    'session' | 'log' | 'isForBulkOnly' | 'mayPack' | 'runBytesMin' | 'nowNs'
   > {
   /** How to open an intent log on a peer, and a shard's voters. Omit for no intent logs. */
   readonly intents?: Pick<IntentLogOptions, 'open' | 'onSlow'> & {
@@ -46,7 +46,9 @@ export interface WriteBackOptions
 export class WriteBack {
   readonly #options: WriteBackOptions;
   readonly #volumes = new Map<VolumeNumber, VolumeChanges>();
-  readonly #budget = new MemoryBudget(async (volume) => this.#volumes.get(volume)?.refresh());
+  readonly #budget = new MemoryBudget(async (volume) =>
+    this.#volumes.get(volume)?.transitions.refresh(),
+  );
   readonly #late: LateAnswers | undefined;
   readonly #intents = new Map<ShardId, IntentLog>();
   /** See {@link hasRepeats}. */
@@ -143,7 +145,7 @@ export class WriteBack {
   mayGather({ volume, ino }: NodeReference, minReplicas: number): boolean {
     const { log, intents } = this.#options;
     const changes = this.#volumes.get(volume);
-    if (changes?.delegationEpochOf(ino) === undefined) return false;
+    if (changes?.transitions.delegationEpochOf(ino) === undefined) return false;
     const voters = intents?.votersOf(changes.address.shard).length ?? 0;
     const majority = Math.floor(voters / 2) + 1;
     return minReplicas <= majority && log.unsentBytes < GATHERED_BYTES_MAX;

@@ -17,7 +17,7 @@ export async function claimVolume(
   name: string,
   request: CreateVolumeRequest,
 ): Promise<VolumeRecord> {
-  const { volumes } = cluster.client;
+  const { volumes, call } = cluster.client;
   const claim = claimIn(request.parameters);
   if (claim === undefined) return createVolume(cluster, name, request);
   const all = await volumes.list();
@@ -30,7 +30,8 @@ export async function claimVolume(
     rebuilt === undefined
       ? await createVolume(cluster, name, request)
       : await fitted(cluster, rebuilt, request);
-  await volumes.noteKubernetesClaim(volume.number, { name: claim, boundAs: request.name });
+  const note = { volume: volume.number, name: claim, boundAs: request.name };
+  await call('registry.kubernetes-claim', note);
   return volume;
 }
 

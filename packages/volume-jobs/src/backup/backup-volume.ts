@@ -11,7 +11,6 @@ import {
   backup,
   listSnapshots,
   noneRestored,
-  type Overwrite,
   type PathFilter,
   type Repository,
   type RestoreCounts,
@@ -22,6 +21,7 @@ import type { ClusterClient } from '@holdfast/client';
 import {
   DirectorySink,
   DrySink,
+  type Overwrite,
   syncFileSystem,
   type TreeSink,
   type TreeSource,
@@ -453,7 +453,11 @@ async function noteIfWhole(
     const volume = await volumes.byName(name, signal);
     const over = overQuotaText(volume, found.record);
     if (over !== undefined) onNotice?.(over);
-    await volumes.noteRestored(volume.number, snapshot.id, signal);
+    await client.call(
+      'registry.restore-done',
+      { volume: volume.number, backupId: snapshot.id },
+      signal,
+    );
     await noteProjectsOf(client, name, snapshot, signal);
   } catch (error) {
     onNotice?.(`the cluster has not noted which backup '${name}' has: ${describeFailure(error)}`);

@@ -1,7 +1,7 @@
 /** Asks the cluster which mirrors this host is to keep going, and has a link for each. */
 
 import { randomBytes } from 'node:crypto';
-import { type ClusterClient, registryCaller } from '@holdfast/client';
+import type { ClusterClient } from '@holdfast/client';
 import { describeFailure, type MirrorRecord } from '@holdfast/protocol';
 import type { Rounds, WorkerRound, Workers } from '@holdfast/runtime';
 import type { MirrorLink, MirrorLinkOptions } from './link.ts';
@@ -40,7 +40,7 @@ function reported(round: WorkerRound, report: MirrorLinkOptions['report']): Work
 export async function keepMirrors(options: MirrorWorkerOptions): Promise<void> {
   const { client, signal: stopping, workers, ...given } = options;
   const worker = randomBytes(12).toString('hex');
-  const call = registryCaller(client.cluster);
+  const { call } = client;
   const { clusterId } = client.cluster.identity;
   const links = new Map<string, MirrorLink>();
   /** Links that are ending. One that waits for its partner must not keep the leases of others from being renewed. */

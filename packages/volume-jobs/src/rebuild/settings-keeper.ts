@@ -24,7 +24,7 @@ export async function keepSettings(
   const rounds = workers.add('settings', LOOK_MS, async (signal) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 4) return LOOK_MS;
-    const { repositories, bucket, webhook } = await client.repositories.settings(signal);
+    const { repositories, bucket, webhook } = await client.call('registry.settings', {}, signal);
     if (repositories.length > 0 && performance.now() >= volumes.dueMs) {
       const names = (await client.volumes.list(signal)).map(
         ({ name, number }) => `${name}:${number}`,
