@@ -1,0 +1,54 @@
+/** Makes a script from a seed. It needs no cluster: the model says which commands apply. Pure. */
+import { Random } from '../simulation/random.ts';
+import { Chooser } from './chooser.ts';
+import type { Command } from './command.ts';
+import { emptyModel, Inapplicable, type Model } from './model.ts';
+import { expectationOf, type Script, type Step, victimsDuring } from './script.ts';
+import { TOPICS } from './topics.ts';
+
+/** Of the commands that would be refused, those that are given all the same. */
+const REFUSED_SHARE = 0.3;
+/** Of the steps of a seed with kills. */
+const KILLED_SHARE = 0.2;
+const KILL_AFTER_MS = [0, 5, 15, 40, 100, 250, 600];
+
+/** A longer script of the same seed begins with the shorter one. */
+export function plan(seed: number, length: number): Script {
+  const random = new Random(seed);
+  const topics = Object.values(TOPICS).filter(({ share }) => random.chance(share));
+  const commands = topics.flatMap((topic) => topic.commands);
+  // One peer is ready in a third of the time, and most commands do not care.
+  const peers = topics.includes(TOPICS.hosts) ? 3 : 1;
+  const steps: Step[] = [];
+  for (let model = emptyModel(peers); steps.length < length;) {
+    const line = lineOf(weighted(commands, random), model, random);
+    const expected = line === undefined ? undefined : expectationOf(model, line);
+    if (line === undefined || expected === undefined) continue;
+    if (expected.refusal !== undefined && !random.chance(REFUSED_SHARE)) continue;
+    const victims = topics.includes(TOPICS.kills) ? victimsDuring(model, expected) : [];
+    const kill = victims.length > 0 &&
+      random.chance(KILLED_SHARE) && {
+        kill: { victim: random.pick(victims), afterMs: random.pick(KILL_AFTER_MS) },
+      };
+    steps.push({ line, ...kill });
+    model = expected.after;
+  }
+  return { peers, steps };
+}
+
+function weighted(commands: readonly Command[], random: Random): Command {
+  const heaviest = Math.max(...commands.map(({ weight = 1 }) => weight));
+  for (;;) {
+    const command = random.pick(commands);
+    if (random.chance((command.weight ?? 1) / heaviest)) return command;
+  }
+}
+
+function lineOf(command: Command, model: Model, random: Random): string | undefined {
+  try {
+    return command.write(command.choose?.(new Chooser(model, random), model) ?? {});
+  } catch (error) {
+    if (error instanceof Inapplicable) return undefined;
+    throw error;
+  }
+}
