@@ -20,7 +20,7 @@ export interface Turn {
 
 /** All that the operator knows about a command. `Words` has what stands in the blanks of its line. */
 export interface Entry<Words> {
-  /** How often it is tried, beside the others. The default is 1. */
+  /** How likely it is beside the others, 1 by default. Once it has been given n times, that is divided by n + 1. */
   readonly weight?: number;
   /** Fills the blanks, if there are any. */
   choose?(choose: Chooser, model: Model): Words;

@@ -43,6 +43,8 @@ export interface Volume {
   files: Files;
   snapshots: Snapshot[];
   isAttached: boolean;
+  /** It is a clone, or was cloned. */
+  isShared?: true;
   /** The id of the backup that it was last restored from. */
   origin?: string;
 }
@@ -183,7 +185,7 @@ export function without(options: Options, ...names: readonly (keyof Options)[]):
 /** Adds a volume under a name that is free. */
 export function addVolume(
   model: Model,
-  made: Pick<Volume, 'name' | 'options' | 'files' | 'origin'>,
+  made: Pick<Volume, 'name' | 'options' | 'files' | 'origin' | 'isShared'>,
 ): void {
   assume(!hasVolume(model, made.name));
   const id = `${made.name}/${model.step}`;

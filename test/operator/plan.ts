@@ -16,12 +16,15 @@ const KILL_AFTER_MS = [0, 5, 15, 40, 100, 250, 600];
 export function plan(seed: number, length: number): Script {
   const random = new Random(seed);
   const topics = Object.values(TOPICS).filter(({ share }) => random.chance(share));
-  const commands = topics.flatMap((topic) => topic.commands);
+  const weights = new Map(
+    topics.flatMap(({ commands }) => commands.map((one) => [one, one.weight ?? 1] as const)),
+  );
   // One peer is ready in a third of the time, and most commands do not care.
   const peers = topics.includes(TOPICS.hosts) ? 3 : 1;
   const steps: Step[] = [];
   for (let model = emptyModel(peers); steps.length < length;) {
-    const line = lineOf(weighted(commands, random), model, random);
+    const command = weighted(weights, random);
+    const line = lineOf(command, model, random);
     const expected = line === undefined ? undefined : expectationOf(model, line);
     if (line === undefined || expected === undefined) continue;
     if (expected.refusal !== undefined && !random.chance(REFUSED_SHARE)) continue;
@@ -32,15 +35,18 @@ export function plan(seed: number, length: number): Script {
       };
     steps.push({ line, ...kill });
     model = expected.after;
+    // Most commands apply only after others. Those that always do must not use up the steps.
+    const [first, now = 1] = [command.weight ?? 1, weights.get(command)];
+    weights.set(command, 1 / (1 / now + 1 / first));
   }
   return { peers, steps };
 }
 
-function weighted(commands: readonly Command[], random: Random): Command {
-  const heaviest = Math.max(...commands.map(({ weight = 1 }) => weight));
+function weighted(weights: ReadonlyMap<Command, number>, random: Random): Command {
+  const [commands, heaviest] = [[...weights.keys()], Math.max(...weights.values())];
   for (;;) {
     const command = random.pick(commands);
-    if (random.chance((command.weight ?? 1) / heaviest)) return command;
+    if (random.chance((weights.get(command) ?? 0) / heaviest)) return command;
   }
 }
 

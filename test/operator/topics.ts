@@ -1,6 +1,6 @@
 /** All commands that the operator knows. */
 import type { Command } from './command.ts';
-import { BACKUP_COMMANDS } from './commands/backups.ts';
+import { ADD_REPOSITORY, BACKUP_COMMANDS } from './commands/backups.ts';
 import { FILE_COMMANDS } from './commands/files.ts';
 import { FIRE_COMMANDS } from './commands/fire.ts';
 import { HOST_COMMANDS, KILL_COMMANDS, TIER_COMMANDS } from './commands/hosts.ts';
@@ -19,20 +19,20 @@ interface Topic {
 /** With some topics left out, the others meet more often (Groce and others, "Swarm Testing", ISSTA 2012). */
 export const TOPICS = {
   volumes: { share: 1, commands: [...VOLUME_COMMANDS, ...FILE_COMMANDS] },
-  snapshots: { share: 0.7, commands: SNAPSHOT_COMMANDS },
+  snapshots: { share: 0.6, commands: SNAPSHOT_COMMANDS },
   trash: { share: 0.5, commands: TRASH_COMMANDS },
-  backups: { share: 0.7, commands: BACKUP_COMMANDS },
-  fires: { share: 0.6, commands: [...SCHEDULE_COMMANDS, ...FIRE_COMMANDS] },
+  backups: { share: 0.6, commands: BACKUP_COMMANDS },
+  fires: { share: 0.5, commands: [ADD_REPOSITORY, ...SCHEDULE_COMMANDS, ...FIRE_COMMANDS] },
   mirrors: { share: 0.25, commands: MIRROR_COMMANDS },
   kills: { share: 0.5, commands: KILL_COMMANDS },
-  hosts: { share: 0.3, commands: HOST_COMMANDS },
+  hosts: { share: 0.25, commands: HOST_COMMANDS },
   tiers: { share: 0.2, commands: TIER_COMMANDS },
 } satisfies Record<string, Topic>;
 
 /** The longer templates come first, so the first that fits a line is the most exact one. */
-export const COMMANDS: readonly Command[] = Object.values(TOPICS)
-  .flatMap(({ commands }) => commands)
-  .sort((one, other) => fixedLength(other) - fixedLength(one));
+export const COMMANDS: readonly Command[] = [
+  ...new Set(Object.values(TOPICS).flatMap(({ commands }) => commands)),
+].sort((one, other) => fixedLength(other) - fixedLength(one));
 
 function fixedLength({ template }: Command): number {
   return template.replaceAll(/\{\w+\}/g, '').length;

@@ -55,14 +55,16 @@ function forget(model: Model, isGone: (backup: Backup) => boolean): void {
   model.backups = model.backups.filter((backup) => !isGone(backup));
 }
 
+export const ADD_REPOSITORY = command('backup repo add nightly --repo $directory', {
+  weight: 10,
+  apply(model) {
+    assume(!model.hasRepository);
+    model.hasRepository = true;
+  },
+});
+
 export const BACKUP_COMMANDS = [
-  command('backup repo add nightly --repo $directory', {
-    weight: 10,
-    apply(model) {
-      assume(!model.hasRepository);
-      model.hasRepository = true;
-    },
-  }),
+  ADD_REPOSITORY,
 
   command('backup create {volumes} --repo nightly', {
     weight: 6,
@@ -106,7 +108,7 @@ export const BACKUP_COMMANDS = [
   }),
 
   command('backup restore latest --repo nightly --volume {first},{second} --overwrite --delete', {
-    weight: 2,
+    weight: 6,
     choose: (choose) => ({ first: choose.backup().volume, second: choose.backup().volume }),
     apply(model, { first, second }) {
       assume(first < second);
@@ -124,7 +126,7 @@ export const BACKUP_COMMANDS = [
   }),
 
   command('backup forget --keep-last {count} --repo nightly {options}', {
-    weight: 1.5,
+    weight: 3,
     choose: (choose) => ({ count: choose.one('1', '1', '2'), options: choose.some('--prune') }),
     apply(model, { count }) {
       assume(model.backups.length > 2);
@@ -166,7 +168,7 @@ export const BACKUP_COMMANDS = [
   }),
 
   command('kill a restore of {backup} over {name}, and do as the status says: {remedy}', {
-    weight: 0.7,
+    weight: 6,
     choose: (choose) => ({
       ...choose.backup(),
       name: choose.volume().name,

@@ -65,7 +65,7 @@ function withoutFile(files: Files, path: string): Files {
 
 export const FILE_COMMANDS = [
   command('write {size} of data {seed} at {offset} of {volume}:{path}', {
-    weight: 8,
+    weight: 15,
     isRepeatable: true,
     choose: (choose) => ({
       size: choose.one(...SIZES),
@@ -94,6 +94,7 @@ export const FILE_COMMANDS = [
   }),
 
   command('truncate {volume}:{path} to {size}', {
+    weight: 0.6,
     choose: (choose) => ({ ...someFile(choose), size: choose.one('0B', '20K', '600K') }),
     apply(model, { volume: name, path, size }) {
       const volume = inUse(model, name);
@@ -106,6 +107,7 @@ export const FILE_COMMANDS = [
   }),
 
   command('move {volume}:{path} to {other}', {
+    weight: 0.6,
     choose: (choose) => ({ ...someFile(choose), other: choose.one('one', 'two') }),
     apply(model, { volume: name, path, other }) {
       const volume = inUse(model, name);
@@ -119,6 +121,7 @@ export const FILE_COMMANDS = [
   }),
 
   command('remove {volume}:{path}', {
+    weight: 0.6,
     choose: someFile,
     apply(model, { volume: name, path }) {
       const volume = inUse(model, name);

@@ -83,20 +83,19 @@ export const TIER_COMMANDS = [
     },
   }),
 
-  command('let the data move to the HDDs', {
-    weight: 2,
-    // Data that volumes share gets the fastest of their classes.
-    apply({ volumes, trash, hasDisks, down }) {
-      assume(hasDisks && down === undefined && trash.length === 0 && volumes.length > 0);
-      assume(volumes.every(({ options }) => options.class === 'hdd'));
+  command('let the data of {volume} move to the HDDs', {
+    weight: 3,
+    choose: (choose) => ({ volume: choose.volume().name }),
+    apply(model, { volume: name }) {
+      const { options, isShared } = volumeNamed(model, name);
+      // Data that clones share gets the fastest of their classes.
+      assume(options.class === 'hdd' && !isShared && model.hasDisks && model.down === undefined);
     },
-    async run({ world: { home }, before }) {
-      for (const { name } of before.volumes)
-        await eventually(`the move of '${name}'`, async (tell) => {
-          const tiers = await home.get<TierBytes>(`/v1/volumes/${name}/tiers`);
-          tell(JSON.stringify(tiers));
-          return tiers.ssd === 0;
-        });
-    },
+    run: ({ world: { home } }, { volume }) =>
+      eventually(`the move of '${volume}'`, async (tell) => {
+        const tiers = await home.get<TierBytes>(`/v1/volumes/${volume}/tiers`);
+        tell(JSON.stringify(tiers));
+        return tiers.ssd === 0;
+      }),
   }),
 ];

@@ -96,7 +96,8 @@ export const SNAPSHOT_COMMANDS = [
       assume(asked['size'] === undefined || asked['size'] === size);
       const own = ['group', 'snapshot-schedule', 'backup-schedule', 'backup-period'] as const;
       const options = { ...without(volume.options, ...own), ...asked };
-      addVolume(model, { name: clone, options, files });
+      addVolume(model, { name: clone, options, files, isShared: true });
+      volume.isShared = true;
     },
   }),
 ];

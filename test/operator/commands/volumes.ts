@@ -7,6 +7,7 @@ import {
   hasVolume,
   isBlock,
   optionsIn,
+  optionsOf,
   refuseIf,
   setOptions,
   volumeNamed,
@@ -35,10 +36,10 @@ const SETTINGS = [
 
 export const VOLUME_COMMANDS = [
   command('volume create {volume} {options}', {
-    weight: 4,
+    weight: 8,
     choose(choose, { volumes }) {
       assume(volumes.length < 3);
-      const extras = choose.some('--group=shop', choose.one('--replicas=2', '--iops=5000'));
+      const extras = choose.one('', '--group=shop', '--group=shop --replicas=2', '--iops=5000');
       return { volume: choose.freeName(), options: `${choose.one(...TYPES)} ${extras}`.trim() };
     },
     apply(model, { volume: name, options }) {
@@ -59,6 +60,7 @@ export const VOLUME_COMMANDS = [
       const volume = volumeNamed(model, name);
       assume(!isBlock(volume) || size !== 'none');
       refuseIf(isBlock(volume) && bytesIn(size) < bytesIn(volume.options.size), 'BAD_REQUEST');
+      assume(size !== optionsOf(model, volume).size);
       setOptions(volume, { size });
     },
   }),
@@ -126,6 +128,7 @@ export const TRASH_COMMANDS = [
   }),
 
   command('trash empty', {
+    weight: 2,
     apply(model) {
       assume(model.trash.length > 0);
       model.trash = [];
