@@ -18,7 +18,7 @@ const patience = {
 const UNIT_FILES = [
   'packages/*/src/**/*.test.ts',
   'scripts/**/*.test.ts',
-  'test/{bench,demo,model,simulation,contracts,control,formats,tidy}/**/*.test.ts',
+  'test/{bench,demo,model,simulation,contracts,control,formats,operator,tidy}/**/*.test.ts',
 ];
 /**
  * Files get a process of their own if they replace a module, if they depend on all timers being theirs, or if their first line

@@ -8,8 +8,10 @@ const VOLUME_NAMES = ['a', 'b', 'c', 'd', 'e'];
 export class Chooser {
   readonly #model: Model;
   readonly #random: Random;
+  readonly #lastLine: string;
 
-  constructor(model: Model, random: Random) {
+  constructor(model: Model, random: Random, lastLine = '') {
+    this.#lastLine = lastLine;
     this.#model = model;
     this.#random = random;
   }
@@ -29,13 +31,17 @@ export class Chooser {
     return String(this.#random.between(1, 999));
   }
 
+  /** Often one that the last command has named: faults lie where several commands meet. */
   volume(fits: (volume: Volume) => boolean = () => true): Volume {
-    return this.one(...this.#model.volumes.filter(fits));
+    const fitting = this.#model.volumes.filter(fits);
+    const named = fitting.filter(({ name }) => this.#lastLine.split(/\W/).includes(name));
+    return this.one(...(named.length > 0 && this.#random.chance(0.5) ? named : fitting));
   }
 
   /** One volume or two, as `a,b`. */
-  volumes(fits?: (volume: Volume) => boolean): string {
-    return [...new Set([this.volume(fits).name, this.volume(fits).name])].sort().join();
+  volumes(fits: (volume: Volume) => boolean = () => true): string {
+    const other = this.one(...this.#model.volumes.filter(fits));
+    return [...new Set([this.volume(fits).name, other.name])].sort().join();
   }
 
   freeName(): string {
@@ -44,10 +50,8 @@ export class Chooser {
 
   /** The names of a volume and of a snapshot that it has. */
   snapshot(): { volume: string; snapshot: string } {
-    const all = this.#model.volumes.flatMap((volume) =>
-      volume.snapshots.map(({ name }) => ({ volume: volume.name, snapshot: name })),
-    );
-    return this.one(...all);
+    const { name, snapshots } = this.volume((volume) => volume.snapshots.length > 0);
+    return { volume: name, snapshot: this.one(...snapshots).name };
   }
 
   /** A backup as `$a~1`, and the name of its volume. */

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Milliseconds for what must come to come. Only a run that fails waits for so long. */
-export const PATIENCE_MS = 120_000;
+export const PATIENCE_MS = 1_000 * (Number(process.env['TEST_PATIENCE_SECONDS']) || 120);
 const LOOK_MS = 250;
 
 /** The product has not done what the model or its own word says. */

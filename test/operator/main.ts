@@ -23,7 +23,8 @@ A seed that fails is shrunk to a short script. The exit status is then 1.
   --json         print the result as JSON
   -h, --help     print this
 
-It runs this checkout's sources, or the built programs if TEST_LAUNCHER names their bin/holdfast.`;
+It runs this checkout's sources, or the built programs if TEST_LAUNCHER names their bin/holdfast.
+What does not come within 120 s is a fault. To shrink such a one faster, lower TEST_PATIENCE_SECONDS.`;
 
 function readOptions() {
   const text = { type: 'string' } as const;

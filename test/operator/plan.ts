@@ -24,7 +24,7 @@ export function plan(seed: number, length: number): Script {
   const steps: Step[] = [];
   for (let model = emptyModel(peers); steps.length < length;) {
     const command = weighted(weights, random);
-    const line = lineOf(command, model, random);
+    const line = lineOf(command, new Chooser(model, random, steps.at(-1)?.line), model);
     const expected = line === undefined ? undefined : expectationOf(model, line);
     if (line === undefined || expected === undefined) continue;
     if (expected.refusal !== undefined && !random.chance(REFUSED_SHARE)) continue;
@@ -50,9 +50,9 @@ function weighted(weights: ReadonlyMap<Command, number>, random: Random): Comman
   }
 }
 
-function lineOf(command: Command, model: Model, random: Random): string | undefined {
+function lineOf(command: Command, choose: Chooser, model: Model): string | undefined {
   try {
-    return command.write(command.choose?.(new Chooser(model, random), model) ?? {});
+    return command.write(command.choose?.(choose, model) ?? {});
   } catch (error) {
     if (error instanceof Inapplicable) return undefined;
     throw error;

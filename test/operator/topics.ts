@@ -1,6 +1,6 @@
 /** All commands that the operator knows. */
 import type { Command } from './command.ts';
-import { ADD_REPOSITORY, BACKUP_COMMANDS } from './commands/backups.ts';
+import { BACKUP_BASICS, BACKUP_COMMANDS } from './commands/backups.ts';
 import { FILE_COMMANDS } from './commands/files.ts';
 import { FIRE_COMMANDS } from './commands/fire.ts';
 import { HOST_COMMANDS, KILL_COMMANDS, TIER_COMMANDS } from './commands/hosts.ts';
@@ -22,7 +22,7 @@ export const TOPICS = {
   snapshots: { share: 0.6, commands: SNAPSHOT_COMMANDS },
   trash: { share: 0.5, commands: TRASH_COMMANDS },
   backups: { share: 0.6, commands: BACKUP_COMMANDS },
-  fires: { share: 0.5, commands: [ADD_REPOSITORY, ...SCHEDULE_COMMANDS, ...FIRE_COMMANDS] },
+  fires: { share: 0.5, commands: [...BACKUP_BASICS, ...SCHEDULE_COMMANDS, ...FIRE_COMMANDS] },
   mirrors: { share: 0.25, commands: MIRROR_COMMANDS },
   kills: { share: 0.5, commands: KILL_COMMANDS },
   hosts: { share: 0.25, commands: HOST_COMMANDS },

@@ -55,16 +55,15 @@ function forget(model: Model, isGone: (backup: Backup) => boolean): void {
   model.backups = model.backups.filter((backup) => !isGone(backup));
 }
 
-export const ADD_REPOSITORY = command('backup repo add nightly --repo $directory', {
-  weight: 10,
-  apply(model) {
-    assume(!model.hasRepository);
-    model.hasRepository = true;
-  },
-});
-
-export const BACKUP_COMMANDS = [
-  ADD_REPOSITORY,
+/** A rebuild needs these too. */
+export const BACKUP_BASICS = [
+  command('backup repo add nightly --repo $directory', {
+    weight: 10,
+    apply(model) {
+      assume(!model.hasRepository);
+      model.hasRepository = true;
+    },
+  }),
 
   command('backup create {volumes} --repo nightly', {
     weight: 6,
@@ -76,6 +75,10 @@ export const BACKUP_COMMANDS = [
       addBackups(model, volumesNamed(model, volumes));
     },
   }),
+];
+
+export const BACKUP_COMMANDS = [
+  ...BACKUP_BASICS,
 
   command('backup restore {backup} --repo nightly --to {name} {options}', {
     choose: (choose) => ({

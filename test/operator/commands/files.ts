@@ -11,7 +11,7 @@ import type { Site } from '../site.ts';
 
 const PATHS = ['one', 'two', 'dir/three'];
 /** Kept with the metadata, packed with others, in one chunk, and in several. Three of the largest fit into any block volume. */
-const SIZES = ['100B', '40K', '700K', '3M'];
+const SIZES = ['100B', '40K', '700K', '700K', '3M'];
 const OFFSETS = ['0B', '0B', '30K', '1M'];
 
 /** Writes through the mount, and syncs. Throws Failure if the volume is full. */

@@ -136,7 +136,7 @@ export const FIRE_COMMANDS = [
   }),
 
   command('burn all hosts {when}, and rebuild', {
-    weight: 2,
+    weight: 1.3,
     choose: (choose) => ({ when: choose.one('now', 'mid-prune') }),
     apply: rebuild,
     async run(turn, { when }) {

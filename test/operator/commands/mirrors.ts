@@ -51,7 +51,7 @@ function noteOf({ step }: Model): Required<Change> {
 
 /** The mirrored volumes that have room for a note whatever they hold. */
 function withRoom(model: Model): Volume[] {
-  return mirrored(model).filter(({ options }) => options.size !== '1M' && options.inodes !== '1');
+  return mirrored(model).filter(({ options }) => options.size !== '500K' && options.inodes !== '1');
 }
 
 function addNotes(model: Model): void {

@@ -86,7 +86,7 @@ export const SNAPSHOT_COMMANDS = [
     choose(choose, model) {
       const { volume, snapshot } = choose.snapshot();
       const { size = 'none' } = snapshotNamed(volumeNamed(model, volume), snapshot) ?? {};
-      const options = choose.some(`--size=${size}`, '--shard=1');
+      const options = choose.one('', `--size=${size}`, `--size=${size} --shard=1`, '--shard=2');
       return { clone: choose.freeName(), volume, snapshot, options };
     },
     apply(model, { clone, volume: name, snapshot, options: text }) {

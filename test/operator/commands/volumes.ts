@@ -13,8 +13,8 @@ import {
   volumeNamed,
 } from '../model.ts';
 
-const TYPES = ['', '--size=1M', '--type=block --size=32M', '--type=block --size=32M'];
-const SIZES = { file: ['1M', '1M', '100M', 'none'], block: ['32M', '48M', '160M'] };
+const TYPES = ['', '', '--size=500K', '--type=block --size=32M', '--type=block --size=32M'];
+const SIZES = { file: ['500K', '500K', '100M'], block: ['32M', '48M', '160M'] };
 /** The limits on speed are too high to be felt. */
 const SETTINGS = [
   'group=shop',
@@ -48,7 +48,7 @@ export const VOLUME_COMMANDS = [
   }),
 
   command('volume set {volume} size={size}', {
-    weight: 3,
+    weight: 5,
     choose(choose) {
       const volume = choose.volume();
       return {
@@ -58,7 +58,7 @@ export const VOLUME_COMMANDS = [
     },
     apply(model, { volume: name, size }) {
       const volume = volumeNamed(model, name);
-      assume(!isBlock(volume) || size !== 'none');
+      assume(!isBlock(volume) || bytesIn(size) >= bytesIn('32M'));
       refuseIf(isBlock(volume) && bytesIn(size) < bytesIn(volume.options.size), 'BAD_REQUEST');
       assume(size !== optionsOf(model, volume).size);
       setOptions(volume, { size });
