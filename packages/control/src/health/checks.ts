@@ -113,7 +113,7 @@ const WARNINGS: readonly Check[] = [
   ({ known }) => failedHooks(known),
   ({ known }) => groupsApart(known),
   goneBackups,
-  ({ backups }) => overdueBackups(backups),
+  ({ backups, repositories }) => overdueBackups(backups, repositories),
   ({ backups, repositories }) => failingBackups(backups, repositories),
   ({ restores }) => failedRestores(restores),
   ({ mirrors = [] }) => troubledMirrors(mirrors),

@@ -282,6 +282,33 @@ describe('the health of a cluster', () => {
     ]);
   });
 
+  it('names the repository in each command that it advises for backups', () => {
+    const counts = { files: 3, bytes: 900, bytesRead: 40, bytesSent: 20, tookMs: 1_500 };
+    const at = '2026-11-23T20:00:00.000Z';
+    const lastAt = (repository: string) => ({ id: 'ab'.repeat(32), at, repository, ...counts });
+    const verification = { at, readShare: 1, problems: 3 };
+    const { reasons } = lookAt({
+      repositories: [
+        { name: 'first', place: '/first' },
+        { name: 'second', place: '/second', verification },
+      ],
+      backups: [
+        { volume: 'new', isOverdue: true },
+        { volume: 'scheduled', repository: 'second', last: lastAt('/first'), isOverdue: true },
+        { volume: 'manual', last: lastAt('/second'), isOverdue: true },
+        { volume: 'bad', last: lastAt('/other'), verification, isOverdue: false },
+      ],
+    });
+    expect(reasons.map(({ command }) => command)).toEqual([
+      'holdfast backup create new --repo first',
+      'holdfast backup create scheduled --repo second',
+      'holdfast backup create manual --repo second',
+      'holdfast backup verify --repo /other',
+      'holdfast backup verify --repo second',
+    ]);
+    expect(reasons.at(-1)?.fix).toContain("'holdfast backup repo repair --repo second'");
+  });
+
   it('is a warning while a volume could not be filled from its backup, not while it is being filled', () => {
     const going = {
       volume: 'db',

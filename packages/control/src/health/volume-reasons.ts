@@ -27,26 +27,40 @@ export function lateSchedules(schedules: readonly ScheduleStatus[]): readonly St
 }
 
 /** Volumes whose last good backup is older than it should be. */
-export function overdueBackups(backups: readonly BackupStatus[]): StatusReason[] {
+export function overdueBackups(
+  backups: readonly BackupStatus[],
+  repositories: readonly RepositoryStatus[],
+): StatusReason[] {
   const code = 'backup.overdue' as const;
+  const nameOf = (place?: string) => repositories.find((one) => one.place === place)?.name ?? place;
   const reasons = backups
     .filter(({ isOverdue }) => isOverdue)
-    .map(({ volume, last }) => ({
-      code,
-      message: `volume '${volume}' has had no backup that succeeded ${last === undefined ? 'at all' : `since ${last.at}`}, longer than its backup period`,
-      subject: volumeNamed(volume),
-      command: `holdfast backup create ${volume}`,
-      fix: `run 'holdfast backup create ${volume}', and find out why the schedule or timer did not; 'holdfast backup period ${volume} none' ends the warning`,
-    }));
+    .map(({ volume, repository, last }) => {
+      const into = repository ?? nameOf(last?.repository) ?? repositories[0]?.name;
+      const command = `holdfast backup create ${volume} --repo ${into ?? 'PLACE'}`;
+      return {
+        code,
+        message: `volume '${volume}' has had no backup that succeeded ${last === undefined ? 'at all' : `since ${last.at}`}, longer than its backup period`,
+        subject: volumeNamed(volume),
+        ...(into !== undefined && { command }),
+        fix: `run '${command}', and find out why the schedule or timer did not; 'holdfast backup period ${volume} none' ends the warning`,
+      };
+    });
   const found = backups.filter(({ verification }) => (verification?.problems ?? 0) > 0);
   const damaged = found.map(({ volume, last, verification }) => ({
     code: 'backup.damaged' as const,
     message: `the backups of volume '${volume}' at ${last?.repository} have ${verification?.problems} problems, found at ${verification?.at}`,
     subject: volumeNamed(volume),
-    command: 'holdfast backup verify',
-    fix: "run 'holdfast backup verify' to see them; 'holdfast backup repo repair' removes what is lost, and the next backups send it again",
+    ...remedyForDamage(nameOf(last?.repository) ?? 'PLACE'),
   }));
   return [...shortened(code, reasons), ...shortened('backup.damaged', damaged)];
+}
+
+/** `repository`: its name, or its place. */
+function remedyForDamage(repository: string): Pick<StatusReason, 'command' | 'fix'> {
+  const command = `holdfast backup verify --repo ${repository}`;
+  const fix = `run '${command}' to see them; 'holdfast backup repo repair --repo ${repository}' removes what is lost, and the next backups send it again`;
+  return { command, fix };
 }
 
 /** Tries that failed one after the other before it is worth a word: a host that dies is one. */
@@ -83,8 +97,7 @@ export function failingBackups(
             code: 'backup.damaged' as const,
             message: `repository '${name}' has ${verification.problems} problems, found at ${verification.at}`,
             subject: repositoryNamed(name),
-            command: `holdfast backup verify --repo ${name}`,
-            fix: "run 'holdfast backup verify' to see them; 'holdfast backup repo repair' removes what is lost",
+            ...remedyForDamage(name),
           },
         ],
   );
