@@ -192,9 +192,13 @@ export function addVolume(
   model.volumes.push({ ...made, id, snapshots: [], isAttached: false });
 }
 
+export function removeSnapshot(volume: Volume, name: string): void {
+  volume.snapshots = volume.snapshots.filter((snapshot) => snapshot.name !== name);
+}
+
 export function addSnapshot({ step }: Model, volume: Volume, name: string): void {
-  const others = volume.snapshots.filter((snapshot) => snapshot.name !== name);
-  volume.snapshots = [...others, { name, step, files: volume.files, size: volume.options.size }];
+  removeSnapshot(volume, name);
+  volume.snapshots.push({ name, step, files: volume.files, size: volume.options.size });
 }
 
 /** Backs volumes up at one instant. */

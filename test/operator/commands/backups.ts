@@ -15,6 +15,7 @@ import {
   type Model,
   optionsIn,
   refuseIf,
+  removeSnapshot,
   type Volume,
   volumeNamed,
   volumesNamed,
@@ -48,7 +49,10 @@ function restoreAs(model: Model, name: string, { id, volume }: Backup, asked = '
 function restoreOver(model: Model, volume: Volume, backup: Backup, options: string): void {
   refuseIf(volume.isAttached && options !== '--force', 'CONFLICT');
   addSnapshot(model, volume, KEPT);
+  // Of an empty volume there may be nothing to keep.
+  if (Object.keys(volume.files).length === 0) removeSnapshot(volume, KEPT);
   volume.files = backup.volume.files;
+  volume.origin = backup.id;
 }
 
 function forget(model: Model, isGone: (backup: Backup) => boolean): void {
@@ -186,7 +190,7 @@ export const BACKUP_COMMANDS = [
         return length > 500_000 && seed % 3 > 0 && !isThere;
       });
       assume(isSlow && !volume.isAttached && !model.mirrored.includes(name));
-      volume.snapshots = volume.snapshots.filter((snapshot) => snapshot.name !== KEPT);
+      removeSnapshot(volume, KEPT);
       if (remedy === 'again') restoreOver(model, volume, backup, '');
     },
     async run({ world }, { backup, name, remedy }) {

@@ -11,6 +11,7 @@ import {
   type Model,
   optionsIn,
   refuseIf,
+  removeSnapshot,
   snapshotNamed,
   volumeNamed,
   volumesNamed,
@@ -58,7 +59,7 @@ export const SNAPSHOT_COMMANDS = [
       const found = snapshotNamed(volume, snapshot);
       assume(found || snapshot !== KEPT);
       refuseIf(!found, 'NOT_FOUND');
-      volume.snapshots = volume.snapshots.filter((other) => other !== found);
+      removeSnapshot(volume, snapshot);
     },
   }),
 
