@@ -81,7 +81,11 @@ function expectNames(what: string, ...lists: readonly (readonly { name: string }
   expectThat(isDeepStrictEqual(are, must), `${what} are [${are}], and must be [${must}]`);
 }
 
-function expectSnapshot(world: World, volume: Volume, { name, files }: Snapshot): Promise<void> {
+export function expectSnapshot(
+  world: World,
+  volume: Volume,
+  { name, files }: Snapshot,
+): Promise<void> {
   const real = name === KEPT ? world.kept.get(volume.id) : name;
   return expectFiles(world.home, { ...volume, files }, real);
 }
@@ -145,25 +149,12 @@ export async function compare(world: World, changes: Changes): Promise<void> {
   await expectBackups(world, after.backups.slice(before.backups.length));
 }
 
-async function expectBackups({ repository }: World, backups: Model['backups']): Promise<void> {
+export async function expectBackups(
+  { repository }: World,
+  backups: Model['backups'],
+): Promise<void> {
   for (const backup of backups) {
     const found = await filesWrittenBy((directory) => repository.restore(backup, directory));
     expectSame(`a backup of '${backup.volume.name}'`, found, backup.volume.files);
   }
-}
-
-/** At the end: every byte of every volume, snapshot and backup, and the product's own checks. */
-export async function audit(world: World): Promise<void> {
-  const { home, model } = world;
-  if (model.down !== undefined) await home.restartPeer(model.down);
-  // The mount must not answer from what it remembers.
-  await home.restart('mount');
-  for (const volume of model.volumes) {
-    await expectFiles(home, volume);
-    for (const snapshot of volume.snapshots) await expectSnapshot(world, volume, snapshot);
-  }
-  await expectBackups(world, model.backups);
-  if (model.hasRepository) await home.holdfast('backup verify --read-data --repo nightly');
-  await home.untilWhole();
-  await home.holdfast('fsck --read-data');
 }

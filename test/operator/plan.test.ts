@@ -6,7 +6,7 @@ import { COMMANDS } from './topics.ts';
 const SCRIPTS = Array.from({ length: 120 }, (_, index) => plan(index + 1, 40));
 
 test('a seed always gives the same script, and a longer one goes on from it', () => {
-  expect(plan(7, 60).steps.slice(0, 40)).toEqual(SCRIPTS[6]?.steps);
+  expect(plan(7, 60).steps.slice(0, 40)).toEqual(SCRIPTS[6]?.steps.slice(0, 40));
 });
 
 test('a script is read back as it was written, and all its steps apply', () => {

@@ -2,6 +2,7 @@
 import { Random } from '../simulation/random.ts';
 import { Chooser } from './chooser.ts';
 import type { Command } from './command.ts';
+import { AUDIT } from './commands/audit.ts';
 import { emptyModel, Inapplicable, type Model } from './model.ts';
 import { expectationOf, type Script, type Step, victimsDuring } from './script.ts';
 import { TOPICS } from './topics.ts';
@@ -12,7 +13,7 @@ const REFUSED_SHARE = 0.3;
 const KILLED_SHARE = 0.2;
 const KILL_AFTER_MS = [0, 5, 15, 40, 100, 250, 600];
 
-/** A longer script of the same seed begins with the shorter one. */
+/** So many commands, and an audit. A longer script of the same seed begins with the same commands. */
 export function plan(seed: number, length: number): Script {
   const random = new Random(seed);
   const topics = Object.values(TOPICS).filter(({ share }) => random.chance(share));
@@ -39,7 +40,7 @@ export function plan(seed: number, length: number): Script {
     const [first, now = 1] = [command.weight ?? 1, weights.get(command)];
     weights.set(command, 1 / (1 / now + 1 / first));
   }
-  return { peers, steps };
+  return { peers, steps: [...steps, { line: AUDIT.template }] };
 }
 
 function weighted(weights: ReadonlyMap<Command, number>, random: Random): Command {

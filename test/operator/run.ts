@@ -1,6 +1,6 @@
 /** Runs a script on real peers, and compares after each step. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { audit, compare } from './compare.ts';
+import { compare } from './compare.ts';
 import { expectRefusal, isAftermath } from './documented-errors.ts';
 import { Failure, patiently } from './fault.ts';
 import { type Expectation, expectationOf, type Script, type Step } from './script.ts';
@@ -39,7 +39,6 @@ export async function runScript(
       steps.push(step);
       await take(world, step, expected);
     }
-    await audit(world);
     return undefined;
   } catch (error) {
     signal?.throwIfAborted();

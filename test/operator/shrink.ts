@@ -13,7 +13,8 @@ export async function* shrink(failing: Script, attempt: Attempt): AsyncGenerator
     for (const cut of cutsOf(best)) {
       // The model drops for nothing what needed the steps that are cut.
       const script = applicable(cut(best));
-      if (script.steps.length === 0 || tried.has(scriptText(script))) continue;
+      const canFail = script.steps.at(-1)?.line === best.steps.at(-1)?.line;
+      if (!canFail || tried.has(scriptText(script))) continue;
       tried.add(scriptText(script));
       const shorter = await attempt(script);
       if (shorter === undefined) continue;

@@ -1,5 +1,6 @@
 /** All commands that the operator knows. */
 import type { Command } from './command.ts';
+import { AUDIT } from './commands/audit.ts';
 import { BACKUP_BASICS, BACKUP_COMMANDS } from './commands/backups.ts';
 import { FILE_COMMANDS } from './commands/files.ts';
 import { FIRE_COMMANDS } from './commands/fire.ts';
@@ -31,6 +32,7 @@ export const TOPICS = {
 
 /** The longer templates come first, so the first that fits a line is the most exact one. */
 export const COMMANDS: readonly Command[] = [
+  AUDIT,
   ...new Set(Object.values(TOPICS).flatMap(({ commands }) => commands)),
 ].sort((one, other) => fixedLength(other) - fixedLength(one));
 

@@ -1,0 +1,20 @@
+/** A few seeds of the random operator. `pnpm operator --seed N --steps N` runs one again, and shrinks it. */
+import { expect, test } from 'vitest';
+import { plan } from '../operator/plan.ts';
+import { runScript } from '../operator/run.ts';
+import { scriptText } from '../operator/script.ts';
+
+async function expectNoFault(seed: number, steps: number): Promise<void> {
+  const found = await runScript(plan(seed, steps));
+  expect(found?.message, found && scriptText(found.script)).toBeUndefined();
+}
+
+test.each([1, 4])('20 commands of seed %i do what the manual says', (seed) =>
+  expectNoFault(seed, 20),
+);
+
+test.each([2, 3, 5, 6, 7, 8])(
+  '40 commands of seed %i do what the manual says',
+  { tags: 'long' },
+  (seed) => expectNoFault(seed, 40),
+);
