@@ -96,8 +96,8 @@ export interface Changes {
   readonly after: Model;
   /** ISO 8601. */
   readonly since: string;
-  /** Whether the step may have made more backups than the model has: those are forgotten. */
-  readonly hasSpareBackups: boolean;
+  /** It was one command without a kill. Other steps may pass through other states, and make a backup twice. */
+  readonly isPlain: boolean;
 }
 
 async function compareSnapshots(world: World, volume: Volume, changes: Changes): Promise<void> {
@@ -118,7 +118,7 @@ async function compareSnapshots(world: World, volume: Volume, changes: Changes):
     world.kept.set(volume.id, kept.name);
   }
   // The model does not know when schedules take theirs. It knows what they hold if the step has changed no file.
-  if (changes.hasSpareBackups || !isDeepStrictEqual(earlier?.files, volume.files)) return;
+  if (!changes.isPlain || !isDeepStrictEqual(earlier?.files, volume.files)) return;
   for (const { name } of fresh.filter(({ madeBy }) => madeBy === 'schedule'))
     await expectFiles(world.home, volume, name);
 }
@@ -127,8 +127,7 @@ async function compareSnapshots(world: World, volume: Volume, changes: Changes):
 export async function compare(world: World, changes: Changes): Promise<void> {
   const { home, repository } = world;
   const { before, after } = changes;
-  const listed = await home.volumes();
-  expectNames('the volumes', listed, after.volumes);
+  expectNames('the volumes', await home.volumes(), after.volumes);
   const trash = await home.get<{ volumes: { name: string }[] }>('/v1/trash');
   expectNames('the volumes in the trash', trash.volumes, after.trash);
   for (const volume of after.volumes) {
@@ -143,7 +142,7 @@ export async function compare(world: World, changes: Changes): Promise<void> {
     if (isNew || volume.isAttached || !isBlock(volume)) await expectFiles(home, volume);
   }
   const spare = await repository.match(after.backups);
-  expectThat(spare.length === 0 || changes.hasSpareBackups, 'there is a backup too many');
+  expectThat(spare.length === 0 || !changes.isPlain, 'there is a backup too many');
   if (spare.length > 0)
     await home.holdfast(`backup forget ${spare.join(' ')} --split-groups --repo nightly`);
   await expectBackups(world, after.backups.slice(before.backups.length));

@@ -32,7 +32,12 @@ function readOptions() {
   const { values } = parseArgs({
     allowNegative: true,
     options: {
-      ...{ seed: text, steps: text, minutes: text, replay: text, plan: flag, json: flag },
+      seed: text,
+      steps: text,
+      minutes: text,
+      replay: text,
+      plan: flag,
+      json: flag,
       shrink: { ...flag, default: true },
       out: { ...text, default: '.build/operator' },
       help: { ...flag, short: 'h' },

@@ -22,6 +22,8 @@ export const DEFAULT_OPTIONS = {
 /** Options as they are written in commands. */
 export type Options = Readonly<Partial<Record<keyof typeof DEFAULT_OPTIONS, string>>>;
 
+export const SCHEDULES = ['snapshot-schedule', 'backup-schedule'] as const;
+
 /** Stands for the snapshot in which the last rollback or restore has kept a volume. Older ones may expire. */
 export const KEPT = '$kept';
 
@@ -121,7 +123,7 @@ export function refuseIf(condition: boolean, code: string): void {
 
 /** Throws {@link Inapplicable}. */
 export function assume(condition: unknown): asserts condition {
-  if (!condition) throw new Inapplicable();
+  if (!condition) throw new Inapplicable('an assumption of the operator does not hold');
 }
 
 /** Throws {@link Inapplicable} if there is no such thing. */
@@ -208,8 +210,8 @@ export function addBackups(model: Model, volumes: readonly Volume[]): void {
   const group = volumes.length > 1 && { group: volumes.map(idOf) };
   for (const volume of volumes) {
     const { id, name, files } = volume;
-    const chosen = Object.entries({ ...model.defaults, ...volume.options });
-    const options = Object.fromEntries(chosen.filter(([, value]) => value !== 'none'));
+    const chosen = { ...model.defaults, ...volume.options };
+    const options = without(chosen, ...SCHEDULES.filter((kind) => chosen[kind] === 'none'));
     const saved = { id, name, files, options };
     model.backups.push({ id: idOf(volume), step, cluster, volume: saved, ...group });
   }

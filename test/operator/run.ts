@@ -3,8 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { compare } from './compare.ts';
 import { expectRefusal, isAftermath } from './documented-errors.ts';
 import { Failure, patiently } from './fault.ts';
-import { type Expectation, expectationOf, type Script, type Step } from './script.ts';
+import { type Expectation, expectationOf, type Kill, type Script, type Step } from './script.ts';
 import { World } from './world.ts';
+
+/** How a command may be refused that has taken effect before it was killed. */
+const DONE_ALREADY = ['EEXIST', 'NOT_FOUND', 'ENOTEMPTY', 'CONFLICT'];
 
 export interface RunOptions {
   /** Told of each step before it is taken. */
@@ -59,28 +62,30 @@ async function take(world: World, step: Step, expected: Expectation): Promise<vo
   const run = () => command.run?.({ world, line, before, after }, words) ?? world.holdfast(line);
   if (refusal !== undefined) await expectRefusal(run(), refusal);
   else if (kill === undefined) await run();
-  else await runThroughKill(world, run, { kill, again: expectationOf(after, line) });
-  const hasSpareBackups = kill !== undefined || command.run !== undefined;
-  await compare(world, { before, after, since, hasSpareBackups });
+  else await runThroughKill(world, run, kill);
+  const isPlain = kill === undefined && command.run === undefined;
+  await compare(world, { before, after, since, isPlain });
   world.advance(after);
 }
 
-/** A command that fails for the kill is run again. If it had taken effect, it may then be refused as the model says in `again`. */
+/** A command that fails for the kill is run again. */
 async function runThroughKill(
   { home }: World,
   run: () => Promise<unknown>,
-  { kill, again }: { kill: NonNullable<Step['kill']>; again: Expectation | undefined },
+  { victim, afterMs }: Kill,
 ): Promise<void> {
   const strike = async (): Promise<void> => {
     await home.untilCommandConnects();
-    await sleep(kill.afterMs);
-    await home.restart(kill.victim);
+    await sleep(afterMs);
+    await home.restart(victim);
   };
   const [first, struck] = await Promise.allSettled([run(), strike()]);
   if (struck.status === 'rejected') throw struck.reason;
   if (first.status === 'fulfilled') return;
   if (!(first.reason instanceof Failure && isAftermath(first.reason))) throw first.reason;
   await patiently('the command to work again', run, isAftermath).catch((error: unknown) => {
-    if (!(error instanceof Failure && error.code === again?.refusal)) throw error;
+    // The comparison shows whether it really was.
+    if (!(error instanceof Failure && DONE_ALREADY.includes(error.code))) throw error;
+    console.error(`run again, it says ${error.message}`);
   });
 }

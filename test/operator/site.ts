@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ShownVolume } from '@holdfast/api/shapes/volume';
 import { type ReasonCode, type StatusReason, volumesOf } from '@holdfast/api/status/reason';
+import { HoldfastError } from '@holdfast/protocol';
 import type { ClusterStatus } from '../../packages/control/src/health/status.ts';
 import { AttachingHost } from '../cluster/attaching-host.ts';
 import { LoopDisk } from '../cluster/loop-disk.ts';
@@ -83,16 +84,22 @@ export class Site {
     });
   }
 
+  /** Asks the admin API, which costs far less than a command. Throws Failure. */
   get<T>(path: string): Promise<T> {
-    return callAdmin(this.host.peer, 'GET', path);
+    return callAdmin<T>(this.host.peer, 'GET', path).catch((error: unknown) => {
+      throw error instanceof HoldfastError ? new Failure(error) : error;
+    });
   }
 
   status(): Promise<ClusterStatus> {
-    return this.host.peer.status();
+    return this.get('/v1/status');
   }
 
-  async volumes(): Promise<readonly ShownVolume[]> {
-    return (await this.get<{ volumes: ShownVolume[] }>('/v1/volumes')).volumes;
+  volumes(): Promise<readonly ShownVolume[]> {
+    return eventually('a list of volumes that a quorum confirms', async () => {
+      const list = await this.get<{ volumes: ShownVolume[]; isCurrent: boolean }>('/v1/volumes');
+      return list.isCurrent && list.volumes;
+    });
   }
 
   async volume(name: string): Promise<ShownVolume> {

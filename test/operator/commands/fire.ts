@@ -9,6 +9,7 @@ import {
   existing,
   type Model,
   optionsOf,
+  SCHEDULES,
   type Volume,
   volumeNamed,
   without,
@@ -35,8 +36,8 @@ function lostVolumes(model: Model): Volume[] {
     const saved = lost.get(volume.id);
     const then = saved && optionsOf({ ...model, defaults }, saved);
     // A schedule that has changed is the volume's own from now on.
-    const options = { ...without(volume.options, 'backup-schedule', 'snapshot-schedule') };
-    for (const kind of ['backup-schedule', 'snapshot-schedule'] as const) {
+    const options = { ...without(volume.options, ...SCHEDULES) };
+    for (const kind of SCHEDULES) {
       const now = volume.options[kind] ?? 'none';
       const own = now === (then?.[kind] ?? 'none') ? saved?.options[kind] : now;
       if (own !== undefined) options[kind] = own;

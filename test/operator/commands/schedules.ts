@@ -27,6 +27,8 @@ export function applySchedules(model: Model): void {
     optionsOf(model, volume).group === 'none' ? volume : volume.options.group,
   );
   for (const members of groups.values()) addBackups(model, members);
+  // A worker without a job saves the settings again, too, but nothing tells when.
+  assume(groups.size > 0 || model.saved === undefined);
   const { step, volumes, defaults } = model;
   if (groups.size > 0) model.saved = structuredClone({ step, volumes, defaults });
 }
@@ -95,6 +97,8 @@ export const SCHEDULE_COMMANDS = [
     },
     async run(turn) {
       const { home } = turn.world;
+      // That makes the cluster notice backups that the store has lost.
+      await home.get('/v1/what-if/fire');
       await home.follow(await home.untilReason('backup.missing'), 'backup schedule set');
       await runSchedules(turn);
       await home.untilNoReason('backup.missing');

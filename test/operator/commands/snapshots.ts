@@ -12,6 +12,7 @@ import {
   optionsIn,
   refuseIf,
   removeSnapshot,
+  SCHEDULES,
   snapshotNamed,
   volumeNamed,
   volumesNamed,
@@ -95,8 +96,7 @@ export const SNAPSHOT_COMMANDS = [
       const { files, size = 'none' } = existing(snapshotNamed(volume, snapshot));
       const { shard: _, ...asked }: Record<string, string> = optionsIn(text);
       assume(asked['size'] === undefined || asked['size'] === size);
-      const own = ['group', 'snapshot-schedule', 'backup-schedule', 'backup-period'] as const;
-      const options = { ...without(volume.options, ...own), ...asked };
+      const options = { ...without(volume.options, 'group', ...SCHEDULES), ...asked };
       addVolume(model, { name: clone, options, files, isShared: true });
       volume.isShared = true;
     },
