@@ -83,12 +83,13 @@ export function victimsDuring(before: Model, { command, refusal }: Expectation):
   return isRepeatable && refusal === undefined ? ['it', 'it', ...victimsOf(before)] : [];
 }
 
-/** A script without the steps and kills that do not apply. */
-export function applicable({ peers, steps }: Script): Script {
+/** A script without the steps and kills that do not apply. `dropsRefused`: also without refused steps, but for its last one. */
+export function applicable({ peers, steps }: Script, dropsRefused = false): Script {
   let model = emptyModel(peers);
-  const left = steps.flatMap(({ line, kill }): Step[] => {
+  const left = steps.flatMap(({ line, kill }, index): Step[] => {
     const expected = expectationOf(model, line);
     if (expected === undefined) return [];
+    if (dropsRefused && expected.refusal !== undefined && index < steps.length - 1) return [];
     const isKilled = kill !== undefined && victimsDuring(model, expected).includes(kill.victim);
     model = expected.after;
     return [isKilled ? { line, kill } : { line }];

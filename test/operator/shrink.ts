@@ -11,8 +11,9 @@ export async function* shrink(failing: Script, attempt: Attempt): AsyncGenerator
   for (let isStuck = false; !isStuck;) {
     isStuck = true;
     for (const cut of cutsOf(best)) {
-      // The model drops for nothing what needed the steps that are cut.
-      const script = applicable(cut(best));
+      // The model tells at no cost which steps needed those that are cut: they no longer apply, or are refused.
+      const hasRefusals = applicable(best, true).steps.length < best.steps.length;
+      const script = applicable(cut(best), !hasRefusals);
       const canFail = script.steps.at(-1)?.line === best.steps.at(-1)?.line;
       if (!canFail || tried.has(scriptText(script))) continue;
       tried.add(scriptText(script));
@@ -42,6 +43,7 @@ function cutsOf({ steps }: Script): Cut[] {
   return [
     (script) => ({ peers: 1, steps: script.steps.map(({ line }) => ({ line })) }),
     (script) => ({ ...script, peers: 1 }),
+    (script) => applicable(script, true),
     ...creations.map((creation) => dropping(({ line }) => line === creation)),
     ...kinds.map((kind) => dropping(({ line }) => kind.includes(line))),
     ...steps.toReversed().map((_, age) => atAge(age + 1, () => [])),
