@@ -30,9 +30,17 @@ function wholeGroupOf({ backups }: Model, { group = [] }: Backup): Backup[] {
   return members.length === group.length ? members : [];
 }
 
+/** If a volume has had several names, the model does not know under which one its backups count. */
+function assumeSteadyNames({ backups, volumes }: Model): void {
+  const known = [...volumes, ...backups.map(({ volume }) => volume)];
+  const names = new Map(known.map(({ id, name }) => [id, name]));
+  assume(known.every(({ id, name }) => names.get(id) === name));
+}
+
 /** The backups of a name, oldest first, unless several volumes have had it: `latest` may then be refused. */
-function backupsOfOne({ backups }: Model, name: string): Backup[] {
-  const own = backups.filter(({ volume }) => volume.name === name);
+function backupsOfOne(model: Model, name: string): Backup[] {
+  assumeSteadyNames(model);
+  const own = model.backups.filter(({ volume }) => volume.name === name);
   assume(new Set(own.map(({ volume, cluster }) => `${volume.id} ${cluster}`)).size === 1);
   return own;
 }
@@ -137,6 +145,7 @@ export const BACKUP_COMMANDS = [
     choose: (choose) => ({ count: choose.one('1', '1', '2'), options: choose.some('--prune') }),
     apply(model, { count }) {
       assume(model.backups.length > 2);
+      assumeSteadyNames(model);
       const newest = (backups: readonly Backup[]): Backup[] =>
         [...Map.groupBy(backups, ({ cluster, volume }) => `${cluster} ${volume.name}`)].flatMap(
           ([, own]) => own.slice(-Number(count)),
