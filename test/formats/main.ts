@@ -21,6 +21,7 @@ import { facts } from '../../packages/registry/src/testing/registry-bench.ts';
 import { createAuthority } from '../../packages/rpc/src/certificates.ts';
 import { sealKey } from '../../packages/rpc/src/sealed-key.ts';
 import { freePorts } from '../../packages/rpc/src/testing/free-ports.ts';
+import { until } from '../demo/local-cluster.ts';
 import { writeAddedDisks } from './added-disks.ts';
 import { writeHostState } from './host-state.ts';
 import { writePeerNotes } from './peer-notes.ts';
@@ -218,7 +219,7 @@ async function flattenClones(root: string, { core: { queryShard } }: RunningPeer
     const { number } = JSON.parse(
       await command(root, '--json', 'volume', 'inspect', `flat-${shard}`),
     ) as VolumeRecord;
-    await eventually(
+    await until(
       'the clone is flat',
       async () => (await queryShard(shard, number, { view: 'generation' })).depth === 0,
     );
