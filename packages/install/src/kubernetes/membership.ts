@@ -10,7 +10,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadIdentity } from '@holdfast/client/identity';
 import { DATA_NAMES, isMember } from '@holdfast/data-directory/names';
-import { initCluster, joinCluster, type PeerOptions, refuseLostMember } from '@holdfast/node';
+import {
+  initCluster,
+  type JoinOptions,
+  joinCluster,
+  type PeerOptions,
+  refuseLostMember,
+} from '@holdfast/node';
 import { codeOf, HoldfastError } from '@holdfast/protocol';
 import type { Log } from '@holdfast/runtime';
 import type { KubernetesApi, KubernetesNode } from './api.ts';
@@ -31,7 +37,7 @@ const LOOK_MS = 2_000;
 export interface NodeMembership {
   readonly api: Pick<KubernetesApi, 'nodes' | 'nodeClaims' | 'secret' | 'setInSecret'>;
   /** Its name is the node's. All peers have the same port. */
-  readonly host: PeerOptions & { readonly name: string };
+  readonly host: PeerOptions & Pick<JoinOptions, 'waitMs'> & { readonly name: string };
   readonly role: keyof typeof SECRETS;
   readonly log: Log;
 }
@@ -111,7 +117,7 @@ async function tryOnce(membership: NodeMembership): Promise<string | undefined> 
 
 /** Resolves to why no peer of the token's cluster can be reached, or to undefined when the host is a member. */
 async function tryToJoin(
-  { host, role, log }: NodeMembership,
+  { api, host, role, log }: NodeMembership,
   token: string,
   nodes: readonly KubernetesNode[],
 ): Promise<string | undefined> {
@@ -125,13 +131,17 @@ async function tryToJoin(
     return undefined;
   } catch (error) {
     if (error instanceof HoldfastError && error.kind === 'outage') return error.message;
+    // Another node may have begun a new cluster while this one looked for the old one.
+    const isOutdated =
+      codeOf(error) === 'BAD_TOKEN' && (await api.secret(SECRETS[role])).values['token'] !== token;
+    if (isOutdated) return 'the token has been replaced';
     throw error;
   }
 }
 
 /**
  * Says in the Secret that this node has not reached the token's cluster. Once all storage nodes say so, none is a member, and this one
- * sets the token aside to begin anew. Resolves to how things stand, for people.
+ * sets the token aside to begin a new cluster. Resolves to how things stand, for people.
  */
 async function giveUpIfLost(
   { api, host }: NodeMembership,
@@ -168,7 +178,7 @@ function strandedKeyOf(node: string): string {
   return `stranded.${node}`;
 }
 
-/** Under this key a node says that it is in no cluster. A member never does, also when the chart was installed anew. */
+/** Under this key a node says that it is in no cluster. A member never does, also when the chart was installed again. */
 function newKeyOf(node: string): string {
   return `new.${node}`;
 }
