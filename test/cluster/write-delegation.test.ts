@@ -320,6 +320,7 @@ describe('a volume that one host holds', () => {
   it('is unmounted, and leaves no program waiting, when the list of open files is damaged', {
     tags: 'long',
   }, async () => {
+    await cluster.volume('listed');
     const peer = cluster.peer(2);
     const daemon = await peer.mountDaemonPid();
     fs.writeFileSync(join(peer.mountState, 'handles'), 'garbage\n');
@@ -329,6 +330,6 @@ describe('a volume that one host holds', () => {
     );
     await peer.stopMount();
     await peer.startMount();
-    expect(await fs.promises.readdir(peer.mountPath)).toContain('idle');
+    expect(await fs.promises.readdir(peer.mountPath)).toContain('listed');
   });
 });
