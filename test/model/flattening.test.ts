@@ -1,3 +1,4 @@
+// oxlint-disable vitest/no-standalone-expect -- the body of a test lives in a class
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { TIMEOUT_MS } from './compare-runs.ts';

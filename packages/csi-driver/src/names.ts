@@ -82,7 +82,7 @@ export function temporarySnapshotFor(name: string): string {
 }
 
 /** A short text that stands for a longer one in a name. */
-export function digestOf(text: string): string {
+function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, DIGEST_DIGITS);
 }
 

@@ -77,10 +77,17 @@ export async function* chunkUses(state: StateSource, tree: VolumeNumber): AsyncG
     const { length, liveBytes, from, loan } = CHUNK.decode(bytes);
     const [transaction, chunk] = [new Transaction(state), chunkIn(key)];
     const { trees, loans } = holdersOf(transaction, { chunk, loan });
-    const isPartial = from !== undefined && from === transaction.read(VOLUME, volumeKey(tree))?.baseVolume;
+    const isPartial =
+      from !== undefined && from === transaction.read(VOLUME, volumeKey(tree))?.baseVolume;
     // A borrowed chunk counts in its own shard, which may still show it.
     const [share, others] = loan === undefined ? [1 / trees, loans] : [0, loans + 1];
-    yield { chunk, length, liveBytes, share, holders: isPartial ? Number.POSITIVE_INFINITY : trees + others };
+    yield {
+      chunk,
+      length,
+      liveBytes,
+      share,
+      holders: isPartial ? Number.POSITIVE_INFINITY : trees + others,
+    };
   }
 }
 

@@ -1,3 +1,4 @@
+// oxlint-disable vitest/no-standalone-expect -- the body of a test lives in a class
 /** Long series of rollbacks and clones. `test/model/flattening.test.ts` compares single steps with a model. */
 import {
   FEATURE_LEVEL,

@@ -20,7 +20,7 @@ import { copyUp } from './copy-up.ts';
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 
 /** Where the work begins and ends, as keys without their volume. Blobs are copied with their regions. */
-export const FIRST_KEY = Uint8Array.of(KIND.inode);
+const FIRST_KEY = Uint8Array.of(KIND.inode);
 export const COPIES_END = Uint8Array.of(KIND.region + 1);
 export const WHITEOUTS_END = Uint8Array.of(KIND.blob + 1);
 

@@ -5,7 +5,13 @@ import {
   type PartialClonesParts,
   partialRemoteBases,
 } from '@holdfast/metadata';
-import { type ChunkId, type Command, codeOf, type Operation, type VolumeNumber } from '@holdfast/protocol';
+import {
+  type ChunkId,
+  type Command,
+  codeOf,
+  type Operation,
+  type VolumeNumber,
+} from '@holdfast/protocol';
 import type { OnFailure, Rounds, Workers } from '@holdfast/runtime';
 import type { RunInShard } from '../calls/shard-calls.ts';
 

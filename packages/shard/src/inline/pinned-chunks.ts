@@ -86,7 +86,9 @@ async function talliesOf(
 ): Promise<{ tallies: Map<ChunkId, Tally>; presentBytes: number }> {
   const newestPin = pinnedUpTo(search.state, search.tree);
   const none = { heldBytes: 0, costBytes: 0, isPinned: false, isInherited: false };
-  const tallies = new Map(sample.map(({ chunk, length, holders }) => [chunk, { ...none, length, holders }]));
+  const tallies = new Map(
+    sample.map(({ chunk, length, holders }) => [chunk, { ...none, length, holders }]),
+  );
   let presentBytes = 0;
   for await (const held of heldRanges({ ...search, isWanted: (chunk) => tallies.has(chunk) })) {
     presentBytes += held.presentBytes;
