@@ -93,6 +93,7 @@ it(
     await untilPeersKeep(1.5 * FILES * FILE_BYTES);
     await files.expectIn('v');
     await holdfast('fsck', '--read-data');
+    await client.volumes.remove('v', { force: true, forGood: true });
   },
 );
 
@@ -101,7 +102,6 @@ it(
   LONG_ENOUGH,
   async () => {
     const files = new Files();
-    await client.volumes.remove('v', { force: true, forGood: true });
     await cluster.volume('c0');
     await files.writeAll('c0');
     for (let round = 0; round < ROUNDS; round++) {

@@ -140,8 +140,9 @@ export class Housekeeping {
     return (await this.#collect(left)) ? this.#pauses.busyMs : this.#pauses.idleMs;
   }
 
-  #isDue({ timeNs }: FreedChunk): boolean {
-    return timeNs <= this.#options.nowNs() - this.#graceNs;
+  /** A borrowed chunk gets its grace period in the shard that deletes it. */
+  #isDue({ timeNs, loan }: FreedChunk): boolean {
+    return loan !== undefined || timeNs <= this.#options.nowNs() - this.#graceNs;
   }
 
   /** Deletes the chunks whose grace period is over. True if any are now gone from all peers. */
