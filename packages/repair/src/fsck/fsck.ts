@@ -88,6 +88,13 @@ interface Scope {
   readonly wanted: readonly VolumeRecord[];
 }
 
+interface ListedVolume {
+  readonly volume: VolumeRecord;
+  /** Of its chunks. */
+  readonly bytes: number;
+  readonly batches: Iterable<SizedChunk[]> | AsyncIterable<SizedChunk[]>;
+}
+
 class FsckRun {
   readonly #parts: FsckParts;
   readonly #observer: FsckObserver;
@@ -180,10 +187,11 @@ class FsckRun {
     const tell = (isNamingFiles = false): void =>
       this.#observer.onProgress({ ...place, volumes: wanted.length, ...done, isNamingFiles });
     const unchecked = lineage.filter(({ number }) => !this.#findings.has(number));
-    for (const one of unchecked)
-      for await (const chunks of this.#batches(one)) done.bytesExpected += bytesOf(chunks);
+    const listed = [];
+    for (const one of unchecked) listed.push(await this.#listed(one));
+    for (const { bytes } of listed) done.bytesExpected += bytes;
     tell();
-    for (const one of unchecked) {
+    for (const one of listed) {
       await this.#checkChunks(one, (bytes) => {
         done.bytes += bytes;
         done.bytesExpected = Math.max(done.bytes, done.bytesExpected);
@@ -201,12 +209,26 @@ class FsckRun {
     });
   }
 
-  async #checkChunks(volume: VolumeRecord, onChecked: (bytes: number) => void): Promise<void> {
+  /** Most volumes have one batch or none, and each query takes a round trip to a quorum. So only large ones are listed again. */
+  async #listed(volume: VolumeRecord): Promise<ListedVolume> {
+    let [bytes, count] = [0, 0];
+    const first: SizedChunk[][] = [];
+    for await (const chunks of this.#batches(volume)) {
+      bytes += bytesOf(chunks);
+      if (count++ === 0) first.push(chunks);
+    }
+    return { volume, bytes, batches: count <= 1 ? first : this.#batches(volume) };
+  }
+
+  async #checkChunks(
+    { volume, batches }: ListedVolume,
+    onChecked: (bytes: number) => void,
+  ): Promise<void> {
     const findings = noFindings();
     const query = this.#queryOf({ shard: volume.shard, number: ROOT_VOLUME });
     const inUse = async (chunks: readonly ChunkId[]): Promise<readonly ChunkId[]> =>
       (await query({ view: 'known-chunks', chunks })).inUse;
-    for await (const chunks of this.#batches(volume)) {
+    for await (const chunks of batches) {
       await this.#checker.check({ chunks, replicas: volume.policy.replicas, inUse }, findings);
       onChecked(bytesOf(chunks));
     }
