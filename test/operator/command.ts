@@ -16,6 +16,8 @@ export interface Turn {
   readonly before: Model;
   /** Where the manual leaves the product a choice, `run` checks that choice and notes it here. */
   readonly after: Model;
+  /** Whether the model expects it to fail. */
+  readonly isRefused: boolean;
 }
 
 /** All that the operator knows about a command. `Words` has what stands in the blanks of its line. */

@@ -1,6 +1,6 @@
 /** Holds the errors of commands to the table of docs/reference/errors.md. */
 import { readFileSync } from 'node:fs';
-import { expectThat, Failure, Fault } from './fault.ts';
+import { expectThat, Failure, Fault, patiently } from './fault.ts';
 
 const PAGE = readFileSync(new URL('../../docs/reference/errors.md', import.meta.url), 'utf8');
 const ROW = /^\| `(?<code>\w+)` \|[^|]+\| (?<kind>\w+) \|[^|]+\|[^|]+\| (?<status>\d) \|/gm;
@@ -13,6 +13,11 @@ export function isAftermath({ code, message }: Failure): boolean {
     ROWS.get(code)?.['kind'] === 'outage' ||
     /try again/.test(message)
   );
+}
+
+/** Repeats `work` while a kill explains its failures. */
+export function afterKill(work: () => Promise<unknown>): Promise<void> {
+  return patiently('the command to work again', work, isAftermath);
 }
 
 /** Throws a Fault unless `work` is refused with this code, and with the exit status that the page gives it. */

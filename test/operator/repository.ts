@@ -15,7 +15,7 @@ export const PASSWORD = 'operator';
 const CHEAP = { N: 1_024, r: 8, p: 1 };
 
 /** Knows which real backup each one of the model is. */
-export class Backups {
+export class BackupStore {
   readonly directory: string;
   readonly #repository: Repository;
   readonly #real = new Map<string, BackupSnapshot>();
@@ -25,9 +25,12 @@ export class Backups {
     this.#repository = repository;
   }
 
-  static async create(directory: string): Promise<Backups> {
+  static async create(directory: string): Promise<BackupStore> {
     const store = new DirectoryStore(directory);
-    return new Backups(directory, await initRepository({ store, password: PASSWORD, cost: CHEAP }));
+    return new BackupStore(
+      directory,
+      await initRepository({ store, password: PASSWORD, cost: CHEAP }),
+    );
   }
 
   idOf({ id }: Backup): string {

@@ -1,8 +1,8 @@
 /** Runs a script on real peers, and compares after each step. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compare } from './compare.ts';
-import { expectRefusal, isAftermath } from './documented-errors.ts';
-import { Failure, patiently } from './fault.ts';
+import { afterKill, expectRefusal, isAftermath } from './documented-errors.ts';
+import { Failure } from './fault.ts';
 import { type Expectation, expectationOf, type Kill, type Script, type Step } from './script.ts';
 import { World } from './world.ts';
 
@@ -59,7 +59,8 @@ async function take(world: World, step: Step, expected: Expectation): Promise<vo
   const { command, words, after, refusal } = expected;
   const [before, since] = [world.model, new Date().toISOString()];
   const { line, kill } = step;
-  const run = () => command.run?.({ world, line, before, after }, words) ?? world.holdfast(line);
+  const turn = { world, line, before, after, isRefused: refusal !== undefined };
+  const run = () => command.run?.(turn, words) ?? world.holdfast(line);
   if (refusal !== undefined) await expectRefusal(run(), refusal);
   else if (kill === undefined) await run();
   else await runThroughKill(world, run, kill);
@@ -83,7 +84,7 @@ async function runThroughKill(
   if (struck.status === 'rejected') throw struck.reason;
   if (first.status === 'fulfilled') return;
   if (!(first.reason instanceof Failure && isAftermath(first.reason))) throw first.reason;
-  await patiently('the command to work again', run, isAftermath).catch((error: unknown) => {
+  await afterKill(run).catch((error: unknown) => {
     // The comparison shows whether it really was.
     if (!(error instanceof Failure && DONE_ALREADY.includes(error.code))) throw error;
     console.error(`run again, it says ${error.message}`);

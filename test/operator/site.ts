@@ -159,6 +159,7 @@ export class Site {
   async restartWorker(): Promise<void> {
     this.#hasWorker = true;
     await this.host.peer.killBackupWorker();
+    // The work for which it ran may have ended meanwhile.
     if (this.#hasWorker) this.host.peer.startBackupWorker();
   }
 
@@ -172,7 +173,7 @@ export class Site {
     return this.#command?.kill('SIGKILL') ?? false;
   }
 
-  /** Kills a process, and resolves when it serves again: see victimsDuring. A command's `it` is the worker while that does the work. */
+  /** Kills `mount`, `driver` or a host's peer, and resolves when it is back. `it` is the command, or else the worker. */
   async restart(victim: string): Promise<void> {
     if (victim === 'it') {
       if (!this.killCommand() && this.#hasWorker) await this.restartWorker();

@@ -2,8 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Files } from './content.ts';
-import { expectRefusal, isAftermath } from './documented-errors.ts';
-import { patiently } from './fault.ts';
+import { expectRefusal } from './documented-errors.ts';
 import {
   backupNamed,
   emptyModel,
@@ -13,11 +12,11 @@ import {
   type Volume,
   volumeNamed,
 } from './model.ts';
-import { Backups } from './repository.ts';
+import { BackupStore } from './repository.ts';
 import { Site } from './site.ts';
 
 export class World {
-  readonly repository: Backups;
+  readonly repository: BackupStore;
   /** The real names of the snapshots that {@link KEPT} stands for, by the ids of their volumes. */
   readonly kept = new Map<string, string>();
   readonly #directory: string;
@@ -26,7 +25,7 @@ export class World {
   #home: Site | undefined;
   #standby: Site | undefined;
 
-  private constructor(directory: string, repository: Backups, peers: number) {
+  private constructor(directory: string, repository: BackupStore, peers: number) {
     this.#directory = directory;
     this.repository = repository;
     this.#history = [{ model: emptyModel(peers), since: '' }];
@@ -35,7 +34,7 @@ export class World {
   /** It has no cluster until {@link startAnew}. */
   static async create(peers: number): Promise<World> {
     const directory = mkdtempSync('/var/tmp/holdfast-operator-');
-    return new World(directory, await Backups.create(join(directory, 'repository')), peers);
+    return new World(directory, await BackupStore.create(join(directory, 'repository')), peers);
   }
 
   get home(): Site {
@@ -77,11 +76,6 @@ export class World {
 
   expectRefusal(line: string, code: string): Promise<void> {
     return expectRefusal(this.holdfast(line), code);
-  }
-
-  /** Repeats `work` while a kill explains its failures. */
-  afterKill(work: () => Promise<unknown>): Promise<void> {
-    return patiently('the command to work again', work, isAftermath);
   }
 
   /** Begins an empty cluster in the place of those that there are. */

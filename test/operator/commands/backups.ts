@@ -1,5 +1,6 @@
 /** Backups by hand: they are made, restored, forgotten and lost. */
 import { command } from '../command.ts';
+import { afterKill } from '../documented-errors.ts';
 import { eventually, expectThat } from '../fault.ts';
 import {
   addBackups,
@@ -211,7 +212,7 @@ export const BACKUP_COMMANDS = [
       await killed;
       const advice = await home.untilReason('volume.incomplete');
       await world.expectRefusal(`volume attach ${name}`, 'CONFLICT');
-      await world.afterKill(() =>
+      await afterKill(() =>
         remedy === 'again' ? world.holdfast(restore) : home.follow(advice, 'snapshot rollback'),
       );
       await home.untilNoReason('volume.incomplete');

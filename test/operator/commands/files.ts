@@ -87,8 +87,7 @@ export const FILE_COMMANDS = [
       const file = `${words.volume}/${words.path}`;
       const write = () => writeInto(site, file, changeOf(words));
       // The space of a removed file takes some seconds to count as free.
-      if (turn.after !== turn.before)
-        return patiently('the space', write, ({ code }) => code === 'ENOSPC');
+      if (!turn.isRefused) return patiently('the space', write, ({ code }) => code === 'ENOSPC');
       return write().finally(() => rm(site.host.path(file), { force: true }));
     },
   }),

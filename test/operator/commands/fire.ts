@@ -15,11 +15,11 @@ import {
   without,
 } from '../model.ts';
 import { expectCopies, untilCopied } from './mirrors.ts';
+import { scheduled } from './schedules.ts';
 
 /** The part of the answer of `cluster restore` that says which backups it has chosen. */
 interface Rebuilt {
   readonly volumes: readonly { name: string; backup?: { id: string } }[];
-  readonly applications: readonly { volumes: string[]; isOfOneInstant: boolean }[];
 }
 
 /** The backups that can bring a volume back, oldest first. */
@@ -74,31 +74,31 @@ function rebuild(model: Model): void {
   } satisfies Partial<Model>);
 }
 
-/** A volume may get an older backup of its own only for the sake of others, and a scheduled group comes from one instant. */
+/** A volume may get an older backup of its own only for the sake of a group. */
 function takeChoices({ world, before, after }: Turn, rebuilt: Rebuilt): void {
-  const chosen = new Map<Volume, Backup | undefined>();
   for (const lost of lostVolumes(before)) {
-    const planned = rebuilt.volumes.find(({ name }) => name === lost.name)?.backup?.id;
+    const chosen = rebuilt.volumes.find(({ name }) => name === lost.name)?.backup?.id;
     const offered = backupsOf(before, lost);
-    const backup = offered.find((one) => world.repository.idOf(one) === planned);
+    const backup = offered.find((one) => world.repository.idOf(one) === chosen);
     expectThat(
       backup === offered.at(-1) || backup?.group,
       `the rebuild passes over the newest backup of '${lost.name}'`,
     );
     fill(volumeNamed(after, lost.name), backup);
-    chosen.set(lost, backup);
   }
-  const shop = after.volumes.filter((one) => {
-    const options = optionsOf(after, one);
-    return options.group === 'shop' && options['backup-schedule'] !== 'none';
-  });
-  const stepsOf = (backups: Iterable<Backup | undefined>) =>
-    new Set(Array.from(backups, (backup) => (backup?.group ? backup.group[0] : backup?.id)));
-  const members = [...chosen].filter(([{ id }]) => shop.some((one) => one.id === id));
-  const [first, ...others] = members.map(([lost]) => stepsOf(backupsOf(before, lost)));
-  const hasInstant = first?.values().some((one) => others.every((other) => other.has(one)));
+}
+
+/** The volumes of a group that have a schedule come back from one instant, if they have one in common. */
+function expectOneInstant({ before, after }: Turn): void {
+  const members = scheduled(after).filter(({ options }) => options.group === 'shop');
+  const instants = before.backups
+    .filter(({ cluster }) => cluster === before.fires)
+    .map(({ group = [] }) => before.backups.filter(({ id }) => group.includes(id)))
+    .filter((all) => members.every(({ id }) => all.some(({ volume }) => volume.id === id)));
+  const isTaken = (all: readonly Backup[]): boolean =>
+    members.every(({ origin }) => all.some(({ id }) => id === origin));
   expectThat(
-    !hasInstant || stepsOf(members.map(([, backup]) => backup)).size === 1,
+    members.length < 2 || instants.length === 0 || instants.some(isTaken),
     "the volumes of 'shop' come from different instants, although they have a common backup",
   );
 }
@@ -154,6 +154,7 @@ export const FIRE_COMMANDS = [
       const restore = () =>
         world.holdfast<Rebuilt>(`cluster restore --repo $directory --cluster ${clusterId} --yes`);
       takeChoices(turn, await (when === 'now' ? restore() : world.repository.locked(restore)));
+      expectOneInstant(turn);
       expectForecast(turn, forecast, ({ id }) => {
         const back = after.volumes.find((one) => one.id === id);
         return back && [back.files];

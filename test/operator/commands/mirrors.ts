@@ -8,10 +8,11 @@ import {
   isBlock,
   type Model,
   optionsOf,
-  refuseIf,
+  Refusal,
   type Volume,
   volumeNamed,
   volumesNamed,
+  without,
 } from '../model.ts';
 import type { Site } from '../site.ts';
 import { writeInto } from './files.ts';
@@ -38,9 +39,9 @@ export async function untilCopied(primary: Site): Promise<void> {
 /** A copy has its volume's files and options. The schedule of snapshots comes with a promotion, and backups need a repository. */
 export async function expectCopies(standby: Site, model: Model, isPromoted = false): Promise<void> {
   for (const volume of mirrored(model)) {
-    const { 'backup-schedule': _, ...all } = optionsOf(model, volume);
-    const { 'snapshot-schedule': _1, 'backup-period': _2, ...following } = all;
-    expectOptions(standby, await standby.volume(volume.name), isPromoted ? all : following);
+    const all = without(optionsOf(model, volume), 'backup-schedule');
+    const options = isPromoted ? all : without(all, 'snapshot-schedule');
+    expectOptions(standby, await standby.volume(volume.name), options);
     await expectFiles(standby, { ...volume, isAttached: false });
   }
 }
@@ -131,7 +132,7 @@ export const MIRROR_COMMANDS = [
     choose: (choose, model) => ({ volume: choose.one(...model.mirrored) }),
     apply(model, { volume }) {
       assume(model.mirrored.includes(volume));
-      refuseIf(true, 'CONFLICT');
+      throw new Refusal('CONFLICT');
     },
     async run({ world }, { volume }) {
       await untilCopied(world.home);

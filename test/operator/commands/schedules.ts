@@ -1,6 +1,4 @@
-/**
- * Scheduled backups. The worker runs only in the steps that wait for it, so the model knows what each of its backups holds.
- */
+/** Scheduled backups. The worker runs only in the steps that wait for it, so the model knows what each of its backups holds. */
 import { command, type Turn } from '../command.ts';
 import { eventually } from '../fault.ts';
 import {
@@ -13,7 +11,8 @@ import {
   volumeNamed,
 } from '../model.ts';
 
-function scheduled(model: Model): Volume[] {
+/** The volumes that have a schedule of backups. */
+export function scheduled(model: Model): Volume[] {
   return model.volumes.filter((volume) => optionsOf(model, volume)['backup-schedule'] !== 'none');
 }
 

@@ -4,6 +4,7 @@ import { bytesIn } from '../content.ts';
 import {
   addVolume,
   assume,
+  existing,
   hasVolume,
   isBlock,
   optionsIn,
@@ -101,7 +102,6 @@ export const TRASH_COMMANDS = [
     }),
     apply(model, { volume: name, options }) {
       assume(!model.mirrored.includes(name));
-      refuseIf(!hasVolume(model, name), 'NOT_FOUND');
       const volume = volumeNamed(model, name);
       refuseIf(volume.isAttached, 'CONFLICT');
       // One without files may still have directories, or Holdfast's own snapshots.
@@ -119,11 +119,10 @@ export const TRASH_COMMANDS = [
       return { volume, name: choose.one(volume, choose.freeName()) };
     },
     apply(model, { volume: old, name }) {
-      const volume = model.trash.findLast((one) => one.name === old);
-      refuseIf(volume === undefined, 'NOT_FOUND');
+      const volume = existing(model.trash.findLast((one) => one.name === old));
       refuseIf(hasVolume(model, name), 'EEXIST');
       model.trash = model.trash.filter((other) => other !== volume);
-      if (volume) model.volumes.push({ ...volume, name });
+      model.volumes.push({ ...volume, name });
     },
   }),
 
