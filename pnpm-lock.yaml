@@ -546,9 +546,6 @@ importers:
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
-      '@holdfast/file-tree':
-        specifier: workspace:*
-        version: link:../file-tree
       '@holdfast/history':
         specifier: workspace:*
         version: link:../history
@@ -621,9 +618,6 @@ importers:
       '@holdfast/api':
         specifier: workspace:*
         version: link:../api
-      '@holdfast/backup':
-        specifier: workspace:*
-        version: link:../backup
       '@holdfast/client':
         specifier: workspace:*
         version: link:../client
@@ -714,6 +708,9 @@ importers:
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@holdfast/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       lru-cache:
         specifier: 'catalog:'
         version: 11.6.12

@@ -37,6 +37,11 @@ export class SimulatedClients {
     });
   }
 
+  /** One more client proposes from now on, at the pace of the present settings. */
+  addWriter(): void {
+    this.#schedule('propose');
+  }
+
   /** Nothing more at all. */
   stop(): void {
     this.#isStopped = true;
@@ -125,7 +130,9 @@ export class SimulatedClients {
   #readAt(node: SimNode): void {
     const { observer } = this.#ground;
     const context = observer.reads.ask();
-    const answer = node.group.readIndex(context);
+    const answer = node.group.readIndex(context, {
+      canWait: this.#ground.mayIdle !== undefined && context % 2 === 0,
+    });
     observer.trace(node.id, answer === 'accepted' ? 'asks' : answer.code, context);
   }
 

@@ -12,12 +12,12 @@ import {
   LIMITS,
   type PartitionId,
 } from '@holdfast/protocol';
-import { Workers } from '@holdfast/runtime';
+import { type Rounds, Workers } from '@holdfast/runtime';
 import { ChunkIndex, type ChunkPlace } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { CopyCheck } from './copy-check.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
-import { PartitionDigests } from './digests.ts';
+import type { PartitionDigests } from './digests.ts';
 import { FreeSpace, type SpaceUse, type StoreDisk, type StoreSpace } from './free-space.ts';
 import { Retention } from './freed-chunk-retention.ts';
 import { FreedChunks } from './freed-chunks.ts';
@@ -31,7 +31,7 @@ import { RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
 import { Scrub } from './scrub.ts';
 import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
-import { SegmentSpace } from './segment-space.ts';
+import type { SegmentSpace } from './segment-space.ts';
 import {
   type Appended,
   isNoSpace,
@@ -87,7 +87,7 @@ export class ChunkStore {
   readonly #freed: FreedChunks;
   readonly #scrub: Scrub;
   readonly #noteDamage: NoteDamage;
-  readonly #looking: NodeJS.Timeout;
+  readonly #looking: Rounds;
   readonly #nowMs: () => number;
   /** Writes under way, so that a repeated one waits for the first. */
   readonly #writing = new Map<ChunkId, Promise<void>>();
@@ -148,10 +148,11 @@ export class ChunkStore {
     });
     this.#scrub = this.#scrubber(parts, workers);
     index.onDamage = (error) => options.onIndexDamage?.(error);
-    this.#looking = setInterval(() => {
-      void this.#freeSpace.forgetLapsed(); // never rejects
-    }, CHUNK_STORE_LIMITS.compactionLookMs);
-    this.#looking.unref();
+    const { compactionLookMs } = CHUNK_STORE_LIMITS;
+    this.#looking = workers.add('reservations', compactionLookMs, () =>
+      this.#freeSpace.forgetLapsed().then(() => compactionLookMs),
+    );
+    this.#looking.start(compactionLookMs);
   }
 
   #compactor({ files, index, space, options }: Parts, workers: Workers): Compaction {
@@ -208,7 +209,7 @@ export class ChunkStore {
       } catch (error) {
         if (!isIndexFailure(error)) throw error;
         const aside = join(state, `${INDEX_NAME}-damaged`);
-        options.onDamage?.({ error, during: 'opening the index, which is made anew', aside });
+        options.onDamage?.({ error, during: 'opening the index, which is rebuilt', aside });
         await rm(aside, { recursive: true, force: true });
         await rename(join(state, INDEX_NAME), aside);
       }
@@ -238,15 +239,12 @@ export class ChunkStore {
         added?.readThreads,
       ),
       index: await ChunkIndex.open(join(state, INDEX_NAME), added?.witness),
-      space: new SegmentSpace(),
-      digests: new PartitionDigests(),
       damaged: new Set<ChunkId>(),
       holders: await HolderFile.open(state, onDamage),
     };
     try {
-      await parts.index.verify();
-      const end = await recover({ ...parts, segmentBytes, onDamage });
-      return new ChunkStore({ directory, options, ...parts, ...end });
+      const recovered = await recover({ ...parts, segmentBytes, onDamage });
+      return new ChunkStore({ directory, options, ...parts, ...recovered });
     } catch (error) {
       await parts.files.close();
       await parts.index.close();
@@ -532,7 +530,7 @@ export class ChunkStore {
   }
 
   async close(): Promise<void> {
-    clearInterval(this.#looking);
+    void this.#looking.stop();
     await this.#scrub.close();
     await this.#compaction.close();
     await this.#writer.settled();

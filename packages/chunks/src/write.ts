@@ -10,7 +10,6 @@ import {
   HoldfastError,
   hasEnoughPeers,
   LIMITS,
-  levelOf,
   lonePeer,
   makeChunkId,
   PARTITION_COUNT,
@@ -31,7 +30,7 @@ const PARTITION_TRIES = 32;
 /** Spreads consecutive chunks over the partitions (odd, so that every partition has its turn). */
 const PARTITION_STRIDE = 7_919;
 
-/** Bytes from which a chunk gives way to synced writes. A smaller one is likely to be part of one. */
+/** Bytes from which a chunk is throttled for synced writes. A smaller one is likely to be part of one. */
 const BULK_BYTES_MIN = 512 * 1024;
 
 /** A writer that tells programs of bytes before they are stored. Peers that say they have much free space set some aside for it. */
@@ -408,7 +407,7 @@ export class ChunkWriter {
     checked: CheckedBytes,
     peers: readonly PeerNumber[],
   ): (peer: PeerNumber) => Promise<void> {
-    const { map, identity, restriction } = this.#cluster;
+    const { identity, restriction } = this.#cluster;
     const calls: CopyCalls = {
       send: async (peer, forward) => {
         const header = { ...asked, epoch: this.#cluster.map.epoch, ...(forward && { forward }) };
@@ -420,7 +419,7 @@ export class ChunkWriter {
       },
     };
     const areSound = peers.every((peer) => !this.#failing.has(peer));
-    const mayForward = areSound && restriction === undefined && levelOf(map) >= 3;
+    const mayForward = areSound && restriction === undefined;
     const remote = peers.filter((peer) => peer !== identity.number);
     const how = { bytes: checked.body.length, mayForward };
     const copyRemote = this.#forwarding.plan(remote, how, calls);
@@ -442,7 +441,7 @@ export class ChunkWriter {
 
   #stored(peer: PeerNumber, { hasAmpleSpace, second = 0, isYielding }: StoredAnswer): void {
     if (isYielding === true) this.bulk.slowed();
-    // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind gives way to the peers'.
+    // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind is overridden by the peers'.
     if (this.#reservationHolder !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
       this.fenced(Math.floor(second));
     if (hasAmpleSpace === true) this.#ampleAtMs.set(peer, this.#nowMs());

@@ -145,6 +145,22 @@ describe('an intent log', () => {
     expect(taken()).toEqual(expected);
   });
 
+  it.each([
+    { what: 'a torn write', later: 0, isEndKnown: false, expected: [1] },
+    { what: 'damage if it was acknowledged', later: 0, isEndKnown: true, expected: [1, -2] },
+    { what: 'damage if another write follows', later: 1, isEndKnown: false, expected: [1, -2] },
+  ])('takes a gap within one write for $what', ({ later, isEndKnown, expected }) => {
+    const writer = new Writer().add();
+    const ends = disk.readEnds();
+    for (const bytes of [100, 100]) writer.queue(bytes);
+    store.flush();
+    writer.add(later);
+    if (!isEndKnown) disk.ends = ends;
+    for (const segment of disk.segments.values()) segment[segment.indexOf(intentOf(2, 100))] = 0;
+    restart();
+    expect(taken()).toEqual(expected);
+  });
+
   it('ends with a damaged entry when no trace is left of its last writes, however many logs come and go', () => {
     const writer = new Writer().add(2);
     const before = [...disk.segments].map(([name, bytes]) => [name, Buffer.from(bytes)] as const);
@@ -182,6 +198,24 @@ describe('an intent log', () => {
     new Writer(later).add();
     restart();
     expect(taken(later)).toEqual([1]);
+  });
+
+  it('keeps at rest only the segments that it needs, and then one', () => {
+    const slow = new Writer(OTHER).add();
+    const busy = new Writer().add(80);
+    const settle = ({ send, sent }: Writer) => send(frameOf({ index: 0, settled: sent + 1 }));
+    const afterRest = (): number => {
+      store.shrink();
+      return disk.segments.size;
+    };
+    expect(afterRest()).toBe(6);
+    settle(busy);
+    expect(afterRest()).toBe(2);
+    settle(slow);
+    expect(afterRest()).toBe(1);
+    busy.add();
+    restart();
+    expect([taken(), taken(OTHER)]).toEqual([[81], []]);
   });
 
   it('ends when the disk fails, and the next one is written elsewhere', () => {
@@ -276,6 +310,7 @@ it('has all that was acknowledged and is not settled, whenever the power is cut'
     count: fc.nat(3),
     kept: fc.nat(12),
     tells: fc.boolean(),
+    rests: fc.boolean(),
   });
   const life = fc.tuple(fc.array(step, { size: 'large' }), fc.func(fc.boolean()));
   const property = fc.property(fc.array(life, { maxLength: 4 }), (lives) => {
@@ -287,21 +322,21 @@ it('has all that was acknowledged and is not settled, whenever the power is cut'
       const shards = [1, 2, 3].map((one) => (all.length + one) as ShardId);
       const writers = shards.map((shard) => new Writer({ ...ID, shard }));
       all.push(...writers);
-      for (const [at, { by, count, kept, tells }] of steps.entries()) {
+      for (const [at, { by, count, kept, tells, rests }] of steps.entries()) {
         const writer = writers[by] as Writer;
         writer.settled = Math.max(writer.settled, writer.sent + 1 - kept);
         if (tells) writer.send(frameOf({ index: 0, settled: writer.settled }));
+        if (rests) store.shrink();
         if (at === steps.length - 1) disk.tear = () => survives(sector++);
         for (let done = 0; done < count; done++) writer.queue();
         store.flush();
       }
       disk.tear = undefined;
       restart();
-      for (const { id, settled, acknowledged, sent } of all) {
+      for (const { id, settled, acknowledged } of all) {
         const found = taken(id);
         for (let index = settled; index <= acknowledged; index++) expect(found).toContain(index);
-        // Only the entries of the torn write can leave a gap.
-        expect(acknowledged < sent || found.every((index) => index >= 0)).toBe(true);
+        expect(found.filter((index) => index < 0)).toEqual([]);
       }
     }
   });

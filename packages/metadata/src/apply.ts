@@ -248,7 +248,8 @@ function run(
   const { volume: home, operation, session, sequence } = command;
   // The leader names the tree in which it found the inline data, even if the volume now shows
   // another.
-  const isOfTree = operation.op === 'move-inline' && session === INTERNAL_SESSION;
+  const isMove = operation.op === 'move-inline' || operation.op === 'repack';
+  const isOfTree = isMove && session === INTERNAL_SESSION;
   const volume = isOfTree ? home : presentTree(transaction, home);
   const nowNs = command.timeNs;
   const { ordinal, origin, isHolder = false } = by;
@@ -355,6 +356,10 @@ export const OF_SHARD: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'prepare-level',
   'raise-level',
   'adopt-base-records',
+  'note-loan',
+  'return-chunks',
+  'begin-flatten',
+  'flatten',
 ]);
 
 /** Operations that only the leader itself may do. */
@@ -363,6 +368,7 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'note-absence',
   'replay-intents',
   'reclaim',
+  'repack',
   'chunks-collected',
   'raise-gc-watermark',
   'enter-incarnation',
@@ -373,6 +379,11 @@ const INTERNAL: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'release-snapshot',
   'clone-remote',
   'adopt-base-records',
+  'lend-chunks',
+  'note-loan',
+  'return-chunks',
+  'begin-flatten',
+  'flatten',
   'set-access',
   'attach-volume',
   'detach-volume',
@@ -391,6 +402,7 @@ const ON_ANY: ReadonlySet<Operation['op']> = new Set<Operation['op']>([
   'clone-remote',
   'destroy-volume',
   'release-snapshot',
+  'lend-chunks',
 ]);
 
 /**
@@ -411,6 +423,7 @@ const BESIDE_EXCLUSIVE: ReadonlySet<Operation['op']> = new Set<Operation['op']>(
   'release-locks',
   'release-snapshot',
   'move-inline',
+  'repack',
   'resume-caching',
   'snapshot-before-outage',
 ]);

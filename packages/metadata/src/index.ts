@@ -1,5 +1,6 @@
 export { type AppliedStep, apply, dryRun, type Outcome, outcomeOf } from './apply.ts';
 export { check } from './check/check.ts';
+export { nextLoanRequest } from './clones/loans.ts';
 export {
   BaseMemory,
   type BaseOrigin,
@@ -26,8 +27,10 @@ export {
   type RegionUse,
   regionUses,
   treeAfter,
+  usedBytesOf,
 } from './content/chunk-use.ts';
 export { REGION_BYTES } from './content/content-editor.ts';
+export { type HeldRange, heldRanges, pinsText } from './content/held-ranges.ts';
 export {
   type InlineFile,
   type InlinePiece,
@@ -56,6 +59,7 @@ export {
   standingOf,
   subtreesBelow,
 } from './delegation/positions.ts';
+export { FlattenPlanner } from './flatten/flatten-planner.ts';
 export { keyFromText, keyText } from './format/key-text.ts';
 export {
   type ChunkContents,

@@ -1,6 +1,8 @@
 /** Calls the function of each operation. */
 import { HoldfastError, type Operation, type OperationAnswer } from '@holdfast/protocol';
+import { lendChunks, noteLoan, returnChunks } from './clones/loans.ts';
 import type { Context } from './context.ts';
+import { beginFlatten, flatten } from './flatten/flatten.ts';
 import {
   attachVolume,
   detachVolume,
@@ -11,6 +13,7 @@ import {
 } from './operations/access.ts';
 import { noteAccesses, setAttributes } from './operations/attributes.ts';
 import { cloneVolume } from './operations/clones.ts';
+import { destroyVolume } from './operations/destroy.ts';
 import { fallocate, moveInline, writeExtents } from './operations/extents.ts';
 import { raiseGcWatermark } from './operations/gc-watermark.ts';
 import { enterIncarnation } from './operations/incarnation.ts';
@@ -33,6 +36,7 @@ import {
   releaseForRemoteClone,
 } from './operations/remote-clones.ts';
 import { rename } from './operations/rename.ts';
+import { repack } from './operations/repack.ts';
 import { acknowledgeRollback, rollbackVolume } from './operations/rollback.ts';
 import {
   closeSession,
@@ -42,10 +46,9 @@ import {
   openSession,
   releaseOrphans,
 } from './operations/sessions.ts';
-import { createSnapshot, removeSnapshot } from './operations/snapshots.ts';
+import { createSnapshot, keepSnapshot, removeSnapshot } from './operations/snapshots.ts';
 import { trashVolume, untrashVolume } from './operations/trash.ts';
 import {
-  destroyVolume,
   downgradeDelegation,
   initVolume,
   returnDelegation,
@@ -73,11 +76,17 @@ const OPERATIONS: {
   'create-snapshot': createSnapshot,
   'snapshot-before-outage': snapshotBeforeOutage,
   'remove-snapshot': removeSnapshot,
+  'keep-snapshot': keepSnapshot,
   'clone-volume': cloneVolume,
   'hold-snapshot': holdForRemoteClone,
   'release-snapshot': releaseForRemoteClone,
   'clone-remote': cloneRemote,
   'adopt-base-records': adoptBaseRecords,
+  'lend-chunks': lendChunks,
+  'note-loan': noteLoan,
+  'return-chunks': returnChunks,
+  'begin-flatten': beginFlatten,
+  flatten,
   'rollback-volume': rollbackVolume,
   'acknowledge-rollback': acknowledgeRollback,
   create,
@@ -89,6 +98,7 @@ const OPERATIONS: {
   'write-extents': writeExtents,
   fallocate,
   'move-inline': moveInline,
+  repack,
   'set-xattr': forOwners(setXattr),
   'remove-xattr': forOwners(removeXattr),
   'note-accesses': noteAccesses,

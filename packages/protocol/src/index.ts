@@ -45,6 +45,7 @@ export * from './file-system/shared-memory.ts';
 export * from './ids.ts';
 export { LIMITS, storableTime } from './limits.ts';
 export { DELEGATION_TUNING } from './shard/delegation-tuning.ts';
+export * from './shard/flatten.ts';
 export * from './shard/no-cache.ts';
 export * from './shard/operations.ts';
 export * from './shard/owner-operations.ts';
@@ -58,6 +59,7 @@ export { parseDuration, parseSize } from './text/quantities.ts';
 export { bytesText, countText, durationText, nameBytes, nameText } from './text/texts.ts';
 export * from './versions.ts';
 export * from './volumes/block-volumes.ts';
+export * from './volumes/clone-families.ts';
 export * from './volumes/databases.ts';
 export * from './volumes/default-schedules.ts';
 export type * from './volumes/fsck.ts';
@@ -88,6 +90,7 @@ export * from './volumes/snapshot-names.ts';
 export * from './volumes/trash.ts';
 export {
   checkVolumeName,
+  keptNameOf,
   type MeantVolume,
   nameAndNumber,
   replacedText,

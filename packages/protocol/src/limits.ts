@@ -98,7 +98,7 @@ export const LIMITS = {
   locksPerInodeMax: 4096,
   /** Chunks that a peer asks a shard about at a time. */
   knownChunksMax: 1024,
-  /** Ranges of one write-extents or move-inline. */
+  /** Ranges of one write-extents, move-inline or repack. */
   writeExtentsMax: 4096,
   /** Files of one note-accesses: bounds the time for which it holds up a shard. */
   accessesMax: 256,
@@ -114,14 +114,6 @@ export const LIMITS = {
   directoryDepthMax: 16_384,
   /** Snapshots of one volume: their generations are one record. */
   snapshotsMax: 4096,
-  /** Clones of one snapshot, and how deep clones of clones go: bounds reading through them. */
-  clonesMax: 256,
-  cloneDepthMax: 8,
-  /**
-   * Trees that rollbacks left behind in a volume, and that its snapshots or their dependents still
-   * need.
-   */
-  treesMax: 256,
   /** Changes in one reply to 'difference'. A larger count is capped, not refused. */
   differencesMax: 1024,
   /** Voters of one shard. */

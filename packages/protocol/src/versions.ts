@@ -26,11 +26,18 @@ import { HoldfastError } from './errors/errors.ts';
  *    New objects of the bucket are sealed by the present authority.
  *    While one host writes alone beside a witness, a snapshot keeps each volume's last state with two copies.
  *    Restores and receives are not held to the quota. A volume that is partly restored, or had no backup, is marked.
+ *    Safety snapshots expire unless they are kept, removed repositories are noted, and a renamed volume notes its former names.
+ *    Repacking moves the bytes of snapshots, too.
  *    A repository's saved settings have only its own secrets, unless it is named to hold all.
  *    A volume notes its last backup in several repositories, and peers look whether those are still there.
  *    Mounts report how full block volumes are and write them back for snapshots, and drivers report refused database servers.
+ *    Clones and rolled back volumes are flattened, share chunks, and borrow them from other shards. A clone's origin can be destroyed.
+ *    Idle shards send fewer heartbeats, and Raft's messages count as signs of life.
  */
 export const FEATURE_LEVEL: number = 4;
+
+/** The feature level from which peers send fewer heartbeats while they are idle. */
+export const IDLE_LEVEL = 4;
 
 /** The feature level of a cluster, by its map. It is 1 while there is no map. */
 export function levelOf(map: { readonly level?: number } | undefined): number {
@@ -41,16 +48,16 @@ export function levelOf(map: { readonly level?: number } | undefined): number {
 export function checkCallerLevel(supported: number, level: number): void {
   const oldest = FEATURE_LEVEL - 1;
   if (supported >= Math.max(level, oldest)) return;
-  const reason =
+  const here = `this build of Holdfast supports only level ${supported}; upgrade this host`;
+  const message =
     supported < level
-      ? `the cluster is at feature level ${level}`
-      : `a peer runs a build that works only beside those of feature level ${oldest} or higher`;
-  throw new HoldfastError(
-    'OTHER_VERSION',
-    `${reason}, and this build of Holdfast supports only level ${supported}; upgrade this host`,
-    { detail: { supported, level } },
-  );
+      ? `the cluster is at feature level ${level}, and ${here}`
+      : `a peer runs a build that works only beside those of feature level ${oldest} or higher, and ${here}. ${SKIPPING_LEVELS}`;
+  throw new HoldfastError('OTHER_VERSION', message, { detail: { supported, level } });
 }
+
+/** The upgrade step for a cluster with builds that are too old to run beside this one. */
+export const SKIPPING_LEVELS: string = `Either upgrade all hosts to a build of level ${FEATURE_LEVEL - 1} first, or stop Holdfast on all of them and install one of level ${FEATURE_LEVEL}; then run 'holdfast cluster upgrade --finish'`;
 
 /** The refusal of something that a later build has stored. It is not damage: nothing may be repaired or discarded. */
 export function newerFormat(what: string): HoldfastError {

@@ -10,6 +10,8 @@ export type TrashChange =
       readonly op: 'begin-rename';
       readonly name: string;
       readonly to: string;
+      /** It is to go on under the new name: it keeps its schedules, and notes the old name. Since feature level 4. */
+      readonly staysInUse?: boolean;
       readonly since?: number;
     }
   /** The shard has made the volume unreachable: it is in the trash, and its name is free again. */
@@ -36,7 +38,7 @@ export type TrashChange =
     }
   /**
    * Begins to delete a volume of the trash for good; `isDue`: only when its time is over. NOT_FOUND; EBUSY while
-   * it has clones, in the trash or not.
+   * it has clones, in the trash or not, below feature level 4.
    */
   | {
       readonly op: 'delete-trash';

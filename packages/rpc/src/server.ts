@@ -30,7 +30,7 @@ import {
 import { listenFailure } from './addresses.ts';
 import { checkCallerVersion } from './caller-version.ts';
 import { describeCertificate, verifyCertificate } from './certificates.ts';
-import { RPC } from './messages.ts';
+import { RPC, type RpcAnswer } from './messages.ts';
 
 /** Metadata key under which an error travels whole. */
 export const ERROR_KEY = 'holdfast-error-bin';
@@ -101,7 +101,8 @@ export class RpcServer {
     this.server = new Server({
       'grpc.max_receive_message_length': 2 * LIMITS.frameBytesMax,
       'grpc.max_send_message_length': 2 * LIMITS.frameBytesMax,
-      'grpc.keepalive_time_ms': 2_000,
+      // Only to clear up after hosts that are gone: whoever waits for an answer watches its connection itself.
+      'grpc.keepalive_time_ms': 15_000,
       'grpc.keepalive_timeout_ms': 3_000,
     });
     this.#joining = new Server({
@@ -164,11 +165,11 @@ export class RpcServer {
    * Adds a unary method, whose handler sees no request but of the shape given. `roles` 'anyone' lets
    * callers in without a certificate.
    */
-  handle<Request>(
-    path: string,
+  handle<Path extends string, Request>(
+    path: Path,
     roles: readonly TokenRole[] | 'anyone',
     shape: ShapeOf<Request>,
-    handler: (call: RpcCall<Request>) => Promise<unknown>,
+    handler: (call: RpcCall<Request>) => Promise<RpcAnswer<Path>>,
   ): void {
     const answer = async (call: Unary): Promise<Buffer> => {
       if (roles === 'anyone') checkCallerVersion(call, this.#level);

@@ -30,6 +30,7 @@ import {
   type SessionId,
   type ShardId,
   type View,
+  type ViewAnswers,
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
@@ -103,6 +104,11 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'hold-snapshot',
   'release-snapshot',
   'adopt-base-records',
+  'lend-chunks',
+  'note-loan',
+  'return-chunks',
+  'begin-flatten',
+  'flatten',
   'raise-gc-watermark',
   'prepare-level',
   'recall-delegations',
@@ -122,6 +128,7 @@ const INTERNAL_OPERATIONS: ReadonlySet<OperationName> = new Set<OperationName>([
   'reclaim',
   'chunks-collected',
   'move-inline',
+  'repack',
   'snapshot-before-outage',
   'enter-incarnation',
 ]);
@@ -376,7 +383,7 @@ export class VolumeShards {
   async look(
     { shard, volume, view }: { shard: ShardId; volume: VolumeNumber; view: View },
     signal?: AbortSignal,
-  ): Promise<unknown> {
+  ): Promise<ViewAnswers[View['view']]> {
     return this.service(shard).view({ session: INTERNAL_SESSION, volume, view }, signal);
   }
 
@@ -489,6 +496,8 @@ export class VolumeShards {
   #bound(connection: WireRequest['connection']): void {
     if (this.#connections.has(connection)) return;
     this.#connections.add(connection);
+    // A reset that comes after a long silence may be that of a host which has booted again.
+    connection.watchClosely();
     connection.onClose(() => this.#left(connection));
   }
 

@@ -25,7 +25,7 @@ import {
   STAGE_PREFIX,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { scheduledTime } from '@holdfast/schedule';
+import { safetyTermsOf, scheduledTime } from '@holdfast/schedule';
 
 /** Names of these snapshots: those that are removed in any case, and those that a repository keeps one of. */
 const NAME = /^holdfast-backup-([0-9a-f]{10})$/;
@@ -150,7 +150,7 @@ async function findNamed(client: ClusterClient, { volume, name }: Named): Promis
   );
 }
 
-/** Runs a task with a snapshot that exists; one of a schedule is not removed meanwhile. NOT_FOUND. */
+/** Runs a task with a snapshot that exists; one of a schedule, or one that expires, is not removed meanwhile. NOT_FOUND. */
 async function withNamed<T>(
   client: ClusterClient,
   named: Named,
@@ -169,7 +169,8 @@ async function withNamed<T>(
     );
   };
   // Nobody else removes what a user made.
-  if (scheduledTime(named.name) === undefined) return run();
+  if (scheduledTime(named.name) === undefined && safetyTermsOf(snapshot) === undefined)
+    return run();
   const start = SNAPSHOT_HOLDS_AT + snapshot.generation;
   const fileSystem = client.fileSystem();
   await setLock(fileSystem, present, { start, type: 'read' });

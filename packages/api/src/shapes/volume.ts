@@ -53,6 +53,11 @@ export const VOLUME = z
   .object({
     number: VOLUME_NUMBER,
     name: z.string(),
+    formerNames: z
+      .array(z.string())
+      .readonly()
+      .optional()
+      .describe('the last few, the newest last'),
     shard: SHARD_NUMBER,
     policy: POLICY,
     usedBytes: COUNT.optional().describe(
@@ -109,6 +114,9 @@ export const VOLUME = z
         snapshot: z.string(),
         generation: z.int(),
         shard: SHARD_NUMBER.optional().describe('of the snapshot, where the clone is in another'),
+        ancestor: VOLUME_NUMBER.optional().describe(
+          'once that volume is deleted: the one before it, or the first of its family',
+        ),
       })
       .optional()
       .describe('of a clone'),

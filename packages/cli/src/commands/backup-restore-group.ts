@@ -1,5 +1,5 @@
 /** What `holdfast backup restore` does with a group of volumes. */
-import { listSnapshots, noneRestored, type Repository, type RestoreCounts } from '@holdfast/backup';
+import { noneRestored, type Repository, type RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { bytesText, countText, describeFailure, HoldfastError } from '@holdfast/protocol';
@@ -8,9 +8,9 @@ import {
   restoreToVolume,
   type WorkReport,
 } from '@holdfast/volume-jobs/backup/backup-volume';
-import { chooseBackup } from '@holdfast/volume-jobs/backup/choose-backup';
-import { backedUpVolume, chooseGroup } from '@holdfast/volume-jobs/backup/group-backups';
-import { withoutDrills } from '@holdfast/volume-jobs/backup/lineage';
+import { chooseBackup, listBackups } from '@holdfast/volume-jobs/backup/choose-backup';
+import { chooseGroup } from '@holdfast/volume-jobs/backup/group-backups';
+import { backedUpVolume, withoutDrills } from '@holdfast/volume-jobs/backup/lineage';
 import {
   openPlace,
   type PlaceOptions,
@@ -30,6 +30,7 @@ import { timeText } from '@holdfast/volume-jobs/time-text';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import type { Output } from '../output.ts';
+import { expiryLines, keptExpiry } from '../snapshots.ts';
 import { warningTo } from '../warnings.ts';
 import { ID_SHOWN, lockWait, namingDamaged, restoring, working } from './backup-work.ts';
 
@@ -144,13 +145,13 @@ async function chooseMembers(
   },
   output: Output,
 ) {
+  const { clusterId } = client.cluster.map;
+  const present = await client.volumes.list();
   const all = await namingDamaged(output, (onDamaged) =>
-    listSnapshots(repository, undefined, onDamaged),
+    listBackups(repository, { cluster: { clusterId, volumes: present }, onDamaged }),
   );
   const of = id === 'latest' ? undefined : (await chooseBackup(repository, id)).id;
-  const { clusterId } = client.cluster.map;
   const offered = of === undefined ? withoutDrills(all, clusterId) : all;
-  const present = await client.volumes.list();
   const { members, guessed, absent, passedOver } = chooseGroup(offered, group, {
     of,
     clusterId,
@@ -159,7 +160,7 @@ async function chooseMembers(
   if (overwrites && guessed.length > 0)
     throw guessRefused(group.project, guessed, `--volume ${[...members.keys()].join(',')}`);
   const { warn } = warningTo(output);
-  for (const why of passedOver) warn(`${why}, and is passed over`);
+  for (const why of passedOver) warn(`${why}, and is skipped`);
   const staying = (isInPlace ? present : [])
     .filter((volume) => isSelected(group, volume) && !members.has(volume.name))
     .map(({ name }) => name)
@@ -267,7 +268,16 @@ function memberValue({
   policy,
 }: MemberResult): unknown {
   const { snapshot } = request;
-  return { id: snapshot.id, volume: backedUpVolume(snapshot), to, way, ...counts, kept, ...policy };
+  return {
+    id: snapshot.id,
+    volume: backedUpVolume(snapshot),
+    to,
+    way,
+    ...counts,
+    kept,
+    ...keptExpiry(kept),
+    ...policy,
+  };
 }
 
 function linesOf(
@@ -285,5 +295,6 @@ function linesOf(
     `${backup} is restored to ${to}: ${countText(counts.files, 'file')}, ${bytesText(counts.bytesWritten)}`,
     ...policyLines(policy).map((line) => `  ${line}`),
     ...(kept === undefined ? [] : [`  what was there until now is kept as ${kept}`]),
+    ...expiryLines(kept).map((line) => `  ${line}`),
   ];
 }

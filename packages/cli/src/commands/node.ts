@@ -25,11 +25,11 @@ const FLAGS = {
   '--out-after <duration>': 'time down after which its data is copied elsewhere (default: 10m)',
   '--capacity <size>': 'bytes that chunks may take (default: all of the disk)',
   '--repair-interval <duration>':
-    'time between comparisons of chunks with other peers (default: 10s)',
+    'time between comparisons of chunks with other peers (default: 10s; up to 1m while idle)',
   '--repair-rate <size>':
     'bytes per second that repair copies at most (default: 100M; 0: no limit)',
   '--orphan-age <duration>':
-    'time after which chunks of writes that were given up are freed (default: 1d)',
+    'time after which chunks of uncommitted writes are freed (default: 1d)',
   '--warm-after <duration>': 'time after which a second read moves data to an SSD (default: 2m)',
   '--compress-after <duration>': 'time after which cold data is compressed (default: 7d)',
   '--seeds <host[:port],...>': 'where to look for peers when the known addresses do not answer',
@@ -65,9 +65,12 @@ export function addNode(program: Command): void {
       ...(typeof options['config'] === 'string' ? { file: options['config'] } : {}),
     });
     const mounts = new UnsupervisedMounts(dataDirectory);
-    mounts.watch();
     const hostParts = () => [...mounts.down, ...supervised()];
-    await runPeer(() => startPeer(config, { hostParts }));
+    await runPeer(async () => {
+      const peer = await startPeer(config, { hostParts });
+      peer.core.teardown.add('unsupervised mounts', mounts.watch(peer.core.workers));
+      return peer;
+    });
   });
   node
     .command('ls')
@@ -85,7 +88,9 @@ export function addNode(program: Command): void {
   addReplace(node);
   node
     .command('rm <peer>')
-    .description('forget a peer for good: its data is copied elsewhere, its certificates end')
+    .description(
+      'remove a peer permanently: its data is copied elsewhere, and its certificates are revoked',
+    )
     .option('--force', 'even when it is up, or has data that others do not have yet')
     .action(async (peer: string, options: { force?: boolean }, command: Command) => {
       const context = contextOf(command);

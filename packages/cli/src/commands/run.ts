@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import type { Admin } from '@holdfast/api/client';
 import { processUsing } from '@holdfast/data-directory/process-using';
 import {
   driverStateDirectory,
@@ -18,6 +17,7 @@ import { endSoon, stopSignal } from '@holdfast/host/stop-signal';
 import { type Part, Supervisor } from '@holdfast/host/supervisor';
 import { lastingEngineSocket } from '@holdfast/install/container/engine-socket';
 import { HoldfastError } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { createLog } from '@holdfast/runtime/create-log';
 import { type Command, Option } from 'commander';
 import { adminAt } from '../admin.ts';
@@ -130,7 +130,8 @@ async function runHost(
   command: Command,
   options: RunOptions,
 ): Promise<void> {
-  const supervisor = new Supervisor(report);
+  const workers = new Workers(log);
+  const supervisor = new Supervisor(report, workers);
   const engine = lastingEngineSocket();
   const openFront = async () => {
     if (!options.isMountAlone) refuseSecond(dataDirectory);
@@ -166,7 +167,7 @@ async function runHost(
       if (options.mount) killMountDaemon(mountPoint(options.mountPath));
       supervisor.reload();
     };
-    watchRejoin({ member, read, reload, report });
+    watchRejoin({ member, read, reload, report, workers });
     await stopSignal();
     await supervisor.stop();
     endSoon();
@@ -257,19 +258,11 @@ function mayHaveBackups(dataDirectory: string): () => Promise<boolean> {
       const admin = adminAt({ dataDirectory });
       const { repositories } = await admin('GET /v1/repositories');
       heardMs = performance.now();
-      return repositories.length > 0 || (await hasMirrors(admin));
+      return repositories.length > 0 || (await admin('GET /v1/mirrors')).mirrors.length > 0;
     } catch {
       return performance.now() - heardMs > UNHEARD_MS_MAX;
     }
   };
-}
-
-/** A leader of the build before does not know the question. */
-function hasMirrors(admin: Admin): Promise<boolean> {
-  return admin('GET /v1/mirrors').then(
-    ({ mirrors }) => mirrors.length > 0,
-    () => false,
-  );
 }
 
 /** Throws DIRECTORY_IN_USE; the parts would say so themselves, and be started again for ever. */

@@ -391,7 +391,7 @@ it('blames a leader that cannot be reached before the peers that it does not hea
   const peers = [peer(1, { state: 'down' }), peer(2), peer(3, { state: 'down' })];
   const { reasons } = lookAt({ shards, peers, silent: members.slice(1) });
   expect(reasons.map(({ code }) => code)).toEqual(['peer.silent', 'peer.down', 'peer.down']);
-  for (const { fix } of reasons.slice(1)) expect(fix).toMatch(/^see to n2 first/);
+  for (const { fix } of reasons.slice(1)) expect(fix).toMatch(/^check n2 first/);
 });
 
 it('is not ok while synced writes are on too few voters', () => {
@@ -488,7 +488,7 @@ describe('an error names the volumes', () => {
     expect(reasons.filter(({ severity }) => severity === 'error')).toMatchObject([
       {
         code: 'shard.leaderless',
-        message: 'all volumes stand still: shards 0, 1, 2 have no leader without n2, n3',
+        message: 'I/O is blocked on all volumes: shards 0, 1, 2 have no leader without n2, n3',
         fix: expect.stringMatching(/^start n2, n3,/),
       },
     ]);

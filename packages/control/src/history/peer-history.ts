@@ -6,7 +6,11 @@ import { type CatchUpPoint, catchUp, firstCatchUpPoint } from '@holdfast/history
 import type { EventOutbox } from '@holdfast/history/events/outbox';
 import { HistoryStore, type ReportingHost } from '@holdfast/history/history-store';
 import { HISTORY_LIMITS } from '@holdfast/history/limits';
-import { type AskHistory, HISTORY_QUESTION } from '@holdfast/history/questions';
+import {
+  type AskHistory,
+  HISTORY_QUESTION,
+  type HistoryAnswers,
+} from '@holdfast/history/questions';
 import { historyPeers } from '@holdfast/history/reports/history-peers';
 import type { LoadMeter } from '@holdfast/history/reports/load-meter';
 import {
@@ -28,10 +32,18 @@ import type { MapCache } from '@holdfast/shard/system/map-cache';
 import type { PeerIdentity, WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    history: HistoryAnswers[keyof HistoryAnswers];
+  }
+}
+
 /** The `source` of a peer's reports. */
 const PEER_SOURCE = 'peer';
 /** Milliseconds between two saves of the load, and between two comparisons with the other peers. */
 const SAVE_MS = 60_000;
+/** The same while no volume is used: a save writes several pages for each host. */
+const IDLE_SAVE_MS = 300_000;
 /** Milliseconds between two estimates of the days until full. */
 const FORECAST_EVERY_MS = 600_000;
 /** Milliseconds that another peer has to answer a question, and the chunk store to tell its space. */
@@ -71,14 +83,14 @@ export class PeerHistory {
   constructor(options: PeerHistoryOptions) {
     this.#options = options;
     this.#saves = options.workers.add('history-saving', SAVE_MS, (_, failed) => this.#save(failed));
-    this.#comparisons = options.workers.add(
-      'history-comparison',
-      HISTORY_LIMITS.reportMs,
-      this.#compare.bind(this),
-    );
+    this.#comparisons = options.workers
+      .add('history-comparison', HISTORY_LIMITS.reportMs, this.#compare.bind(this))
+      .wakeOn(options.workers.activity('local-shards').onChange, SAVE_MS);
     const { outbox, map, meter, space } = options;
     this.#reporter = new Reporter({
       source: PEER_SOURCE,
+      workers: options.workers,
+      isPeer: true,
       outbox,
       map: () => map.current,
       send: (peer, report, signal) => this.#send(peer, report, signal),
@@ -199,7 +211,7 @@ export class PeerHistory {
 
   #askerOf(peer: PeerNumber, signal?: AbortSignal): AskHistory {
     const how = { deadlineMs: ANSWER_MS_MAX, ...(signal && { signal }) };
-    return (question) => this.#options.peers.to(peer).call(RPC.history, question, how);
+    return (question) => this.#options.peers.to(peer).call(RPC.history, question, how) as never; // the row of that question
   }
 
   start(): void {
@@ -217,7 +229,8 @@ export class PeerHistory {
   async #save(failed: OnFailure): Promise<number> {
     const nowMs = performance.now();
     await this.#withStore(async (store) => {
-      if (nowMs - this.#savedMs < SAVE_MS) {
+      const isIdle = this.#failure === undefined && !store.rings.hasUnsavedTraffic;
+      if (nowMs - this.#savedMs < (isIdle ? IDLE_SAVE_MS : SAVE_MS)) {
         // On a full disk each try would write the whole file.
         if (this.#failure === undefined) await store.saveEvents();
       } else {
@@ -230,7 +243,7 @@ export class PeerHistory {
       await store.forecast();
     });
     if (this.#failure !== undefined) failed(this.#failure);
-    return this.#opened === undefined ? SAVE_MS : this.#savedMs + SAVE_MS - performance.now() + 1;
+    return SAVE_MS - ((performance.now() - this.#savedMs) % SAVE_MS) + 1;
   }
 
   async #withStore(work: (store: HistoryStore) => Promise<void>): Promise<void> {
@@ -247,15 +260,20 @@ export class PeerHistory {
     const { self, map } = this.#options;
     const all = historyPeers(map.current);
     const others = all.includes(self) ? all.filter((peer) => peer !== self) : [];
+    let hasMissed = false;
     for (const peer of others) {
       const { store, first } = await this.#open();
       const from = this.#points.get(peer) ?? first;
       await catchUp(store, this.#askerOf(peer, signal), from, Date.now()).then(
         (point) => this.#points.set(peer, point),
-        failed,
+        (error: unknown) => {
+          hasMissed = true;
+          failed(error);
+        },
       );
     }
     // Until the first comparison, this peer's answers lack all that happened while it was away.
-    return others.some((peer) => this.#points.has(peer)) ? SAVE_MS : HISTORY_LIMITS.reportMs;
+    if (!others.some((peer) => this.#points.has(peer))) return HISTORY_LIMITS.reportMs;
+    return hasMissed ? SAVE_MS : IDLE_SAVE_MS;
   }
 }

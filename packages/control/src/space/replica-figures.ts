@@ -35,6 +35,12 @@ import { z } from 'zod';
 import { CostlyResult } from './costly-result.ts';
 import { isUnchangedSince } from './unchanged.ts';
 
+declare module '@holdfast/rpc' {
+  interface RpcAnswers {
+    figures: Answer<unknown>;
+  }
+}
+
 const QUESTION = z.strictObject({
   about: z.enum(['records', 'repositories', 'usage', 'chunks', 'unchanged']),
   shard: z.int().min(0).max(65_534) as unknown as z.ZodType<ShardId>,
@@ -59,8 +65,8 @@ interface CountedChunks {
   /** When the count began, ISO 8601. */
   readonly countedAt: string;
   readonly volumes: readonly (readonly [VolumeNumber, ChunkContents])[];
-  /** See BreakdownInput. Builds before feature level 3 leave it out. */
-  readonly freed?: readonly (readonly [VolumeNumber, number])[];
+  /** See BreakdownInput. */
+  readonly freed: readonly (readonly [VolumeNumber, number])[];
 }
 
 interface Answer<T> {

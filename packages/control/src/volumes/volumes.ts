@@ -2,6 +2,7 @@
 
 import {
   type BackupSource,
+  codeOf,
   type Database,
   databaseAdvice,
   describeFailure,
@@ -115,7 +116,7 @@ export class VolumeLifecycle {
     // Made before: the snapshot may have lost its name since.
     const isKnown = known?.volumeName === volume && known.snapshot === snapshot;
     const found = isKnown ? known : await this.#snapshots.origin(volume, snapshot);
-    const { volumeName: _, shard: _shard, ...origin } = found;
+    const { volumeName: _, shard: _shard, ancestor: _ancestor, ...origin } = found;
     const snapshotBytes =
       isKnown || wantedBytes === undefined
         ? undefined
@@ -212,10 +213,25 @@ export class VolumeLifecycle {
    * Gives a volume another name. If this is interrupted, the leader of the system shard ends it. Throws as {@link remove}, EEXIST,
    * and a refusal below feature level 3.
    */
-  async rename(name: string, to: string, when: AskedSince = {}): Promise<void> {
-    const change = { op: 'begin-rename', name, to, since: await this.#since(when) } as const;
-    const { volume, removal } = await this.#registry.execute(change);
+  async rename(
+    name: string,
+    to: string,
+    { staysInUse = false, ...when }: AskedSince & { readonly staysInUse?: boolean } = {},
+  ): Promise<VolumeRecord> {
+    const how = { since: await this.#since(when), ...(staysInUse && { staysInUse }) };
+    const { volume, removal } = await this.#registry.execute({
+      op: 'begin-rename',
+      name,
+      to,
+      ...how,
+    });
     await this.#remove(volume, removal);
+    const { volume: now } = await this.#registry.view({ view: 'volume', name: to });
+    if (now !== undefined && now.number === volume?.number) return now;
+    throw new HoldfastError(
+      'CONFLICT',
+      `the name '${to}' was given or taken away at the same moment; see 'holdfast volume ls'`,
+    );
   }
 
   #remove(volume: VolumeRecord | undefined, removal: Removal | undefined): Promise<RemovedVolume> {
@@ -229,7 +245,11 @@ export class VolumeLifecycle {
     { force, revision, keepMs, renamedTo }: Removal,
   ): Promise<RemovedVolume> {
     const operation = { op: 'trash-volume', force, revision } as const;
-    const answer = await this.#orCancel(volume, operation);
+    const answer = await this.#orCancel(
+      volume,
+      operation,
+      renamedTo === undefined ? 'removal' : 'renaming',
+    );
     if (answer === undefined) return this.#forget(volume, 0);
     const { snapshots = 0 } = answer;
     const until = new Date(Date.now() + keepMs).toISOString();
@@ -252,8 +272,7 @@ export class VolumeLifecycle {
   }
 
   /**
-   * Deletes a volume of the trash for good; with `isDue` only if its time is over. False: it is not. NOT_FOUND, EBUSY
-   * while it has clones.
+   * Deletes a volume of the trash for good; with `isDue` only if its time is over. False: it is not. NOT_FOUND.
    */
   async deleteTrashed(
     number: VolumeNumber,
@@ -273,6 +292,7 @@ export class VolumeLifecycle {
   async #orCancel(
     { shard, number, name }: VolumeRecord,
     operation: Extract<Operation, { op: 'trash-volume' | 'destroy-volume' }>,
+    work = 'removal',
   ): Promise<OperationAnswer | undefined> {
     try {
       return await this.#run(shard, number, operation);
@@ -281,7 +301,7 @@ export class VolumeLifecycle {
       if (GONE.has(error.code)) return undefined;
       // ENOSPC is of the leader's log, not of the shard: another try may take effect, or may have.
       if (error.kind !== 'refusal' || error.code === 'ENOSPC')
-        throw unfinished(`the removal of volume '${name}' is not finished`, error);
+        throw unfinished(`the ${work} of volume '${name}' is not finished`, error);
       const { revision } = operation;
       await this.#registry.execute({
         op: 'cancel-remove',
@@ -309,20 +329,25 @@ export class VolumeLifecycle {
   async #finishRemove(volume: VolumeRecord): Promise<void> {
     // A clone whose making was given up may be there all the same, and would hold its snapshot.
     if (volume.from !== undefined) await this.#destroyAnyway(volume);
-    await this.#release(volume);
+    if (!(await this.#release(volume))) return;
     await this.#registry.execute({ op: 'finish-remove', volume: volume.number });
   }
 
   /**
    * Shuts a clone out of its own shard for ever: a try to make it may still be under way. One elsewhere than its snapshot
-   * releases that then.
+   * releases that then. False: its own clones need the snapshot a little longer, and the leader of the system shard tries again.
    */
-  async #release({ shard, number, from }: VolumeRecord): Promise<void> {
-    if (from === undefined) return;
-    const { volume, generation } = from;
-    await this.#run(shard, number, { op: 'release-snapshot', generation, by: number });
-    if (from.shard === undefined) return;
-    await this.#run(from.shard, volume, { op: 'release-snapshot', generation, by: number });
+  async #release({ shard, number, from }: VolumeRecord): Promise<boolean> {
+    if (from === undefined) return true;
+    const release = { op: 'release-snapshot', generation: from.generation, by: number } as const;
+    try {
+      await this.#run(shard, number, release);
+    } catch (error) {
+      if (codeOf(error) === 'EBUSY') return false;
+      throw error;
+    }
+    if (from.shard !== undefined) await this.#run(from.shard, from.volume, release);
+    return true;
   }
 
   async #destroyAnyway({ shard, number }: VolumeRecord): Promise<void> {

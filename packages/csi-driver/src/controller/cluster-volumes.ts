@@ -2,8 +2,13 @@
 import type { Admin } from '@holdfast/api/client';
 import type { ShownStatus } from '@holdfast/api/shapes/status';
 import type { ClusterClient } from '@holdfast/client';
-import { levelOf, type Snapshot, type VolumePolicy, type VolumeRecord } from '@holdfast/protocol';
-import { keptNameOf } from '@holdfast/volume-jobs/rebuild/claims';
+import {
+  keptNameOf,
+  levelOf,
+  type Snapshot,
+  type VolumePolicy,
+  type VolumeRecord,
+} from '@holdfast/protocol';
 import { findVolume, requireVolume } from '../find-volume.ts';
 import { parseSnapshotId, type VolumeId } from '../names.ts';
 import { TRASH_MS_MIN } from './wanted-volume.ts';
@@ -26,13 +31,6 @@ export class ClusterVolumes {
 
   status(): Promise<ShownStatus> {
     return this.#admin('GET /v1/status');
-  }
-
-  /** Whether somebody fills the volume now. */
-  async isBeingFilled({ name }: VolumeRecord): Promise<boolean> {
-    const { incomplete } = await this.#admin('GET /v1/volumes/{name}/completeness', { name });
-    if (incomplete === undefined) return false;
-    return (await this.status()).leftVolumes.every(({ volume }) => volume !== name);
   }
 
   /** The volume of an id, also if it was deleted and is kept for its snapshots. */

@@ -2,13 +2,13 @@
 import { bytesText, countText, durationText } from '@holdfast/protocol/texts';
 import { DEFAULT_POLICY, POLICY_FIELDS, whyWrong } from '@holdfast/protocol/volume-policy';
 import { SimpleGrid } from '@mantine/core';
-import { Plus, Scaling, Trash2 } from 'lucide-react';
+import { Pencil, Plus, Scaling, Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { useLocation } from 'wouter';
 import { api, ask, type Shapes, sinceRevision, sinceRevisionOf } from '../api/client.ts';
-import { useDataHosts, useLive, useMirrorCopies } from '../api/live.ts';
+import { useDataHosts, useMirrorCopies } from '../api/live.ts';
 import { volumeNow } from '../api/looks.ts';
-import { useTrash } from '../api/trash.ts';
+import { volumePage } from '../parts/marks.tsx';
 import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Choice, Field, Tick } from './action.tsx';
 import { unless, useEdits } from './edits.ts';
@@ -189,24 +189,9 @@ function LimitForm({ volume }: { volume: Volume }) {
   );
 }
 
-/** Why a volume cannot be deleted for good, if it has clones. Those in the trash count too. */
-function useCloneObstacle(number: number): string | false {
-  const live =
-    useLive('/v1/volumes').data?.volumes.filter(({ from }) => from?.volume === number) ?? [];
-  const removed = useTrash().data?.volumes.filter(({ cloneOf }) => cloneOf === number) ?? [];
-  const names = [
-    ...live.map(({ name }) => name),
-    ...removed.map(({ name }) => `${name} (in the trash)`),
-  ];
-  return (
-    names.length > 0 &&
-    `its clones still show its data; delete them for good first: ${names.join(', ')}`
-  );
-}
-
 /** `holdfast volume rm` */
 export function RemoveVolume({ volume }: { volume: Volume }) {
-  const { name, policy, attachedTo } = volume;
+  const { name, policy } = volume;
   const [, navigate] = useLocation();
   const { trashMs = POLICY_FIELDS.trashMs.absent } = policy;
   const label = trashMs === 0 ? 'Delete' : 'Trash';
@@ -214,16 +199,13 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
     trashMs === 0
       ? 'The volume has no trash, so its files and snapshots are deleted for good.'
       : `The volume disappears from every host, with its files and snapshots. You can bring it back from the trash for ${durationText(trashMs)}.`;
-  const clones = useCloneObstacle(volume.number);
-  const inUse =
-    attachedTo.length > 0 &&
-    `it is attached to ${attachedTo.join(', ')}; stop the containers that use it, or if it was attached by hand, run '${holdfast('volume', 'detach', name)}' there`;
+  const inUse = inUseText(volume);
   return (
     <Action label={label} title={`${label} ${name}`} icon={Trash2}>
       <ActionForm
         verb={trashMs === 0 ? 'Delete for good' : 'Move to trash'}
         isHarmful
-        obstacle={inUse || (trashMs === 0 && clones)}
+        obstacle={inUse}
         confirmWith={trashMs === 0 ? name : undefined}
         effect={fate}
         command={holdfast('volume', 'rm', name, '--force')}
@@ -246,10 +228,51 @@ export function RemoveVolume({ volume }: { volume: Volume }) {
   );
 }
 
+/** `holdfast volume rename` */
+export function RenameVolume({ volume }: { volume: Volume }) {
+  return (
+    <Action label="Rename" title={`Rename ${volume.name}`} icon={Pencil}>
+      <RenameForm volume={volume} />
+    </Action>
+  );
+}
+
+function RenameForm({ volume }: { volume: Volume }) {
+  const { name, missing, field } = useNewName('');
+  const [, navigate] = useLocation();
+  const done = (): string => {
+    navigate(volumePage(name));
+    return `Volume ${volume.name} is called ${name} now.`;
+  };
+  return (
+    <ActionForm
+      verb="Rename"
+      missing={missing}
+      obstacle={inUseText(volume)}
+      effect="The volume keeps its snapshots, options, schedules and backups. Containers, Compose files and restricted tokens go by the name, so change those."
+      command={holdfast('volume', 'rename', volume.name, name)}
+      run={async ({ ifUnanswered }) => {
+        ifUnanswered(async () => (await volumeNow(name))?.number === volume.number && done());
+        const params = { path: { volume: volume.name }, query: await sinceRevisionOf(volume) };
+        await ask(api.POST('/v1/volumes/{volume}/rename', { params, body: { name } }));
+        return done();
+      }}
+    >
+      <Field label="New name" {...field} />
+    </ActionForm>
+  );
+}
+
+function inUseText({ name, attachedTo }: Volume): string | false {
+  return (
+    attachedTo.length > 0 &&
+    `it is attached to ${attachedTo.join(', ')}; stop the containers that use it, or if it was attached by hand, run '${holdfast('volume', 'detach', name)}' there`
+  );
+}
+
 /** `holdfast trash restore` and `holdfast trash empty` */
 export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) {
   const { name, number, bytes, snapshots } = removed;
-  const clones = useCloneObstacle(number);
   return (
     <>
       <Action label="Bring back" title={`Bring back ${name}`} look="row">
@@ -259,7 +282,6 @@ export function TrashActions({ removed }: { removed: Shapes['TrashedVolume'] }) 
         <ActionForm
           verb="Delete for good"
           isHarmful
-          obstacle={clones}
           confirmWith={name}
           effect={`Its files and ${countText(snapshots, 'snapshot')} are deleted${bytes === undefined ? '' : `, which gives back ${bytesText(bytes)} for each copy`}. Its backups stay.`}
           command={holdfast('trash', 'empty', name, `--number=${number}`)}

@@ -1344,9 +1344,9 @@ export interface paths {
                              * @enum {string}
                              */
                             type?: "file" | "block";
-                            /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                            /** @description bytes: the size limit, such as 10G; 0: no limit */
                             quotaBytes?: number;
-                            /** @description how many files and directories fit in; 0: no limit */
+                            /** @description the limit on files and directories; 0: no limit */
                             quotaInodes?: number;
                             /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                             replicas?: number;
@@ -1373,7 +1373,7 @@ export interface paths {
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
-                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
@@ -1570,9 +1570,9 @@ export interface paths {
                              * @enum {string}
                              */
                             type?: "file" | "block";
-                            /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                            /** @description bytes: the size limit, such as 10G; 0: no limit */
                             quotaBytes?: number;
-                            /** @description how many files and directories fit in; 0: no limit */
+                            /** @description the limit on files and directories; 0: no limit */
                             quotaInodes?: number;
                             /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                             replicas?: number;
@@ -1599,7 +1599,7 @@ export interface paths {
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
-                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
@@ -1668,7 +1668,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Give a volume that is not in use another name, as a removal and a restore would, but without a moment in the trash */
+        /** Give a volume that is not in use another name; it keeps its snapshots, schedules and backups */
         post: {
             parameters: {
                 query?: {
@@ -1685,6 +1685,11 @@ export interface paths {
                 content: {
                     "application/json": {
                         name: string;
+                        /**
+                         * @description also if it was bound to a claim of Kubernetes, whose PersistentVolume is gone
+                         * @default false
+                         */
+                        force?: boolean;
                     };
                 };
             };
@@ -1695,7 +1700,9 @@ export interface paths {
                         [name: string]: unknown;
                     };
                     content: {
-                        "application/json": components["schemas"]["Nothing"];
+                        "application/json": {
+                            volume: components["schemas"]["Volume"];
+                        };
                     };
                 };
                 /** @description Default Response */
@@ -2587,6 +2594,68 @@ export interface paths {
                         "application/json": {
                             /** @description one for each volume, in their order */
                             readonly snapshots: components["schemas"]["Snapshot"][];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/volumes/{volume}/snapshots/{name}/keep": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Keep a snapshot for good that would expire, or of which the status reminds */
+        post: {
+            parameters: {
+                query?: {
+                    /** @description from GET /v1/volumes/{volume}/since: no other volume of the name is meant */
+                    number?: number;
+                };
+                header?: never;
+                path: {
+                    volume: string;
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody?: never;
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            snapshot: components["schemas"]["Snapshot"];
                         };
                     };
                 };
@@ -5944,9 +6013,9 @@ export interface paths {
                              * @enum {string}
                              */
                             type?: "file" | "block";
-                            /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                            /** @description bytes: the size limit, such as 10G; 0: no limit */
                             quotaBytes?: number;
-                            /** @description how many files and directories fit in; 0: no limit */
+                            /** @description the limit on files and directories; 0: no limit */
                             quotaInodes?: number;
                             /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                             replicas?: number;
@@ -5973,7 +6042,7 @@ export interface paths {
                             bytesPerSecond?: number;
                             /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                             trashMs?: number;
-                            /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                            /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
@@ -6604,6 +6673,8 @@ export interface components {
         VolumeInput: {
             number: number;
             name: string;
+            /** @description the last few, the newest last */
+            readonly formerNames?: string[];
             shard: number;
             policy: {
                 /**
@@ -6611,9 +6682,9 @@ export interface components {
                  * @enum {string}
                  */
                 type?: "file" | "block";
-                /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                /** @description bytes: the size limit, such as 10G; 0: no limit */
                 quotaBytes: number;
-                /** @description how many files and directories fit in; 0: no limit */
+                /** @description the limit on files and directories; 0: no limit */
                 quotaInodes: number;
                 /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                 replicas: number;
@@ -6640,7 +6711,7 @@ export interface components {
                 bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
-                /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                 archiveAfterMs?: number;
                 /** @description owner of the volume's root */
                 uid: number;
@@ -6748,9 +6819,9 @@ export interface components {
                      * @enum {string}
                      */
                     type?: "file" | "block";
-                    /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                    /** @description bytes: the size limit, such as 10G; 0: no limit */
                     quotaBytes?: number;
-                    /** @description how many files and directories fit in; 0: no limit */
+                    /** @description the limit on files and directories; 0: no limit */
                     quotaInodes?: number;
                     /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                     replicas?: number;
@@ -6777,7 +6848,7 @@ export interface components {
                     bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
-                    /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                    /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                     archiveAfterMs?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
@@ -6941,7 +7012,7 @@ export interface components {
             /** @description somebody has said that it needs no backup */
             isOptedOut: boolean;
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";
@@ -6968,7 +7039,7 @@ export interface components {
         };
         FireInput: {
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";
@@ -7244,6 +7315,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -7263,6 +7341,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -7858,6 +7943,8 @@ export interface components {
         Volume: {
             number: number;
             name: string;
+            /** @description the last few, the newest last */
+            readonly formerNames?: string[];
             shard: number;
             policy: {
                 /**
@@ -7865,9 +7952,9 @@ export interface components {
                  * @enum {string}
                  */
                 type?: "file" | "block";
-                /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                /** @description bytes: the size limit, such as 10G; 0: no limit */
                 quotaBytes: number;
-                /** @description how many files and directories fit in; 0: no limit */
+                /** @description the limit on files and directories; 0: no limit */
                 quotaInodes: number;
                 /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                 replicas: number;
@@ -7894,7 +7981,7 @@ export interface components {
                 bytesPerSecond?: number;
                 /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                 trashMs?: number;
-                /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                 archiveAfterMs?: number;
                 /** @description owner of the volume's root */
                 uid: number;
@@ -8002,9 +8089,9 @@ export interface components {
                      * @enum {string}
                      */
                     type?: "file" | "block";
-                    /** @description bytes: how much fits in, such as 10G; 0: no limit */
+                    /** @description bytes: the size limit, such as 10G; 0: no limit */
                     quotaBytes?: number;
-                    /** @description how many files and directories fit in; 0: no limit */
+                    /** @description the limit on files and directories; 0: no limit */
                     quotaInodes?: number;
                     /** @description copies of the data, 1 to 7; a new number also applies to the data that is there */
                     replicas?: number;
@@ -8031,7 +8118,7 @@ export interface components {
                     bytesPerSecond?: number;
                     /** @description milliseconds: how long it can be brought back after it was removed, such as 7d; 0: none */
                     trashMs?: number;
-                    /** @description milliseconds: how long data lies unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
+                    /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                     archiveAfterMs?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
@@ -8195,7 +8282,7 @@ export interface components {
             /** @description somebody has said that it needs no backup */
             isOptedOut: boolean;
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";
@@ -8222,7 +8309,7 @@ export interface components {
         };
         Fire: {
             /**
-             * @description error: gone for good; warning: its way back is in doubt; none: it needs no way back
+             * @description error: lost permanently; warning: its recovery is at risk; none: it needs no backup
              * @enum {string}
              */
             level: "error" | "warning" | "ok" | "none";
@@ -8498,6 +8585,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */
@@ -8517,6 +8611,13 @@ export interface components {
              * @enum {string}
              */
             madeBy: "user" | "schedule" | "backup" | "receive" | "mirror" | "outage";
+            /** @description ISO 8601: when a snapshot from before a rollback or restore is removed, at the latest */
+            expiresAt?: string;
+            /**
+             * @description a user has asked that it stays
+             * @constant
+             */
+            isKept?: true;
             /** @description volumes that were cloned from it and exist */
             clones: number;
             /** @description what the volume used then */

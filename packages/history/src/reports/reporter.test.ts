@@ -1,4 +1,5 @@
 import type { ClusterMap } from '@holdfast/protocol';
+import { Workers } from '@holdfast/runtime';
 import { expect, it, onTestFinished } from 'vitest';
 import { EventOutbox } from '../events/outbox.ts';
 import { HISTORY_LIMITS } from '../limits.ts';
@@ -7,13 +8,15 @@ import { HOST_REPORT, type HostReport } from './report.ts';
 import { Reporter } from './reporter.ts';
 
 /** The first report of a driver whose worker fails with a long error. */
-async function firstReport(level: number): Promise<HostReport> {
+async function firstReport(): Promise<HostReport> {
   const sent = Promise.withResolvers<HostReport>();
-  const map = { level, peers: [{ number: 1 }] } as unknown as ClusterMap;
+  const map = { peers: [{ number: 1 }] } as unknown as ClusterMap;
   const reporter = new Reporter({
     source: 'volume-driver',
     outbox: new EventOutbox(),
-    workers: { failing: () => [{ name: 'w', failures: 3, failure: 'no\nway'.repeat(500) }] },
+    workers: Object.assign(new Workers(), {
+      failing: () => [{ name: 'w', failures: 3, failure: 'no\nway'.repeat(500) }],
+    }),
     measure: async () => ({}),
     map: () => map,
     send: async (_, report) => sent.resolve(report),
@@ -25,11 +28,7 @@ async function firstReport(level: number): Promise<HostReport> {
 
 it('reports failing workers, which a peer knows until the driver is silent', async () => {
   const last = new LastReports();
-  last.take('h1', await firstReport(3), 0);
+  last.take('h1', await firstReport(), 0);
   expect(last.failingWorkers(0)).toMatchObject([{ host: 'h1', name: 'w', failures: 3 }]);
   expect(last.failingWorkers(HISTORY_LIMITS.silentMs)).toEqual([]);
-});
-
-it('reports no workers below feature level 3', async () => {
-  expect(await firstReport(2)).toEqual({ source: 'volume-driver' });
 });

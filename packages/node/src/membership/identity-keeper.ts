@@ -10,7 +10,7 @@ import {
   mapQuestion,
   updatedMap,
 } from '@holdfast/protocol';
-import { type MapAnswer, RPC, RpcClient, splitAddress } from '@holdfast/rpc';
+import { RPC, RpcClient, splitAddress } from '@holdfast/rpc';
 import { authorityNumber, describeCertificate, type KeyPair } from '@holdfast/rpc/certificates';
 import { unsealKey } from '@holdfast/rpc/sealed-key';
 import type { Log, Workers } from '@holdfast/runtime';
@@ -60,6 +60,8 @@ export class IdentityKeeper {
   #isKeyOnRecord = false;
   /** Whether the files may differ from what is in use, or from their copy. */
   #isUnsettled = false;
+  /** Whether they were read again since the notes were last woken. */
+  #hasChanged = false;
 
   /** From now on, `identity.tls` has the rules of a replacement that the map tells of. */
   constructor(parts: IdentityKeeperParts) {
@@ -83,15 +85,21 @@ export class IdentityKeeper {
   start(isHeard: () => boolean): () => void {
     const { workers, map } = this.#parts;
     // Two, since a note waits for a leader, who may listen only when the files have changed.
-    const notes = workers.add('authority-notes', ROUND_MS, async () => {
-      await this.#note();
-      return ROUND_MS;
-    });
+    const notes = workers.add(
+      'authority-notes',
+      ROUND_MS,
+      async () => {
+        await this.#note();
+        return ROUND_MS;
+      },
+      'registry',
+    );
     const files = workers.add('certificate', ROUND_MS, async (_, failed) => {
       if (isHeard()) this.#refusal = undefined;
       else await this.#findWayBack();
       await this.#follow();
-      notes.wake();
+      if (this.#hasChanged) notes.wake();
+      this.#hasChanged = false;
       await this.#renew().catch((error: unknown) => {
         this.#parts.log.warn({ event: 'certificate.unrenewed', error });
         failed(error);
@@ -141,6 +149,7 @@ export class IdentityKeeper {
     this.#use(found);
     if (this.#isUnsettled) await copyIdentity(config.dataDirectory);
     this.#isUnsettled = false;
+    this.#hasChanged = true;
   }
 
   async #change(event: string, write: (dataDirectory: string) => Promise<void>): Promise<void> {
@@ -215,7 +224,7 @@ export class IdentityKeeper {
       const tls = { ...identity.tls, cert: await this.#certificateBy(next) };
       const client = new RpcClient({ address, clusterId: identity.clusterId, tls });
       const answer = await client
-        .call<MapAnswer>(RPC.map, mapQuestion(known), { deadlineMs: ANSWER_MS_MAX })
+        .call(RPC.map, mapQuestion(known), { deadlineMs: ANSWER_MS_MAX })
         .catch((error: unknown) => this.#compareWith(address).then(() => Promise.reject(error)))
         .finally(() => client.close());
       const newer = updatedMap(known, answer);

@@ -97,6 +97,8 @@ export interface VolumeOrigin {
   readonly generation: number;
   /** The snapshot's shard, if the clone is in a different one. */
   readonly shard?: ShardId;
+  /** Present once `volume` has been deleted for good: see parentOf. Since feature level 4. */
+  readonly ancestor?: VolumeNumber;
 }
 
 /** A backup of a volume, as users name it. */
@@ -208,6 +210,8 @@ export interface VolumeRecord {
   readonly projects?: readonly string[];
   /** Present where the last scheduled run has not held the instant of its group. Since feature level 4. */
   readonly groupFailures?: Readonly<Partial<Record<ScheduleKind, GroupFailure>>>;
+  /** The last few names that it had before a user renamed it, the newest last. Since feature level 4. */
+  readonly formerNames?: readonly string[];
   /** For a clone: its snapshot, which still provides whatever the clone has not changed. */
   readonly from?: VolumeOrigin;
   /** Present if the volume was made from a backup. */

@@ -11,6 +11,7 @@ import type {
 import type { ChunkId, InodeNumber, PeerNumber, SessionId, ShardId, VolumeNumber } from '../ids.ts';
 import type { UseOperation } from '../volumes/single-host.ts';
 import type { TrashOperation } from '../volumes/trash.ts';
+import type { FlattenOperation } from './flatten.ts';
 import type { NoCacheOperation } from './no-cache.ts';
 import type { OwnerOperation } from './owner-operations.ts';
 import type { HeldSnapshot, RemoteCloneOperation } from './remote-clones.ts';
@@ -95,12 +96,20 @@ export type Operation =
    * name is unknown or belongs to another `generation`, so that a late retry cannot remove a newer
    * snapshot.
    */
-  | { readonly op: 'remove-snapshot'; readonly name: string; readonly generation?: number }
+  | {
+      readonly op: 'remove-snapshot';
+      readonly name: string;
+      readonly generation?: number;
+      /** CONFLICT for one that is kept. Since feature level 4. */
+      readonly unlessKept?: boolean;
+    }
+  /** Sets {@link Snapshot.isKept}. ENOENT as for remove-snapshot. Since feature level 4. */
+  | { readonly op: 'keep-snapshot'; readonly name: string; readonly generation: number }
   /**
    * Creates the command's volume as a clone of a snapshot of another volume in this shard, in
-   * constant time. The clone pins the snapshot's generation: removing the snapshot only removes its
-   * name and defers the rest, and destroying its volume is refused with EBUSY. Idempotent. Errors:
-   * ENOENT (as for remove-snapshot), ENOSPC above LIMITS.clonesMax, EINVAL if clones nest too deep.
+   * constant time. The clone pins the snapshot's generation until it is flattened: removing the
+   * snapshot or its volume only removes the name and defers the rest. Idempotent. Errors: ENOENT (as
+   * for remove-snapshot), and OVERLOADED while flattening is far behind.
    */
   | {
       readonly op: 'clone-volume';
@@ -112,12 +121,12 @@ export type Operation =
       readonly quotaInodes: number;
     }
   | RemoteCloneOperation
+  | FlattenOperation
   /**
    * Rolls the volume back to one of its snapshots, in a time independent of its size. The current
    * state is kept as a snapshot named `keep`, and all other snapshots stay. Open handles become
    * stale: see ROLLED_BACK. Idempotent for the same `keep` and time. Errors: ENOENT (as for
-   * remove-snapshot), EEXIST and the others of create-snapshot, ENOSPC above LIMITS.clonesMax or
-   * LIMITS.treesMax, EINVAL if nesting is too deep.
+   * remove-snapshot), EEXIST and the others of create-snapshot, and OVERLOADED as for clone-volume.
    */
   | {
       readonly op: 'rollback-volume';
@@ -219,6 +228,29 @@ export type Operation =
        * block is not worth the fragmentation.
        */
       readonly seen?: readonly ExtentWrite[];
+    }
+  /**
+   * Says that `chunk` has copies of ranges of other chunks. A region's record and its older versions refer to the copies from now on,
+   * so snapshots keep sharing these bytes. Versions that a clone inherits stay as they are. Chunks never change, so this needs no
+   * condition. ENOENT if nothing refers to the ranges. Since feature level 4.
+   */
+  | {
+      readonly op: 'repack';
+      /** The number of a file's content, and which MiB of it. */
+      readonly content: number;
+      readonly region: number;
+      /** Only versions that lived in the generations [from, to) are looked at. Without `to`, up to the present. */
+      readonly from: number;
+      readonly to?: number;
+      readonly chunk: ChunkId;
+      readonly chunkLength: number;
+      /** `at`: where the copy is in `chunk`. */
+      readonly copies: readonly {
+        readonly chunk: ChunkId;
+        readonly offset: number;
+        readonly length: number;
+        readonly at: number;
+      }[];
     }
   | AccessOperation
   | UseOperation
@@ -506,6 +538,8 @@ export interface Snapshot {
    * characters. The shard stores it but never interprets it.
    */
   readonly origin?: string;
+  /** A user wants it to stay, although Holdfast has taken it. Since feature level 4. */
+  readonly isKept?: true;
 }
 
 /** Result of a command: an answer or a refusal, equal on every replica. */

@@ -14,7 +14,7 @@ export const RESTORE_SNAPSHOTS = 'before-restore-';
 /** The name prefix of the snapshot in which a mirror's resync keeps this cluster's version. */
 export const SPLIT_SNAPSHOTS = 'split-brain-';
 
-/** The name prefixes of the CSI driver: for a VolumeSnapshot, while a volume is cloned, and for the source of a copy. */
+/** The name prefixes of the CSI driver: for a VolumeSnapshot, while a volume is cloned, and in volumes that it has filled by copying. */
 export const CSI_SNAPSHOTS = {
   asked: 'csi-',
   temporary: 'for-clone-',
@@ -36,6 +36,13 @@ const OWN_PREFIXES: readonly string[] = [
 /** The beginning of a name that makes it one of Holdfast's own; undefined for all other names. */
 export function ownSnapshotPrefix(name: string): string | undefined {
   return OWN_PREFIXES.find((prefix) => name.startsWith(prefix));
+}
+
+/** Whether a snapshot is one that Holdfast leaves to the user, who may want it to stay. A mirror leaves one when it ends. */
+export function canBeKept(name: string): boolean {
+  return [ROLLBACK_SNAPSHOTS, RESTORE_SNAPSHOTS, SPLIT_SNAPSHOTS, MIRROR_SNAPSHOTS].some((prefix) =>
+    name.startsWith(prefix),
+  );
 }
 
 /** For a name that a user has chosen. Throws EINVAL. */

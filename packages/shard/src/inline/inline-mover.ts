@@ -13,13 +13,14 @@ import {
   type OperationAnswer,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { type OnFailure, RateLimiter, Rounds } from '@holdfast/runtime';
+import { type OnFailure, RateLimiter, type Rounds } from '@holdfast/runtime';
 import { Crowding, type RegionOfFile } from './crowding.ts';
 import { rewritesOf } from './defragment.ts';
 import { INLINE_LIMITS, type InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
 import type { SeenBytes } from './pack.ts';
 import { Packer } from './packer.ts';
+import { PinnedRepacker } from './pinned-repacker.ts';
 import { RegionReader } from './region-reader.ts';
 import { Repacker } from './repacker.ts';
 import { Settling } from './settling.ts';
@@ -52,18 +53,32 @@ export class InlineMover {
   readonly #crowding: Crowding;
   readonly #pace: RateLimiter;
   readonly #scans: Rounds;
-  readonly #crowdedRounds = new Rounds(async (signal) => this.#beginCrowded(signal));
+  readonly #crowdedRounds: Rounds;
   /** Volumes whose crowded regions are being moved. */
   readonly #underWay = new Map<VolumeNumber, Promise<void>>();
   readonly #repacker: Repacker;
+  readonly #pinnedRepacker: PinnedRepacker;
   #countedBytes = 0;
   #isLeading = false;
 
   constructor(options: InlineMoverOptions) {
     this.#options = options;
     this.#limits = { ...INLINE_LIMITS, ...options.limits };
-    this.#scans = options.workers.add('inline-move', this.#limits.failedMs, this.#scan.bind(this));
+    this.#scans = options.workers.add(
+      'inline-move',
+      this.#limits.failedMs,
+      this.#scan.bind(this),
+      'local-shards',
+    );
+    const beginCrowded = async (signal: AbortSignal) => this.#beginCrowded(signal);
+    this.#crowdedRounds = options.workers.add(
+      'inline-move',
+      this.#limits.intervalMs,
+      beginCrowded,
+      'local-shards',
+    );
     this.#repacker = new Repacker(options, this.#limits);
+    this.#pinnedRepacker = new PinnedRepacker(options, this.#limits);
     this.#settling = new Settling(this.#limits);
     this.#pace = new RateLimiter(this.#limits.bytesPerSecond, { burstMs: 1_000 });
     this.#crowding = new Crowding({
@@ -80,6 +95,7 @@ export class InlineMover {
     this.#scans.start();
     this.#crowdedRounds.start();
     this.#repacker.start();
+    this.#pinnedRepacker.start();
   }
 
   /** Ends at once: what is under way is given up, not finished. */
@@ -90,6 +106,7 @@ export class InlineMover {
       this.#scans.stop(),
       this.#crowdedRounds.stop(),
       this.#repacker.stop(),
+      this.#pinnedRepacker.stop(),
       ...this.#underWay.values(),
     ]);
   }
@@ -99,6 +116,7 @@ export class InlineMover {
     if (!this.#isLeading) return;
     const volume = treeShownBy(this.#options.state, command.volume);
     this.#crowding.applied({ ...command, volume }, answer);
+    if (answer.snapshot !== undefined) this.#pinnedRepacker.changed(volume);
     if (command.operation.op !== 'write-extents') return;
     const bytes = command.operation.extents.reduce((sum, { length }) => sum + length, 0);
     this.#repacker.wrote(volume, bytes);

@@ -1,18 +1,15 @@
 /** Copies what is still used of sparse chunks into new ones, while this peer leads the shard. */
 import { pinnedUpTo, type RegionUse, regionUses, treeAfter } from '@holdfast/metadata';
-import { type ChunkId, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+import type { ChunkId, VolumeNumber } from '@holdfast/protocol';
 import { type OnFailure, pause, RateLimiter, type Rounds } from '@holdfast/runtime';
 import type { InlineLimits } from './limits.ts';
 import type { InlineMoverOptions } from './options.ts';
+import { failuresOfRound, READ_COST_BYTES, SearchPace, throwOutage } from './pacing.ts';
 import { Packer } from './packer.ts';
 import { RegionReader } from './region-reader.ts';
 import { sparseChunks } from './sparse-chunks.ts';
 
-/** Records that are looked at without a pause. */
-const RECORDS_AT_ONCE = 128;
-/** Bytes that each read counts for the pace: even a short one has to check a whole block. */
-const READ_COST_BYTES = 32 * 1024;
-/** The same for each chunk of a region that a snapshot sees: a change of the region rewrites their records. */
+/** Bytes that count for the pace for each chunk of a region that a snapshot sees: a change of the region rewrites their records. */
 const REFERENCE_COST_BYTES = 4 * 1024;
 
 /** The repacking of one tree. */
@@ -28,11 +25,14 @@ interface Job {
 interface Rest {
   untilMs: number;
   leftBytes: number;
+  /** When its last search began, by performance.now, unless that has left work. */
+  searchedAtMs?: number;
 }
 
 /**
  * Pages that a database writes together share a chunk, and one that is never written again would keep all of it.
- * The repacker goes by the shard's state alone, so a new leader finds what the old one has left.
+ * The repacker goes by the shard's state alone, so a new leader finds what the old one has left. Chunks that snapshots show are
+ * left to pinned-repacker.ts.
  */
 export class Repacker {
   readonly #options: InlineMoverOptions;
@@ -40,13 +40,16 @@ export class Repacker {
   readonly #pace: RateLimiter;
   readonly #rounds: Rounds;
   readonly #rests = new Map<VolumeNumber, Rest>();
-  /** Records that were looked at in the present tree. */
-  #records = 0;
 
   constructor(options: InlineMoverOptions, limits: InlineLimits) {
     this.#options = options;
     this.#limits = limits;
-    this.#rounds = options.workers.add('repack', limits.repackMs, this.#round.bind(this));
+    this.#rounds = options.workers.add(
+      'repack',
+      limits.repackMs,
+      this.#round.bind(this),
+      'local-shards',
+    );
     this.#pace = new RateLimiter(limits.bytesPerSecond, { burstMs: 1_000 });
   }
 
@@ -57,6 +60,13 @@ export class Repacker {
   /** Ends at once: what is under way is given up. */
   stop(): Promise<void> {
     return this.#rounds.stop();
+  }
+
+  /** Whether every tree was searched since the shard last changed, and no chunk was too young then. */
+  get #isDone(): boolean {
+    const settledAtMs = this.#rounds.unchangedSinceMs + (this.#limits.youngSeconds + 1) * 1000;
+    const isSearched = ({ searchedAtMs = 0 }: Rest): boolean => searchedAtMs > settledAtMs;
+    return this.#rests.size > 0 && this.#rests.values().every(isSearched);
   }
 
   /** Bytes were written to a tree. */
@@ -70,17 +80,11 @@ export class Repacker {
   }
 
   async #round(signal: AbortSignal, onFailure: OnFailure): Promise<number> {
-    const { state, now, metrics, shard } = this.#options;
+    const { state, now } = this.#options;
     const { repackMs, intervalMs, restMsPerRecord, lookPauseMs, wastedBytesMin } = this.#limits;
-    let failures = 0;
-    // Nothing is lost: bytes are in their old chunk, or in the new one.
-    const failed = (error: unknown): undefined => {
-      if (signal.aborted) return;
-      metrics.failures.inc({ shard });
-      onFailure(error);
-      // In an outage each tree fails for the same reason.
-      if (++failures === 1) this.#options.onError?.(shard, error);
-    };
+    const failed = failuresOfRound(this.#options, signal, onFailure);
+    if (this.#isDone) return repackMs;
+    const beganMs = performance.now();
     for (const [tree, { untilMs, leftBytes }] of this.#rests)
       if (untilMs <= now() || leftBytes <= 0) this.#rests.delete(tree);
     let restMs = repackMs;
@@ -88,13 +92,14 @@ export class Repacker {
     while (tree !== undefined && !signal.aborted) {
       if (!this.#rests.has(tree)) {
         // What is written during the search counts towards the next one.
-        const rest = { untilMs: Number.POSITIVE_INFINITY, leftBytes: wastedBytesMin };
+        const rest: Rest = { untilMs: Number.POSITIVE_INFINITY, leftBytes: wastedBytesMin };
         this.#rests.set(tree, rest);
-        this.#records = 0;
-        const hasMore = await this.#repack(tree, rest, signal).catch(failed);
+        const search = new SearchPace(this.#limits, signal);
+        const hasMore = await this.#repack(tree, rest, search, signal).catch(failed);
         if (hasMore === true) restMs = intervalMs;
-        rest.untilMs = hasMore ? 0 : now() + Math.max(repackMs, this.#records * restMsPerRecord);
+        rest.untilMs = hasMore ? 0 : now() + Math.max(repackMs, search.records * restMsPerRecord);
         await pause(lookPauseMs, signal);
+        if (hasMore === false) rest.searchedAtMs = beganMs;
       }
       tree = await treeAfter(state, tree).catch(failed);
     }
@@ -102,19 +107,31 @@ export class Repacker {
   }
 
   /** Resolves to whether it copied so much that more may be waiting. */
-  async #repack(tree: VolumeNumber, rest: Rest, signal: AbortSignal): Promise<boolean> {
+  async #repack(
+    tree: VolumeNumber,
+    rest: Rest,
+    search: SearchPace,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { state, nowNs, metrics } = this.#options;
     const limits = this.#limits;
     const isClosed = () => pinnedUpTo(state, tree) === Number.POSITIVE_INFINITY;
     if (isClosed()) return false;
     const second = Number(nowNs() / 1_000_000_000n);
-    const slowly = <T>(records: AsyncIterable<T> | Iterable<T>) => this.#slowly(records, signal);
+    const slowly = search.slowly.bind(search);
     const onCounted = (liveBytes: number): void => {
       rest.leftBytes += liveBytes * limits.writtenShare;
     };
+    const unpinnedAfter = pinnedUpTo(state, tree);
     const sparse = await sparseChunks({ state, tree, limits, second, slowly, onCounted });
     if (sparse.size === 0) return false;
-    const how = { limits, signal, pace: this.#pace, movedBytes: metrics.repackedBytes };
+    const how = {
+      limits,
+      signal,
+      pace: this.#pace,
+      movedBytes: metrics.repackedBytes,
+      unpinnedAfter,
+    };
     const packer = new Packer(this.#options, how);
     if ((await packer.policyOf(tree)) === undefined) return false;
     const job = { tree, sparse, packer, reader: new RegionReader(this.#options, how), signal };
@@ -161,21 +178,4 @@ export class Repacker {
   async #paced(bytes: number, signal: AbortSignal): Promise<void> {
     await pause(this.#pace.reserve(bytes, this.#options.now()), signal);
   }
-
-  async *#slowly<T>(
-    records: AsyncIterable<T> | Iterable<T>,
-    signal: AbortSignal,
-  ): AsyncGenerator<T> {
-    for await (const record of records) {
-      if (++this.#records % RECORDS_AT_ONCE === 0) await pause(this.#limits.lookPauseMs, signal);
-      signal.throwIfAborted();
-      yield record;
-    }
-  }
-}
-
-/** A file that is gone, or a chunk that is damaged, keeps no other from being repacked. */
-function throwOutage(error: unknown): undefined {
-  if (!(error instanceof HoldfastError) || error.kind === 'outage' || error.code === 'EINTR')
-    throw error;
 }

@@ -11,7 +11,6 @@ import {
   backup,
   listSnapshots,
   noneRestored,
-  type Overwrite,
   type PathFilter,
   type Repository,
   type RestoreCounts,
@@ -22,6 +21,7 @@ import type { ClusterClient } from '@holdfast/client';
 import {
   DirectorySink,
   DrySink,
+  type Overwrite,
   syncFileSystem,
   type TreeSink,
   type TreeSource,
@@ -58,7 +58,7 @@ import {
 import { whyStopped } from '../why-stopped.ts';
 import { belowRoot, type ExpectedWork } from '../work-done.ts';
 import { changedSource } from './change.ts';
-import { BASE_TAG, backupHost, lineageTags } from './lineage.ts';
+import { BASE_TAG, backupHost, lineageTags, type NamedBackup, volumeNumberOf } from './lineage.ts';
 import { noteProjectsOf, projectTags } from './project-tags.ts';
 
 /** What long work tells while it goes on. */
@@ -170,6 +170,7 @@ export async function backupVolume(
       const result = await backup(repository, {
         source,
         ...(isForced && { parent: null }),
+        isOfSource: (earlier) => volumeNumberOf(earlier) === record.number,
         path: volumePath(volume),
         hostname: backupHost(clusterId),
         tags: [
@@ -196,7 +197,7 @@ export async function backupVolume(
 
 /** What is restored. */
 export interface RestoreRequest extends OnThisHost {
-  readonly snapshot: BackupSnapshot;
+  readonly snapshot: BackupSnapshot & NamedBackup;
   /** A path below the volume's root; all without it. */
   readonly path?: string;
   /** Set when `path` leads to no directory: the name that the entry gets, latin1. Only that name has to be free. */
@@ -229,7 +230,8 @@ export async function lookInto(
 ): Promise<BackupContent> {
   const content = await SnapshotContent.open(repository, snapshot, signal);
   const bytes = await content.file(`/${RECORD_PATH}`, RECORD_BYTES_MAX);
-  const record = bytes === undefined ? undefined : decodeRecord(bytes);
+  const then = bytes === undefined ? undefined : decodeRecord(bytes);
+  const record = then && { ...then, name: snapshot.presentName ?? then.name };
   // One path: what lies there is meant, not the directories that lead to it. restic leaves these out
   // of the tree for paths that were relative.
   const [only] = snapshot.paths.length === 1 ? snapshot.paths : [];
@@ -451,7 +453,11 @@ async function noteIfWhole(
     const volume = await volumes.byName(name, signal);
     const over = overQuotaText(volume, found.record);
     if (over !== undefined) onNotice?.(over);
-    await volumes.noteRestored(volume.number, snapshot.id, signal);
+    await client.call(
+      'registry.restore-done',
+      { volume: volume.number, backupId: snapshot.id },
+      signal,
+    );
     await noteProjectsOf(client, name, snapshot, signal);
   } catch (error) {
     onNotice?.(`the cluster has not noted which backup '${name}' has: ${describeFailure(error)}`);

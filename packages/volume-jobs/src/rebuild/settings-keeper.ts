@@ -1,9 +1,8 @@
 /** Keeps the saved settings true between backups, and where none is made any more: which volumes there are, and only the secrets that belong there. */
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import type { ClusterClient } from '@holdfast/client';
 import { HoldfastError, type RepositoryAccess } from '@holdfast/protocol';
-import { type Log, Workers } from '@holdfast/runtime';
+import type { Log, Workers } from '@holdfast/runtime';
 
 /** Milliseconds between two looks at the cluster's secrets, and until a repository that has failed is tried again. */
 const LOOK_MS = 10_000;
@@ -16,19 +15,21 @@ const SAVE_MS = 120_000;
 /** Saves the settings once at the start, and whenever a secret or the list of volumes has changed. Resolves when it was told to stop. */
 export async function keepSettings(
   client: ClusterClient,
-  log: Log,
+  { log, workers }: { readonly log: Log; readonly workers: Workers },
   stopping: AbortSignal,
 ): Promise<void> {
   /** By the repository's name: for which secrets and volumes it was saved, and when it is due all the same. */
   const done = new Map<string, { readonly digest: string; readonly dueMs: number }>();
-  let volumes = { numbers: [] as number[], dueMs: 0 };
-  const rounds = new Workers(log).add('settings', LOOK_MS, async (signal) => {
+  let volumes = { names: [] as string[], dueMs: 0 };
+  const rounds = workers.add('settings', LOOK_MS, async (signal) => {
     await client.cluster.ready(signal);
     if (client.cluster.level < 4) return LOOK_MS;
-    const { repositories, bucket, webhook } = await client.repositories.settings(signal);
+    const { repositories, bucket, webhook } = await client.call('registry.settings', {}, signal);
     if (repositories.length > 0 && performance.now() >= volumes.dueMs) {
-      const numbers = (await client.volumes.list(signal)).map(({ number }) => number);
-      volumes = { numbers, dueMs: performance.now() + VOLUMES_MS };
+      const names = (await client.volumes.list(signal)).map(
+        ({ name, number }) => `${name}:${number}`,
+      );
+      volumes = { names, dueMs: performance.now() + VOLUMES_MS };
     }
     const secrets = repositories.map(({ repository: { id, holdsAllSecrets }, secrets: own }) => [
       id,
@@ -36,7 +37,7 @@ export async function keepSettings(
       own,
     ]);
     const digest = createHash('sha256')
-      .update(JSON.stringify([secrets, bucket, webhook, volumes.numbers]))
+      .update(JSON.stringify([secrets, bucket, webhook, volumes.names]))
       .digest('hex');
     for (const access of repositories) {
       const { name, hosts } = access.repository;
@@ -54,9 +55,7 @@ export async function keepSettings(
     }
     return LOOK_MS;
   });
-  rounds.start();
-  if (!stopping.aborted) await once(stopping, 'abort');
-  await rounds.stop();
+  await rounds.runUntil(stopping);
 }
 
 async function save(

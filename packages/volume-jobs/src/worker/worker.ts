@@ -1,6 +1,5 @@
 /** Asks the cluster for scheduled backup runs, and does them. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterClient } from '@holdfast/client';
 import {
   HoldfastError,
@@ -10,7 +9,8 @@ import {
   type RunEnd,
   type VolumeRecord,
 } from '@holdfast/protocol';
-import { HeldRun } from './held-run.ts';
+import { pause, Workers } from '@holdfast/runtime';
+import { HeldRun, type HeldRunOptions } from './held-run.ts';
 
 /** Milliseconds between questions whether there is something to do; after one without an answer. */
 const ASK_MS = 2_000;
@@ -26,6 +26,8 @@ export interface BackupWorkerOptions {
   readonly report: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   /** The worker stops: runs are given back. */
   readonly signal: AbortSignal;
+  /** Those of the process, if it has others. */
+  readonly workers?: Workers;
 }
 
 /** Works until it is told to stop. */
@@ -42,29 +44,31 @@ export class BackupWorker {
 
   /** Resolves when it was told to stop and what it did is given back. FORBIDDEN on a host that is but a client. */
   async run(): Promise<void> {
-    const lanes = Array.from({ length: this.#options.jobsMax }, () => this.#lane());
-    await Promise.all(lanes);
+    const { jobsMax, signal, workers = new Workers() } = this.#options;
+    const refused = new AbortController();
+    const round = (): Promise<number> =>
+      this.#round().catch((error: unknown) => {
+        refused.abort(error);
+        throw error;
+      });
+    const until = AbortSignal.any([signal, refused.signal]);
+    const lane = () => workers.add('backup-runs', ASK_MS, round).runUntil(until);
+    await Promise.all(Array.from({ length: jobsMax }, lane));
+    refused.signal.throwIfAborted();
   }
 
-  async #lane(): Promise<void> {
-    const { signal } = this.#options;
-    while (!signal.aborted) {
-      const order = await this.#take();
-      if (order === 'unanswered') await this.#pause(UNANSWERED_MS);
-      else if (order === undefined) await this.#pause(ASK_MS);
-      else await this.#run(order);
-    }
-  }
-
-  async #pause(ms: number): Promise<void> {
-    await pause(ms, undefined, { signal: this.#options.signal }).catch(() => {});
+  async #round(): Promise<number> {
+    const order = await this.#take();
+    if (order === 'unanswered') return UNANSWERED_MS;
+    return order === undefined ? ASK_MS : this.#run(order);
   }
 
   async #take(): Promise<JobOrder | 'unanswered' | undefined> {
     const { client, signal, report } = this.#options;
     const as = { worker: this.#worker, host: client.cluster.identity.name };
     try {
-      const order = await client.jobs.take(as, [...this.#running], signal);
+      const asked = { ...as, running: [...this.#running] };
+      const { order } = await client.call('registry.job-take', asked, signal);
       this.#isUnanswered = false;
       // Asked for by two at once: the cluster told both of the same.
       if (order === undefined || this.#running.has(jobKey(order.job))) return undefined;
@@ -79,11 +83,15 @@ export class BackupWorker {
     }
   }
 
-  async #run(order: JobOrder): Promise<void> {
-    const { client, report, signal } = this.#options;
+  /** Resolves to the milliseconds until the next question. */
+  async #run(order: JobOrder): Promise<number> {
+    const { client, report } = this.#options;
     const key = jobKey(order.job);
     const clock = (): number => performance.now();
-    const held = new HeldRun({ jobs: client.jobs, worker: this.#worker, order, clock });
+    const renew: HeldRunOptions['renew'] = async (one, late) =>
+      (await client.call('registry.job-renew', { worker: this.#worker, reports: [one] }, late))
+        .lost;
+    const held = new HeldRun({ renew, order, clock });
     report('backup.begun', { job: key, due: order.due });
     try {
       const end = await this.#attempt(order, held);
@@ -96,7 +104,7 @@ export class BackupWorker {
       this.#running.delete(key);
     }
     // What could not even begin is not taken up again at once.
-    if (!signal.aborted && held.isLost) await this.#pause(ASK_MS);
+    return held.isLost ? ASK_MS : 0;
   }
 
   /** Why the run is not done; nothing when it is. */
@@ -136,16 +144,18 @@ export class BackupWorker {
 
   /** Tries until the cluster answers, or the run is gone. Throws its refusal, or why it did not answer. */
   async #tell(order: JobOrder, held: HeldRun, end: RunEnd): Promise<void> {
-    const told = { ...end, request: randomUUID() };
-    const tell = (signal: AbortSignal): Promise<void> =>
-      this.#options.client.jobs.end(this.#worker, order, told, signal);
+    const { job, due } = order;
+    const told = { worker: this.#worker, job, due, ...end, request: randomUUID() };
+    const tell = async (signal: AbortSignal): Promise<void> => {
+      await this.#options.client.call('registry.job-end', told, signal);
+    };
     while (!held.isLost) {
       try {
         return await tell(held.signal);
       } catch (error) {
         if (held.isLost) break;
         if (!(error instanceof HoldfastError) || error.kind !== 'outage') throw error;
-        await this.#pause(ASK_MS);
+        await pause(ASK_MS, this.#options.signal);
       }
     }
     // It is gone also when a try has ended it whose answer got lost. Only the answer to the same request tells.
