@@ -101,7 +101,6 @@ export class World {
   }
 
   async close(): Promise<void> {
-    await this.#closeSites();
-    rmSync(this.#directory, { recursive: true, force: true });
+    await this.#closeSites().finally(() => rmSync(this.#directory, { recursive: true }));
   }
 }

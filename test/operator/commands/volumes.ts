@@ -76,6 +76,23 @@ export const VOLUME_COMMANDS = [
     },
   }),
 
+  command('volume rename {volume} {name}', {
+    weight: 1.5,
+    choose: (choose) => ({
+      volume: choose.volume().name,
+      name: choose.one(choose.freeName(), choose.freeName(), choose.volume().name),
+    }),
+    apply(model, { volume: old, name }) {
+      const volume = volumeNamed(model, old);
+      const isInUse = volume.isAttached || model.mirrored.includes(old);
+      // The manual does not say which of two refusals comes first.
+      assume(old !== name && !(isInUse && hasVolume(model, name)));
+      refuseIf(isInUse, 'CONFLICT');
+      refuseIf(hasVolume(model, name), 'EEXIST');
+      volume.name = name;
+    },
+  }),
+
   command('volume attach {volume}', {
     weight: 0.5,
     choose: (choose) => ({ volume: choose.volume(({ isAttached }) => !isAttached).name }),
