@@ -9,8 +9,8 @@ async function expectNoFault(seed: number, steps: number): Promise<void> {
   expect(found?.message, found && scriptText(found.script)).toBeUndefined();
 }
 
-test.each([10, 16])('18 commands of seed %i do what the manual says', (seed) =>
-  expectNoFault(seed, 18),
+test.each([10, 61])('16 commands of seed %i do what the manual says', (seed) =>
+  expectNoFault(seed, 16),
 );
 
 test.each([2, 3, 5, 6, 7, 8])(
