@@ -4,6 +4,7 @@ import { bytesIn } from '../content.ts';
 import {
   addVolume,
   assume,
+  existing,
   hasVolume,
   isBlock,
   optionsIn,
@@ -75,6 +76,23 @@ export const VOLUME_COMMANDS = [
     },
   }),
 
+  command('volume rename {volume} {name}', {
+    weight: 1.5,
+    choose: (choose) => ({
+      volume: choose.volume().name,
+      name: choose.one(choose.freeName(), choose.freeName(), choose.volume().name),
+    }),
+    apply(model, { volume: old, name }) {
+      const volume = volumeNamed(model, old);
+      const isInUse = volume.isAttached || model.mirrored.includes(old);
+      // The manual does not say which of two refusals comes first.
+      assume(old !== name && !(isInUse && hasVolume(model, name)));
+      refuseIf(isInUse, 'CONFLICT');
+      refuseIf(hasVolume(model, name), 'EEXIST');
+      volume.name = name;
+    },
+  }),
+
   command('volume attach {volume}', {
     weight: 0.5,
     choose: (choose) => ({ volume: choose.volume(({ isAttached }) => !isAttached).name }),
@@ -101,7 +119,6 @@ export const TRASH_COMMANDS = [
     }),
     apply(model, { volume: name, options }) {
       assume(!model.mirrored.includes(name));
-      refuseIf(!hasVolume(model, name), 'NOT_FOUND');
       const volume = volumeNamed(model, name);
       refuseIf(volume.isAttached, 'CONFLICT');
       // One without files may still have directories, or Holdfast's own snapshots.
@@ -119,11 +136,10 @@ export const TRASH_COMMANDS = [
       return { volume, name: choose.one(volume, choose.freeName()) };
     },
     apply(model, { volume: old, name }) {
-      const volume = model.trash.findLast((one) => one.name === old);
-      refuseIf(volume === undefined, 'NOT_FOUND');
+      const volume = existing(model.trash.findLast((one) => one.name === old));
       refuseIf(hasVolume(model, name), 'EEXIST');
       model.trash = model.trash.filter((other) => other !== volume);
-      if (volume) model.volumes.push({ ...volume, name });
+      model.volumes.push({ ...volume, name });
     },
   }),
 
