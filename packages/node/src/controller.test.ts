@@ -4,6 +4,7 @@ import { Workers } from '@holdfast/runtime';
 import { Registry, type RegistryOptions } from '@holdfast/shard/system/registry';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Controller, type ControllerOptions } from './controller.ts';
+import { OwnReach } from './leaders/own-reach.ts';
 
 afterEach(() => {
   vi.useRealTimers();
@@ -25,6 +26,7 @@ describe('the leader of the system shard', () => {
       liveness: { begin: () => {}, verdicts },
       groups: { reconcile: async () => {} },
       leadership: {
+        reach: new OwnReach(),
         askFollowers: async () => {},
         leaveUnreachablePeer: async () => {},
         leaveFullDisk: async () => {},
@@ -71,6 +73,7 @@ describe('the leader of the system shard', () => {
       liveness: new Liveness(limits as LivenessOptions),
       groups: { reconcile: async () => {} },
       leadership: {
+        reach: new OwnReach(),
         askFollowers: async () => {},
         leaveUnreachablePeer: async () => {},
         leaveFullDisk: async () => {},
@@ -100,6 +103,7 @@ it('a leader that was deposed and elected again within a round gives all a whole
     liveness: new Liveness(limits as LivenessOptions),
     groups: { reconcile: async () => {} },
     leadership: {
+      reach: new OwnReach(),
       askFollowers: async () => {},
       leaveUnreachablePeer: async () => {},
       leaveFullDisk: async () => {},
