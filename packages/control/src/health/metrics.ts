@@ -16,9 +16,22 @@ export interface MetricSource {
 
 const STATES: readonly PeerState[] = ['up', 'down', 'draining', 'out'];
 
+const LAG_SAMPLE_MS = 3_600_000;
+const SAMPLED_LAGS = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'];
+
+/**
+ * prom-client samples the event loop's lag every 10 ms, which wakes an idle peer more than all its work,
+ * and has no switch for it. `nodejs_eventloop_lag_seconds` stays: it is measured at the scrape.
+ */
+function observeProcess(registry: Registry): void {
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: LAG_SAMPLE_MS });
+  for (const name of SAMPLED_LAGS)
+    registry.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`);
+}
+
 /** Registers them, with those of the process. */
 export function observePeer(registry: Registry, source: MetricSource): void {
-  collectDefaultMetrics({ register: registry });
+  observeProcess(registry);
   const gauge = (
     name: string,
     help: string,
