@@ -1738,7 +1738,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Where a volume's bytes lie. What a clone shares counts for its origin */
+        /** Where a volume's bytes lie. What a clone inherits counts for its origin */
         get: {
             parameters: {
                 query?: never;
@@ -2283,7 +2283,7 @@ export interface paths {
         };
         put?: never;
         post?: never;
-        /** Remove a snapshot; while it has clones, its space stays with them */
+        /** Remove a snapshot; its clones keep what they show */
         delete: {
             parameters: {
                 query?: {
@@ -2819,7 +2819,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Delete a removed volume for good; refused while clones show its data */
+        /** Delete a removed volume for good; its clones keep what they show */
         delete: {
             parameters: {
                 query?: {
@@ -6795,6 +6795,8 @@ export interface components {
                 generation: number;
                 /** @description of the snapshot, where the clone is in another */
                 shard?: number;
+                /** @description once that volume is deleted: the one before it, or the first of its family */
+                ancestor?: number;
             };
             /** @description of one that was made from a backup */
             restore?: {
@@ -7322,7 +7324,7 @@ export interface components {
              * @constant
              */
             isKept?: true;
-            /** @description volumes that were cloned from it and exist */
+            /** @description volumes that read their unchanged files through it */
             clones: number;
             /** @description what the volume used then */
             usedBytes: number;
@@ -7348,7 +7350,7 @@ export interface components {
              * @constant
              */
             isKept?: true;
-            /** @description volumes that were cloned from it and exist */
+            /** @description volumes that read their unchanged files through it */
             clones: number;
             /** @description what the volume used then */
             usedBytes: number;
@@ -7369,9 +7371,9 @@ export interface components {
             createdAt: string;
             /** @description ISO 8601 */
             removedAt: string;
-            /** @description when it is deleted for good, unless clones keep it */
+            /** @description when it is deleted for good */
             until: string;
-            /** @description also those in the trash; it stays as long as they do */
+            /** @description below feature level 4: the clones that keep it, also those in the trash */
             clones?: number;
             /** @description that it has */
             snapshots: number;
@@ -8065,6 +8067,8 @@ export interface components {
                 generation: number;
                 /** @description of the snapshot, where the clone is in another */
                 shard?: number;
+                /** @description once that volume is deleted: the one before it, or the first of its family */
+                ancestor?: number;
             };
             /** @description of one that was made from a backup */
             restore?: {
@@ -8592,7 +8596,7 @@ export interface components {
              * @constant
              */
             isKept?: true;
-            /** @description volumes that were cloned from it and exist */
+            /** @description volumes that read their unchanged files through it */
             clones: number;
             /** @description what the volume used then */
             usedBytes: number;
@@ -8618,7 +8622,7 @@ export interface components {
              * @constant
              */
             isKept?: true;
-            /** @description volumes that were cloned from it and exist */
+            /** @description volumes that read their unchanged files through it */
             clones: number;
             /** @description what the volume used then */
             usedBytes: number;
@@ -8639,9 +8643,9 @@ export interface components {
             createdAt: string;
             /** @description ISO 8601 */
             removedAt: string;
-            /** @description when it is deleted for good, unless clones keep it */
+            /** @description when it is deleted for good */
             until: string;
-            /** @description also those in the trash; it stays as long as they do */
+            /** @description below feature level 4: the clones that keep it, also those in the trash */
             clones?: number;
             /** @description that it has */
             snapshots: number;
