@@ -49,10 +49,12 @@ class Files {
     await file.sync();
   }
 
-  async expectIn(volume: string): Promise<void> {
+  /** The names in a volume whose files should not be there, or have other bytes. */
+  async wrongIn(volume: string): Promise<string[]> {
+    const wrong = new Set(await readdir(at(2, volume)));
     for (const [file, bytes] of this.#contents.entries())
-      expect((await readFile(at(1, volume, String(file)))).equals(bytes)).toBe(true);
-    expect(await readdir(at(2, volume))).toHaveLength(FILES);
+      if ((await readFile(at(1, volume, String(file)))).equals(bytes)) wrong.delete(String(file));
+    return [...wrong];
   }
 }
 
@@ -87,11 +89,11 @@ it(
       await client.snapshots.rollBack('v', `s${round}`, { force: false });
       await killLeaderAt(round, 'v');
     }
-    await files.expectIn('v');
+    expect(await files.wrongIn('v')).toEqual([]);
     for (const { name } of await client.snapshots.list('v'))
       await client.snapshots.remove('v', name);
     await untilPeersKeep(1.5 * FILES * FILE_BYTES);
-    await files.expectIn('v');
+    expect(await files.wrongIn('v')).toEqual([]);
     await holdfast('fsck', '--read-data');
     await client.volumes.remove('v', { force: true, forGood: true });
   },
@@ -122,9 +124,9 @@ it(
       await client.volumes.remove(origin, { force: true, forGood: true });
       await killLeaderAt(round, clone);
     }
-    await files.expectIn(`c${ROUNDS}`);
+    expect(await files.wrongIn(`c${ROUNDS}`)).toEqual([]);
     await untilPeersKeep(1.5 * FILES * FILE_BYTES);
-    await files.expectIn(`c${ROUNDS}`);
+    expect(await files.wrongIn(`c${ROUNDS}`)).toEqual([]);
     await holdfast('fsck', '--read-data');
     await client.volumes.remove(`c${ROUNDS}`, { force: true, forGood: true });
     await untilPeersKeep(0);

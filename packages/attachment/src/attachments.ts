@@ -236,7 +236,6 @@ export class Attachments {
       log,
       workers,
       images: () => this.images(),
-      isAnyShared: () => this.#isAnyShared(),
     });
     this.reconciliation.request();
     const parts = [upkeep, watch, this.#guard, this.reconciliation];
@@ -245,14 +244,6 @@ export class Attachments {
         await Promise.all(parts.map((part) => part.close()));
       },
     };
-  }
-
-  /** Whether some volume may have several containers on this host. Only Docker's are counted, so any other use may be several. */
-  #isAnyShared(): boolean {
-    const mounts = this.#options.engine?.mounts;
-    return this.uses().some(
-      ({ user, volume }) => user !== this.#options.user || (mounts?.count(volume) ?? 2) > 1,
-    );
   }
 
   #volume(name: string): HostVolume {

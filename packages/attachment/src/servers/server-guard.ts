@@ -30,8 +30,6 @@ const LOOK_MS = 2_000;
 const POLL_MS = 250;
 /** The latter after a volume has got a further container, and for how long: replicas may then start on an empty volume. */
 const ALERT = { intervalMs: 50, lastsMs: 30_000 } as const;
-/** Both while no volume has several containers. `prepare` comes before a second one, unless that has a bind mount. */
-const CALM = { lookMs: 10_000, pollMs: 1_000 } as const;
 
 /** Milliseconds for which a refusal is told of, if the first server runs so long. */
 const REFUSAL_MS = 86_400_000;
@@ -51,8 +49,6 @@ export interface ServerGuardParts {
   readonly note: string;
   readonly log: Log;
   readonly workers: Workers;
-  /** Whether some volume may have several containers. */
-  isAnyShared(): boolean;
   /** The block volumes that are mounted. */
   images(): readonly { readonly volume: string; readonly device: string }[];
 }
@@ -75,9 +71,7 @@ export class ServerGuard {
   #gate: OpenGate | undefined;
   /** The processes at the last two regular looks, the earlier first. A new one may not have become a server yet. */
   #seen: readonly [Set<number>, Set<number>] = [new Set(), new Set()];
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
-  /** What `isAnyShared` said at the last regular look. */
-  #isShared = true;
+  #lookAtMs = 0;
   #alertUntilMs = 0;
   /** Volumes in which a look is searching for a new data directory. */
   readonly #searched = new Set<string>();
@@ -214,13 +208,11 @@ export class ServerGuard {
   #round(): number {
     try {
       const pids = processIds().map(Number);
-      const isDue = performance.now() - this.#lookedAtMs >= (this.#isCalm ? CALM.lookMs : LOOK_MS);
+      const isDue = performance.now() >= this.#lookAtMs;
       if (isDue) {
-        this.#lookedAtMs = performance.now();
+        this.#lookAtMs = performance.now() + LOOK_MS;
         this.#seen = [this.#seen[1], new Set(pids)];
-        this.#isShared = true; // also if that cannot be told
         this.#keep();
-        this.#isShared = this.#parts.isAnyShared();
       }
       const young = serverProcesses(pids.filter((pid) => !this.#seen[0].has(pid)));
       this.#followSetUps(young);
@@ -228,13 +220,7 @@ export class ServerGuard {
     } catch (error) {
       this.#failed(error);
     }
-    if (performance.now() < this.#alertUntilMs) return ALERT.intervalMs;
-    return this.#isCalm ? CALM.pollMs : POLL_MS;
-  }
-
-  get #isCalm(): boolean {
-    const isAlert = performance.now() < this.#alertUntilMs || this.#intruders.size > 0;
-    return !this.#isShared && !isAlert;
+    return performance.now() < this.#alertUntilMs ? ALERT.intervalMs : POLL_MS;
   }
 
   /** The servers of initdb are too short-lived to be found for sure, so its directory is searched for in its volumes. */
