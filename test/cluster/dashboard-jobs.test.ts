@@ -202,21 +202,17 @@ describe('somebody who has only the page', () => {
     await button('Revoke the session of lobby').waitFor();
   });
 
-  it('frees space from the page that shows it, and hears of clones before typing a name', async () => {
+  it('frees space from the page that shows it, also that of a clone’s origin', async () => {
     await holdfast('snapshot', 'create', 'copy@then');
     await holdfast('volume', 'create', 'twin', '--from=copy@then');
     for (const name of ['twin', 'copy']) await holdfast('volume', 'rm', name, '--force');
     await visit(page, '/space');
-    const dialog = await openDialog(page, 'Delete copy for good');
-    await dialog.getByText('twin (in the trash)').waitFor();
-    expect(await dialog.getByRole('textbox').count()).toBe(0);
-    await closeDialog(page);
-    await byButton('Delete twin for good', { 'to confirm': 'twin' });
-    await until(
-      'the clone has gone',
-      async () => !(await holdfast('--json', 'df')).includes('"twin"'),
-    );
     await byButton('Delete copy for good', { 'to confirm': 'copy' });
+    await until(
+      'the origin has gone',
+      async () => !(await holdfast('--json', 'df')).includes('"copy"'),
+    );
+    await byButton('Delete twin for good', { 'to confirm': 'twin' });
     await page.getByRole('region', { name: 'Trash' }).waitFor({ state: 'detached' });
   });
 

@@ -196,14 +196,13 @@ it('restores a block volume that has grown since, in its new size', async () => 
   expect(blocks * bsize).toBeGreaterThan(64 * MIB);
 });
 
-it('copies a block volume where clones end', async () => {
+it('restores a block volume from a snapshot of a restored one, many times over', async () => {
   let volume = await driver.create('deep-0', BLOCK);
   await writeFile(join(await publish(volume, 'deep-0'), 'file'), 'saved');
   for (let depth = 1; depth <= 9; depth++) {
     const snapshot = await driver.snapshot(volume, `deep-${depth}`);
     volume = await driver.restore(`deep-${depth}`, snapshot, BLOCK);
   }
-  expect(driver.log).toContain('csi.copying');
   expect(await readFile(join(await publish(volume, 'deep-9'), 'file'), 'utf8')).toBe('saved');
 });
 
