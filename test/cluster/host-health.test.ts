@@ -179,7 +179,9 @@ it('calls peers that stand still slow, names the volumes that wait, and advises 
     for (const pid of pids) process.kill(pid, 'SIGCONT');
   });
   await until('no leaders', async () =>
-    (await reasonsCalled('shard.leaderless')).some(({ message }) => message.startsWith('all ')),
+    (await reasonsCalled('shard.leaderless')).some(({ message }) =>
+      message.includes('all volumes'),
+    ),
   );
   expect(await reasonsCalled('shard.leaderless')).toMatchObject([
     { volumes: expect.arrayContaining(['waiting']) },
