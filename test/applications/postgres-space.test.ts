@@ -47,7 +47,7 @@ it.for(['file', 'block'])(
   'PostgreSQL on a %s volume takes at most twice its size, plus what its snapshots hold',
   { timeout: 600_000 },
   async (type, { annotate }) => {
-    const cluster = await startLocalCluster({ peers: 1, mounts: false });
+    const cluster = await startLocalCluster({ peers: 1, mounts: false, timeScale: 0.1 });
     onTestFinished(() => cluster.close());
     const host = new AttachingHost(cluster.peer(0));
     onTestFinished(() => host.close());

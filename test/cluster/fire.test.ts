@@ -158,7 +158,7 @@ test('one command brings the rest back, also when it is killed on the way', asyn
     /^cache .* NO BACKUP/m,
     /^later .* restore it$/m,
     /^apart +file +nightly .* restore it$/m,
-    /^'apart' has a newer backup of .* passed over/m,
+    /^'apart' has a newer backup of .* is skipped/m,
     /^manual .* restore it$/m,
     /^the webhook at .* needs its URL/m,
     /^fast +block .* another volume/m,

@@ -17,7 +17,7 @@ let cluster: LocalCluster;
 let client: ClusterClient;
 
 beforeAll(async () => {
-  cluster = await startLocalCluster({ peers: 3 });
+  cluster = await startLocalCluster({ peers: 3, timeScale: 0.1 });
   await cluster.untilThreeMembers();
   client = await ClusterClient.connect({ dataDirectory: cluster.peer(0).dataDirectory });
 });

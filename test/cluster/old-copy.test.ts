@@ -73,7 +73,7 @@ it('forms no majority with a stale peer that knew it later, and catches up by it
 
   h2.startNode();
   h3.startNode();
-  await reasonOn(h3, 'peer.went-back', 'until h1 can tell');
+  await reasonOn(h3, 'peer.went-back', 'until h1 can bring it up to date');
   await reasonOn(h2, 'shard.leaderless', 'shards 0, 1, 2');
   expect((await h2.status()).shards.map(({ leader }) => leader)).toEqual([0, 0, 0]);
   expect(await h3.isReady()).toBe(false);

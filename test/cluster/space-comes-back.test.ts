@@ -12,7 +12,7 @@ let cluster: LocalCluster;
 
 beforeAll(async () => {
   process.env['HOLDFAST_CAPACITY'] = '96M';
-  cluster = await startLocalCluster({ peers: 3, mounts: false });
+  cluster = await startLocalCluster({ peers: 3, mounts: false, timeScale: 0.1 });
   delete process.env['HOLDFAST_CAPACITY'];
   await cluster.peer(0).startMount();
   await cluster.untilSettled();

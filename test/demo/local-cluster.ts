@@ -52,7 +52,12 @@ export interface LocalClusterOptions {
   readonly discovery?: boolean;
   /** Whether Ctrl-C spares its processes, for a caller that then closes it; false by default. */
   readonly detached?: boolean;
+  /** Shortens the leases of mounts that have ended, and the grace period of freed chunks, by this factor; 1 by default. */
+  readonly timeScale?: number;
 }
+
+/** What all peers of a cluster have in common. */
+type PeerOptions = Pick<LocalClusterOptions, 'discovery' | 'detached' | 'timeScale'>;
 
 /** One peer: its data directory, its processes and its mount. */
 export class LocalPeer {
@@ -63,8 +68,7 @@ export class LocalPeer {
   /** Put before each of its commands, to run them in another network for example. */
   through: readonly string[] = [];
   readonly #logPath: string;
-  readonly #discovery: boolean;
-  readonly #detached: boolean;
+  readonly #options: PeerOptions;
   #node: ChildProcess | undefined;
   #mount: ChildProcess | undefined;
   #backupWorker: ChildProcess | undefined;
@@ -74,12 +78,11 @@ export class LocalPeer {
   constructor(
     root: string,
     index: number,
-    o: { port: number; discovery: boolean; detached?: boolean; dataDirectory?: string },
+    o: PeerOptions & { port: number; dataDirectory?: string },
   ) {
     this.name = `h${index}`;
     this.port = o.port;
-    this.#discovery = o.discovery;
-    this.#detached = o.detached ?? false;
+    this.#options = o;
     this.dataDirectory = o.dataDirectory ?? join(root, this.name, 'data');
     this.mountPath = join(root, this.name, 'mnt');
     this.#logPath = join(root, this.name);
@@ -113,8 +116,12 @@ export class LocalPeer {
 
   /** Starts the storage peer, with variables of its own such as HOLDFAST_PORT. */
   startNode(environment: Readonly<Record<string, string>> = {}): void {
-    const discovery = this.#discovery ? {} : { HOLDFAST_DISCOVERY: 'false' };
-    this.#node = this.#spawn('node', ['node'], { ...discovery, ...environment });
+    const { discovery, timeScale } = this.#options;
+    this.#node = this.#spawn('node', ['node'], {
+      ...(!discovery && { HOLDFAST_DISCOVERY: 'false' }),
+      ...(timeScale !== undefined && { HOLDFAST_TEST_TIME_SCALE: String(timeScale) }),
+      ...environment,
+    });
   }
 
   /** Process id of the storage peer. */
@@ -265,7 +272,7 @@ export class LocalPeer {
   #spawn(part: string, args: readonly string[], environment = {}): ChildProcess {
     const child = spawn(...this.#commandLine(args), {
       stdio: ['ignore', 'pipe', 'pipe'],
-      detached: this.#detached,
+      detached: this.#options.detached ?? false,
       env: { ...process.env, ...environment },
     });
     const log = createWriteStream(join(this.#logPath, `${part}.log`), { flags: 'a' });
@@ -286,16 +293,14 @@ export class LocalCluster {
   readonly #zones: readonly string[];
   readonly #witness: string | undefined;
   readonly #mounts: boolean;
-  readonly #discovery: boolean;
-  readonly #detached: boolean;
+  readonly #peerOptions: PeerOptions;
 
   constructor(root: string, options: LocalClusterOptions) {
     this.root = root;
     this.#zones = options.zones ?? [];
     this.#witness = options.witness;
     this.#address = options.address ?? '127.0.0.1';
-    this.#detached = options.detached ?? false;
-    this.#discovery = options.discovery ?? false;
+    this.#peerOptions = options;
     this.#report = options.report ?? (() => {});
     this.#mounts = options.mounts ?? true;
   }
@@ -321,7 +326,7 @@ export class LocalCluster {
   /** Makes a peer a member. */
   async #enroll(): Promise<LocalPeer> {
     const port = await freePorts();
-    const options = { port, discovery: this.#discovery, detached: this.#detached };
+    const options = { ...this.#peerOptions, port };
     const peer = new LocalPeer(this.root, this.peers.length + 1, options);
     const first = this.peers[0];
     if (first === undefined) {

@@ -1,10 +1,12 @@
 /**
  * Revokes the delegations of sessions whose process has ended and whose successor is still silent.
  */
+
 import { exclusiveHolderOf } from '@holdfast/metadata';
 import { LIMITS, type SessionId, type VolumeNumber } from '@holdfast/protocol';
 import { type ReplayOptions, replayIntents } from '../intent-log/replay.ts';
 import type { SessionLeases } from '../sessions/leases.ts';
+import { scaled } from '../time-scale.ts';
 import type { Recallable } from './recalls.ts';
 
 /** Completes recalls on behalf of such sessions. */
@@ -24,7 +26,7 @@ export class Revocations {
     const { state, propose } = this.#options;
     // A write delegation gets more time, because the successor could still write back its changes.
     const isWriter = directory !== undefined || exclusiveHolderOf(state, volume) === session;
-    if (isWriter && !this.#leases.isVacant(session, LIMITS.exclusiveReturnMs)) return;
+    if (isWriter && !this.#leases.isVacant(session, scaled(LIMITS.exclusiveReturnMs))) return;
     if (isWriter && (await this.#replay(session, volume)) > 0) return;
     const operation = { op: 'return-delegation', of: session } as const;
     await propose(

@@ -1,4 +1,5 @@
 /** Garbage collection of removed files and volumes, while this peer leads the shard. */
+
 import {
   type FreedChunk,
   type FreedPlace,
@@ -17,6 +18,7 @@ import type {
 } from '@holdfast/protocol';
 import type { Rounds, Workers } from '@holdfast/runtime';
 import { refusalOf } from '../refusals.ts';
+import { scaled } from '../time-scale.ts';
 
 /** Options of {@link Housekeeping}. */
 export interface HousekeepingOptions {
@@ -77,7 +79,7 @@ export class Housekeeping {
   constructor(options: HousekeepingOptions) {
     this.#options = options;
     this.#pauses = { busyMs: options.busyMs ?? 50, idleMs: options.idleMs ?? 2000 };
-    this.#graceNs = BigInt(options.graceMs ?? 60_000) * 1_000_000n;
+    this.#graceNs = BigInt(options.graceMs ?? scaled(60_000)) * 1_000_000n;
     const [{ workers }, { idleMs }] = [options, this.#pauses];
     this.#reclaiming = workers.add('reclaim', idleMs, () => this.#reclaim(), 'local-shards');
     this.#rounds = [

@@ -1,4 +1,5 @@
 /** Watches the leases of sessions, and ends those that fell silent. */
+
 import {
   hasEnded,
   nameOfVolume,
@@ -18,6 +19,7 @@ import {
   type VolumeNumber,
   type VolumeRights,
 } from '@holdfast/protocol';
+import { scaled } from '../time-scale.ts';
 
 /** The connection on which a session's last heartbeat arrived. */
 export interface SessionChannel {
@@ -91,8 +93,6 @@ export interface SessionLeasesOptions {
   /** Whether a host has a peer, and the cluster has judged that peer down. Default: never. */
   readonly isPeerDown?: ((host: string) => boolean) | undefined;
   readonly leaseMs?: number;
-  /** Milliseconds of silence for a session whose process has ended and has a successor. */
-  readonly returnMs?: number;
 }
 
 /** Milliseconds between sweeps of the leases, and twice that while all are renewed on time. A longer gap means that this process stalled. */
@@ -123,7 +123,6 @@ export class SessionLeases {
   readonly #leaseMs: number;
   /** New orphans, gathered so that a batch costs each other host one notice and one commit. */
   readonly #removed: { by: SessionId; volume: VolumeNumber; orphans: Orphan[] }[] = [];
-  readonly #returnMs: number;
   #leases = new Map<SessionId, Lease>();
   #loading: Promise<void> | undefined;
   /** Sessions that ended while the open ones were being loaded. */
@@ -133,7 +132,6 @@ export class SessionLeases {
   constructor(options: SessionLeasesOptions) {
     this.#options = options;
     this.#leaseMs = options.leaseMs ?? LIMITS.sessionLeaseMs;
-    this.#returnMs = options.returnMs ?? LIMITS.sessionReturnMs;
   }
 
   /** Sessions that are open, as far as this leader knows. */
@@ -341,7 +339,8 @@ export class SessionLeases {
       // A dying host may still close its connections. Its peer being down distinguishes that from a
       // restart of the daemon.
       const isRestarting = lease.isAway && this.#options.isPeerDown?.(lease.host) !== true;
-      const silenceMs = isRestarting || lease.isUpgrading ? this.#returnMs : this.#leaseMs;
+      const silenceMs =
+        isRestarting || lease.isUpgrading ? scaled(LIMITS.sessionReturnMs) : this.#leaseMs;
       const isDue = lease.isDoomed || now - lease.heardAt > silenceMs;
       if (lease.isExpiring || !isDue) continue;
       lease.isExpiring = true;
