@@ -39,7 +39,7 @@ describe('the reference', () => {
       .map((file) => readFileSync(`${ROOT}docs/${file}`, 'utf8'))
       .join('');
     const metrics = [...guide.matchAll(/holdfast_[a-z_]+/g)].map(([name]) => name);
-    expect(metrics.length).toBeGreaterThan(5);
+    expect(metrics).toContain('holdfast_health');
     const page = (await PAGES['metrics.md']?.()) ?? '';
     expect(metrics.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
     const explained = guide.slice(guide.indexOf('## Status reasons'));

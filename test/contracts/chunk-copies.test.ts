@@ -155,23 +155,16 @@ describe('chunks of a client', () => {
       .length;
   }
 
-  const raiseLevel = (): void =>
-    peers.change({ op: 'raise-level', level: 3, peers: [1, 2, 3] as PeerNumber[] });
-
-  it('are passed on by peers while the link is busy, from feature level 3 on', async () => {
-    expect(await stream([1, 2, 3])).toBe(24);
-    raiseLevel();
+  it('are passed on by peers while the link is busy', async () => {
     expect(await stream([1, 2, 3], { replicas: 3, minReplicas: 3 })).toBeLessThan(24);
   });
 
   it('reach all replicas when these cannot reach each other', async () => {
-    raiseLevel();
     for (const number of [2, 3]) await peers.peer(number).peers.close();
     expect(await stream([1, 2, 3])).toBe(24);
   });
 
   it('are durable on enough peers when the one that was to pass them on is silent', async () => {
-    raiseLevel();
     await peers.peer(2).cut();
     await stream([1, 3]);
   });

@@ -87,7 +87,8 @@ it.each([2, 5])('gives space back when one chunk in %i is deleted', async (step)
 
 it('begins nothing that it has no space to finish, so that more can be deleted', async () => {
   await restartWith(40 * MIB);
-  await store.delete(chunks.filter((_, at) => at % 2 === 0));
+  // Only from the two full segments: the rest of the short third one could be moved.
+  await store.delete(chunks.slice(0, 120).filter((_, at) => at % 2 === 0));
   expect(await store.compact()).toBe(false);
   expect(diskFreeBytes()).toBeGreaterThan(32 * MIB);
   await store.delete(chunks);

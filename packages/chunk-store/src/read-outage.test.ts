@@ -38,6 +38,8 @@ beforeEach(async () => {
 afterEach(async () => {
   vi.restoreAllMocks();
   await store.close();
+  // A compaction in the background may have begun another outage.
+  vi.restoreAllMocks();
   await rm(directory, { recursive: true });
 });
 

@@ -3,7 +3,6 @@ export { check } from './check/check.ts';
 export { nextLoanRequest } from './clones/loans.ts';
 export {
   BaseMemory,
-  type BaseOrigin,
   nextCopy,
   type PartialClonesParts,
   partialRemoteBases,
@@ -11,6 +10,7 @@ export {
   type QueryBase,
   viewWithBase,
 } from './clones/partial-clones.ts';
+export type { BaseOrigin } from './clones/remote-bases.ts';
 export {
   checkCommand,
   checkOperation,

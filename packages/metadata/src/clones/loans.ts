@@ -29,8 +29,8 @@ import { countersOf } from '../sessions/counters.ts';
 import { treeAt } from '../snapshots/trees.ts';
 import type { StateSource } from '../state/state.ts';
 import { Transaction } from '../state/transaction.ts';
-import type { BaseOrigin } from './partial-clones.ts';
-import { waitsForLoan } from './remote-bases.ts';
+import { waitsForLoan } from './base-loans.ts';
+import type { BaseOrigin } from './remote-bases.ts';
 
 type Of<Name extends Operation['op']> = Extract<Operation, { op: Name }>;
 

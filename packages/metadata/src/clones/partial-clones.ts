@@ -38,12 +38,9 @@ import { askUntilKnown, missingIn, recordMissing } from '../state/ask-until-know
 import type { StateReader, StateSource, StateWriter } from '../state/state.ts';
 import type { ViewRequest } from '../view-request.ts';
 import { view } from '../views.ts';
-import { isKnownAbsent } from './remote-bases.ts';
+import { type BaseOrigin, isKnownAbsent } from './remote-bases.ts';
 
 type Adopt = Extract<Operation, { op: 'adopt-base-records' }>;
-
-/** Where the snapshot of a remote base is. */
-export type BaseOrigin = Pick<RemoteBaseRecord, 'shard' | 'volume' | 'generation'>;
 
 /**
  * Queries a snapshot at the leader of another shard. Throws ESTALE, or an outage after a bounded

@@ -5,7 +5,7 @@
  * correct. One that is not here is *unknown*, unless it is known to be absent, and reading it
  * throws BASE_MISSING.
  */
-import { type ChunkLoan, HoldfastError, type VolumeNumber } from '@holdfast/protocol';
+import { HoldfastError, type VolumeNumber } from '@holdfast/protocol';
 import {
   bareKey,
   parseKey,
@@ -18,7 +18,6 @@ import { VOLUME } from '../format/records.ts';
 import { REMOTE_BASE, type RemoteBaseRecord } from '../format/shard-records.ts';
 import { recordMissing } from '../state/ask-until-known.ts';
 import type { StateReader } from '../state/state.ts';
-import type { Transaction } from '../state/transaction.ts';
 
 /** The only generation of a remote base's records. */
 export const REMOTE_BASE_GENERATION = 1;
@@ -75,19 +74,5 @@ export function restsOnPart(state: StateReader, volume: VolumeNumber): boolean {
   }
 }
 
-/** The loan under which the chunks of a remote base are, or will be, kept. Undefined for any other tree. */
-export function loanOf(transaction: Transaction, tree: VolumeNumber): ChunkLoan | undefined {
-  const origin = transaction.read(REMOTE_BASE, remoteBaseKey(tree));
-  return origin && { shard: origin.shard, by: origin.holder };
-}
-
-/** Whether a tree is based, at some depth, on a remote base whose snapshot the other shard still has to keep. */
-export function waitsForLoan(transaction: Transaction, tree: VolumeNumber): boolean {
-  for (let at = tree; ;) {
-    const record = transaction.read(VOLUME, volumeKey(at));
-    if (record?.isRemoteBase)
-      return transaction.read(REMOTE_BASE, remoteBaseKey(at))?.isLent !== true;
-    if (record === undefined || record.baseVolume === 0) return false;
-    at = record.baseVolume;
-  }
-}
+/** Where the snapshot of a remote base is. */
+export type BaseOrigin = Pick<RemoteBaseRecord, 'shard' | 'volume' | 'generation'>;

@@ -10,7 +10,7 @@
  * the record of each chunk that it overwrites.
  */
 import { type ChunkId, HoldfastError, madeAtOf, type VolumeNumber } from '@holdfast/protocol';
-import { loanOf } from '../clones/remote-bases.ts';
+import { loanOf } from '../clones/base-loans.ts';
 import { keyText } from '../format/key-text.ts';
 import {
   bareKey,

@@ -77,6 +77,7 @@ describe('a search for inline bytes', () => {
     const { shard, ino, file } = fileOf();
     shard.write(ino, inlineExtent(0, 'abc'));
     expect(inlineFile(shard.state, file)).toEqual({
+      content: ino,
       contentVersion: 1,
       ctimeNs: shard.nowNs,
       inlineBytes: 3,

@@ -8,7 +8,7 @@ import {
   type OperationAnswer,
   type VolumeNumber,
 } from '@holdfast/protocol';
-import { waitsForLoan } from '../clones/remote-bases.ts';
+import { waitsForLoan } from '../clones/base-loans.ts';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { keyText } from '../format/key-text.ts';
 import { KIND, keyIn, volumeKey, whiteoutKey } from '../format/keys.ts';

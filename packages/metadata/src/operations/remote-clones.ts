@@ -11,7 +11,8 @@ import {
   type Operation,
   type OperationAnswer,
 } from '@holdfast/protocol';
-import { REMOTE_BASE_GENERATION, waitsForLoan } from '../clones/remote-bases.ts';
+import { waitsForLoan } from '../clones/base-loans.ts';
+import { REMOTE_BASE_GENERATION } from '../clones/remote-bases.ts';
 import { tallyOf } from '../content/pieces.ts';
 import { type Context, volumeOf } from '../context.ts';
 import { headType } from '../format/head-types.ts';

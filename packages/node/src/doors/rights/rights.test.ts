@@ -202,16 +202,13 @@ describe('each right', () => {
     expect(await restore(own, 'tmp-2')).toBe('ok');
   });
 
-  test("manage does not tell the names of a volume's clones", async () => {
-    await core().volumes.create('tmp-origin', { trashMs: 0 });
+  test("manage removes a volume without touching or naming another's clone of it", async () => {
+    const { ino } = await owner.write(await create('tmp-origin'), 'file', 'shared');
     await core().snapshots.create('tmp-origin', 's');
-    await create('hidden', 'tmp-origin@s');
-    const name = 'tmp-origin';
-    for (const remove of [
-      () => shop.call('registry.volume-remove', { name, force: true }),
-      () => shop.api.call('delete /v1/volumes/{name}', { path: { name } }),
-    ])
-      await expect(remove()).rejects.toThrow(/remove them first$/);
+    const hidden = await create('hidden', 'tmp-origin@s');
+    const removal = { name: 'tmp-origin', force: true, forGood: true };
+    expect(await shop.call('registry.volume-remove', removal)).toEqual({ snapshots: 1 });
+    expect(await ticketOf(owner, hidden, ino)).not.toBe('');
   });
 
   test('a clone or a restore needs the right to read its source', async () => {
