@@ -156,7 +156,10 @@ describe('chunks of a client', () => {
   }
 
   it('are passed on by peers while the link is busy', async () => {
-    expect(await stream([1, 2, 3], { replicas: 3, minReplicas: 3 })).toBeLessThan(24);
+    const between = [2, 3].map((peer) => vi.spyOn(peers.peer(peer).peers, 'call'));
+    await stream([1, 2, 3], { replicas: 3, minReplicas: 3 });
+    const methods = between.flatMap(({ mock }) => mock.calls).map(([, method]) => method);
+    expect(methods).toContain('chunk.write');
   });
 
   it('reach all replicas when these cannot reach each other', async () => {

@@ -203,12 +203,13 @@ describe('each right', () => {
   });
 
   test("manage removes a volume without touching or naming another's clone of it", async () => {
-    const { ino } = await owner.write(await create('tmp-origin'), 'file', 'shared');
+    const { ino, chunk } = await owner.write(await create('tmp-origin'), 'file', 'shared');
     await core().snapshots.create('tmp-origin', 's');
     const hidden = await create('hidden', 'tmp-origin@s');
     const removal = { name: 'tmp-origin', force: true, forGood: true };
     expect(await shop.call('registry.volume-remove', removal)).toEqual({ snapshots: 1 });
-    expect(await ticketOf(owner, hidden, ino)).not.toBe('');
+    const view = { view: 'extents', ino, offset: 0, length: 1 };
+    expect(await owner.view(hidden, view)).toMatchObject({ extents: [{ source: { chunk } }] });
   });
 
   test('a clone or a restore needs the right to read its source', async () => {
