@@ -56,7 +56,9 @@ export function expiryLines(kept: string | undefined): string[] {
   const { keptExpiresAt: at } = keptExpiry(kept);
   return at === undefined
     ? []
-    : [`that snapshot expires by ${at}; 'holdfast snapshot keep' keeps it for good`];
+    : [
+        `that snapshot expires by ${at}, or when there are ten newer ones; 'holdfast snapshot keep' keeps it for good`,
+      ];
 }
 
 /** What a snapshot has of its own, for people; `>=` when it may be more, '-' when it was not measured. */

@@ -290,7 +290,7 @@ export function beginRemove(
     const hosts = record.attachedTo.join(', ');
     return refuse(
       'CONFLICT',
-      `volume '${record.name}' is in use on ${hosts}; stop what uses it first`,
+      `volume '${record.name}' is in use on ${hosts}; stop its containers first, or run 'holdfast volume detach ${record.name}' there`,
       {
         attachedTo: record.attachedTo,
       },

@@ -185,7 +185,9 @@ function addKnown(repository: Command): void {
     });
   repository
     .command('rm <name>')
-    .description('remove a repository and its password from the cluster; the backups in it stay')
+    .description(
+      'remove a repository and its password from the cluster, and the snapshots that its next backups would build on; the backups in it stay',
+    )
     .action(async (name: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
       await admin('DELETE /v1/repositories/{name}', { name });

@@ -14,7 +14,7 @@ type Part = keyof SpaceParts;
 const MEANINGS: Readonly<Record<Part, string>> = {
   files: 'one copy of the files as they are now',
   snapshots: 'one copy of what only snapshots show',
-  trash: "one copy of removed volumes; 'holdfast trash empty' frees it",
+  trash: "one copy of removed volumes; 'holdfast trash empty' frees what no clone shares",
   copies: 'all further copies',
   overwritten: 'unused parts of chunks that are in use',
   freed: 'deleted chunks, kept for a day unless space is short',

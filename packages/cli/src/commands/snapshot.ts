@@ -23,6 +23,7 @@ import { addSchedule } from './snapshot-schedule.ts';
 const ABOUT_LIST = `
 VOLUME is what the volume used when the snapshot was taken. OWN is what removing only this snapshot would give back.
 With ">=" that may still grow, while earlier deletions are being cleaned up.
+CLONES counts the clones that still read through it; a flattened one does not.
 EXPIRES is when a snapshot from before a rollback or restore goes at the latest: see 'holdfast snapshot keep'.`;
 
 const ABOUT_KEEP = `

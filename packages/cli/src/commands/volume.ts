@@ -284,7 +284,8 @@ async function createFromBackup(
   await createRestored(contextOf(command), { name, source, policy, withPolicy });
 }
 
-function originText({ volumeName, snapshot, shard }: VolumeOrigin): string {
+function originText({ volumeName, snapshot, shard, ancestor }: VolumeOrigin): string {
+  if (ancestor !== undefined) return `${volumeName}@${snapshot}, which has been deleted`;
   const where = shard === undefined ? '' : `, in shard ${shard}`;
   return `${volumeName}@${snapshot}${where}`;
 }

@@ -337,7 +337,7 @@ export class VolumeSnapshots {
     // Asked again: the looks may have waited for a holder, while containers started.
     const { attachedTo } = await this.volume(record);
     if (attachedTo.length > 0 && record.policy.type === 'block') {
-      const message = `block volume '${record.name}' is in use on ${attachedTo.join(', ')}, and a mounted file system cannot be rolled back, not even by force; stop what uses it first`;
+      const message = `block volume '${record.name}' is in use on ${attachedTo.join(', ')}, and a mounted file system cannot be rolled back, not even by force; stop its containers first, or run 'holdfast volume detach ${record.name}' there`;
       throw new HoldfastError('CONFLICT', message, { detail: { attachedTo } });
     }
     if (attachedTo.length > 0 && !force) {

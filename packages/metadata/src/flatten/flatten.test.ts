@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import { describe, expect, it } from 'vitest';
 import { check } from '../check/check.ts';
+import { chunkContents } from '../free-space/volume-usage.ts';
 import { freedChunks } from '../gc/background.ts';
 import type { StateSource } from '../state/state.ts';
 import { chunkExtent, chunkId, TestShard } from '../test-shard.ts';
@@ -202,4 +203,11 @@ it('knows a chunk as in use while any tree shares it, and takes it in no write',
   } as const;
   for (const volume of [shard.volume, shard.present])
     expect(shard.lead(late, volume)).toBe('CHUNK_FREED');
+});
+
+it('counts what a rollback has brought back as files, not as snapshots', async () => {
+  const shard = new Shard().raise();
+  expect(shard.rollBack(0)).toBe('ok');
+  const contents = await chunkContents(shard.state, shard.volume, (length) => length);
+  expect(contents).toMatchObject({ files: FILES * 100, snapshots: 0 });
 });

@@ -57,7 +57,9 @@ export async function chunkContents(
     const files = Math.min(live, record.usedBytes);
     return { files, snapshots: 0, overwritten, freed: freed + live - files, overhead };
   }
-  const files = Math.min(live, record.usedBytes, await shownBytes(state, record, trees));
+  // After a rollback the files are mostly in the regions of former trees.
+  const shown = trees.includes(record.baseVolume) ? live : await shownBytes(state, record, trees);
+  const files = Math.min(live, record.usedBytes, shown);
   return { files, snapshots: live - files, overwritten, freed, overhead };
 }
 
