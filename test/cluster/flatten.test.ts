@@ -129,6 +129,6 @@ it(
     expect(await files.wrongIn(`c${ROUNDS}`)).toEqual([]);
     await holdfast('fsck', '--read-data');
     await client.volumes.remove(`c${ROUNDS}`, { force: true, forGood: true });
-    await untilPeersKeep(0);
+    await until('no chunks', async () => (await cluster.metric('holdfast_chunks_stored')) === 0);
   },
 );

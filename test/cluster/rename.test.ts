@@ -110,6 +110,16 @@ it('a new volume of the old name has none of its backups, unless it is made from
   expect(textIn('db', 'file')).toBe('was db');
 });
 
+it('a volume that takes the name of a removed one does not lose its backups to that one', async () => {
+  for (const name of ['live', 'gone'])
+    writeFileSync(join(await cluster.volume(name), 'file'), name);
+  const ids = [(await backUp('live')).id, (await backUp('gone')).id];
+  await holdfast('volume', 'rm', 'gone', '--force');
+  await holdfast('volume', 'rename', 'live', 'gone');
+  await holdfast('backup', 'forget', '--volume', 'gone', '--keep-last', '1', ...REPO);
+  expect(await idsOf('gone')).toEqual(ids);
+});
+
 it("the snapshot of a volume's last backup goes when that is forgotten", async () => {
   expect(readdirSync(host.path('old', '.snapshots'))).toHaveLength(1);
   await holdfast('backup', 'forget', 'latest', '--volume', 'old', ...REPO);

@@ -193,18 +193,31 @@ async function forgetByRule(
   const sources = await nameSources(repository, cluster);
   let named = new Map<string, ListedBackup>();
   const now = (backup: BackupSnapshot): ListedBackup => named.get(backup.id) ?? backup;
+  let renamed = new Set<string>();
+  // The backups of a renamed volume compete only with each other, not with those of one that had its name before.
+  // While the cluster does not answer, any volume may have been renamed.
+  const apart = (one: BackupSnapshot): string[] =>
+    cluster?.isSilent || renamed.has(sourceOf(one)) ? [sourceOf(one)] : [];
   const result = await forget(repository, {
     ...how,
     pathsAmong: (all) => {
       named = new Map(withPresentNames(all, sources).map((one) => [one.id, one]));
-      // Two volumes may have swapped their names, and the backups of one must not push out those of the other.
-      return (one) => [...presentPaths(now(one)), ...(cluster?.isSilent ? [sourceOf(one)] : [])];
+      renamed = new Set(
+        named
+          .values()
+          .filter((one) => one.presentName)
+          .map(sourceOf),
+      );
+      return (one) => [...presentPaths(now(one)), ...apart(one)];
     },
     ...(hostname !== undefined && { hostname }),
     ...(paths && { hasPath: (path) => paths.some((pattern) => fitsPattern(pattern, path)) }),
     ...(tag !== undefined && { tags: tagsOf(tag) }),
     ...(!splitGroups && {
-      spare: (of) => sparedForGroups(of, how.policy, (one) => backedUpVolume(now(one))),
+      spare: (of) =>
+        sparedForGroups(of, how.policy, (one) =>
+          [backedUpVolume(now(one)), ...apart(one)].join(' '),
+        ),
     }),
   });
   const advice =
