@@ -230,6 +230,24 @@ it('a killed receive is undone when another one of the same stream has left its 
   expect(await namesIn('w')).toEqual(['d', 't', 'u']);
 });
 
+const ROUNDS = Number(process.env['HOLDFAST_FLATTEN_ROUNDS'] ?? 12);
+
+it('a receive, as of a mirror, succeeds after any number that were killed', {
+  timeout: 300_000 + ROUNDS * 3_000,
+}, async () => {
+  await prepareChange();
+  const killed = () => Promise.reject(new Error('killed'));
+  for (let round = 0; round < ROUNDS; round++) {
+    before(client.fileSystem(), 'removeDirectory', async () => {
+      before(ReceiveHold.prototype, 'undo', killed);
+      await killed();
+    });
+    await expect(JOBS.receive()).rejects.toThrow('could not be put back');
+  }
+  await JOBS.receive();
+  expect(await namesIn('w')).toEqual(['d', 't', 'u']);
+});
+
 /** The volume comes out of the trash as 'former', and a new one gets its name. */
 async function replace(name: string): Promise<void> {
   const { volume } = await rootOf(name);
