@@ -152,7 +152,7 @@ it('a block volume is renamed only while nobody uses it, and comes back from a f
   await end();
   await begin();
   await holdfast('cluster', 'restore', '--repo', PLACE, '--yes');
-  expect(readdirSync(host.path()).sort()).toEqual(['a', 'b', 'db', 'fast', 'old']);
+  expect(readdirSync(host.path()).sort()).toEqual(['a', 'b', 'db', 'fast', 'gone', 'old']);
   expect(textIn('a', 'file')).toBe('was b');
   await holdfast('volume', 'rename', 'fast', 'faster');
   expect(await idsOf('faster')).toHaveLength(1);
