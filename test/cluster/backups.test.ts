@@ -317,7 +317,7 @@ describe('backups of volumes', () => {
     const stopped = start(data, 'create', 'large');
     const said = stopped.stderr?.setEncoding('utf8').toArray();
     await isHeldUp();
-    const busy = await here('backup', 'prune', '--repo', bucket, '--retry-lock=0s');
+    const busy = await here('backup', 'prune', '--repo', bucket, '--retry-lock=1');
     expect([busy.status, busy.stderr]).toEqual([5, expect.stringContaining(`${stopped.pid}`)]);
     stopped.kill('SIGINT');
     expect(await once(stopped, 'exit')).toEqual([1, null]);

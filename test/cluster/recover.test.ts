@@ -190,12 +190,12 @@ it('makes a cluster of two hosts of five, though it is killed at each step', LON
   const survivors = [left, alsoLeft];
   const lost = cluster.peers.filter((peer) => !survivors.includes(peer));
   await Promise.all([cluster.untilSettled(), left.startMount(), alsoLeft.startMount()]);
-  const volume = await cluster.volume('v', 1);
-  // A tenth of them has all its copies on the three that die.
+  const volume = await cluster.volume('v', 1, '--replicas', '1');
+  // They are packed into about a dozen chunks, of which three in five lie on the hosts that die.
   const names = Array.from({ length: 150 }, (_, at) => `/f${at}`);
   const data = randomBytes(40_000);
   for (const name of names) await writeFile(volume + name, data, { flush: true });
-  // Lines are moved into chunks meanwhile, and with three copies those could be among the tenth.
+  // Lines are moved into chunks meanwhile, and with three copies those could be lost too.
   await left.holdfast('volume', 'create', 'five', '--replicas', '5');
   const writer = startWriter(join(left.mountPath, 'five', 'w'));
   const safe = await untilSomeAreOn(survivors, writer, 'five');
