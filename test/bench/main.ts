@@ -25,7 +25,6 @@ import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
 import { measureSecondHost } from './second-host.ts';
 import { measureShards } from './shards.ts';
-import { measureSharedDirectory } from './shared-directory.ts';
 import { measureTasks } from './tasks.ts';
 import { WORKLOADS, type Workload, workloadsFor } from './workloads.ts';
 
@@ -70,7 +69,7 @@ if (options.help) {
     'pnpm bench --cpu [--beside WORKING-COPY]: processor time for each operation and process',
   );
   console.log(
-    'pnpm bench --tasks: tasks on three hosts, each in a directory of its own, then all in one; a host that comes second',
+    'pnpm bench --tasks: tasks on three hosts, each in a directory of its own; a host that comes second',
   );
   console.log(
     'pnpm bench --memory [--quick]: memory of a whole host under load, and a minute later; HOLDFAST_MEMORY applies',
@@ -91,7 +90,7 @@ if (options.help) {
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
   console.log(
-    `pnpm bench --against SYSTEM,... [--rounds N] [--link MBIT] [--quick] [--only NAME,...]: beside ${Object.keys(SYSTEMS).join(', ')}`,
+    `pnpm bench --against SYSTEM,... [--beside WORKING-COPY] [--rounds N] [--link MBIT] [--quick] [--only NAME,...]: beside ${Object.keys(SYSTEMS).join(', ')}`,
   );
 } else {
   try {
@@ -121,7 +120,10 @@ async function mainAgainst(): Promise<void> {
   const unlimited = systems.find(({ remotePorts }) => remotePorts === undefined);
   if (megabits !== undefined && unlimited !== undefined)
     throw new WrongUsage(`--link cannot limit ${unlimited.title}; leave it out of --against`);
+  if (megabits !== undefined && options.beside !== undefined)
+    throw new WrongUsage('--link cannot limit another working copy; leave out --beside');
   await compareSystems({
+    beside: options.beside === undefined ? undefined : await buildIn(options.beside),
     systems,
     megabits,
     workloads: workloadsFor(options.only),
@@ -163,7 +165,6 @@ async function mainSimulate(): Promise<void> {
 async function mainTasks(): Promise<void> {
   const figures = await withCluster(3, async (cluster) => ({
     rows: await measureTasks(cluster, 'bench'),
-    sharedDirectory: await measureSharedDirectory(cluster, 'site'),
     secondHost: await measureSecondHost(cluster, 'second'),
   }));
   console.log(JSON.stringify({ machine: machine(), ...figures }, null, 2));

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ADDRESSES, type System } from './place.ts';
+import { ADDRESSES, type MeasuredPlace, type System } from './place.ts';
 
 /** GlusterFS: one glusterd with three bricks, which each have every file, and the options it comes with. */
 export const glusterfs: System = {
@@ -34,9 +34,9 @@ export const glusterfs: System = {
     // "force": all bricks are on one host, and on its system disk.
     await gluster('volume', 'create', 'bench', 'replica', '3', ...bricks, 'force');
     await gluster('volume', 'start', 'bench');
-    const mounter = ['--volfile-id=bench', `--log-file=${logs}/mount.log`];
-    return place.mount((path) => ['glusterfs', `--volfile-server=${address}`, ...mounter, path]);
+    return mount(place);
   },
+  mountAgain: mount,
   // Only the mount sends copies, so its link is the only one that fills.
   remotePorts: async (place) => {
     const socket = `--glusterd-sock=${join(place.root, 'glusterd.sock')}`;
@@ -47,3 +47,8 @@ export const glusterfs: System = {
     return ports.slice(1);
   },
 };
+
+function mount(place: MeasuredPlace): Promise<string> {
+  const how = [`--volfile-server=${ADDRESSES[0]}`, '--volfile-id=bench'];
+  return place.mount((path) => ['glusterfs', ...how, `--log-file=${path}.log`, path]);
+}

@@ -1,5 +1,6 @@
 /** Holdfast in a comparison: three peers, and a volume of each type. */
 import { chmodSync, mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
 import { startOnNetwork } from '../../cluster/routed-cluster.ts';
 import { RoutedNetwork } from '../../cluster/routed-network.ts';
 import { LocalCluster, startLocalCluster } from '../../demo/local-cluster.ts';
@@ -8,15 +9,31 @@ import { attachBlockVolume } from '../block-volume.ts';
 /** Ends what was started, the last first. */
 export type Endings = (() => Promise<void>)[];
 
-/** Resolves with a directory for each column, and the cluster's processes. With `megabits`, each host has a link of so many Mbit/s. */
+/** Where a system is measured. */
+export interface Directories {
+  readonly here: string;
+  /** The same directory on a second host. */
+  readonly elsewhere?: string | undefined;
+}
+
+/**
+ * Resolves with the directories of each type of volume, and the cluster's processes. With `megabits`, each host has a link of
+ * so many Mbit/s. `start`: that of another working copy, to run its code.
+ */
 export async function startHoldfast(
   endings: Endings,
   megabits: number | undefined,
-): Promise<{ directories: Readonly<Record<string, string>>; pids: readonly number[] }> {
-  const cluster = await (megabits === undefined ? onLoopback(endings) : onLinks(endings, megabits));
+  start = startLocalCluster,
+): Promise<{ directories: Readonly<Record<string, Directories>>; pids: readonly number[] }> {
+  const cluster = await (megabits === undefined
+    ? onLoopback(endings, start)
+    : onLinks(endings, megabits));
   const directories = {
-    'Holdfast, file': await cluster.volume('bench'),
-    'Holdfast, block': await attachBlockVolume(cluster.peer(0), 'block'),
+    file: {
+      here: await cluster.volume('bench'),
+      elsewhere: join(cluster.peer(1).mountPath, 'bench'),
+    },
+    block: { here: await attachBlockVolume(cluster.peer(0), 'block') },
   };
   endings.push(async () => {
     await cluster.peer(0).holdfast('volume', 'detach', 'block');
@@ -27,8 +44,11 @@ export async function startHoldfast(
   return { directories, pids: pids.flat() };
 }
 
-async function onLoopback(endings: Endings): Promise<LocalCluster> {
-  const cluster = await startLocalCluster({
+async function onLoopback(
+  endings: Endings,
+  start: typeof startLocalCluster,
+): Promise<LocalCluster> {
+  const cluster = await start({
     peers: 3,
     discovery: true,
     detached: true, // or a workload would wait for peers that Ctrl-C has ended

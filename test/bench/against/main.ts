@@ -6,6 +6,7 @@ import { percentile, timed } from '@holdfast/host/bench/figures';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { installPrograms } from '../../../scripts/debian-packages.ts';
 import { command } from '../../applications/processes.ts';
+import type { Build } from '../idle.ts';
 import type { Scale } from '../scale.ts';
 import type { Workload } from '../workloads.ts';
 import { bindfs } from './bindfs.ts';
@@ -19,7 +20,7 @@ import {
 } from './deferred-work.ts';
 import { ext4 } from './ext4.ts';
 import { glusterfs } from './glusterfs.ts';
-import { type Endings, startHoldfast } from './holdfast.ts';
+import { type Directories, type Endings, startHoldfast } from './holdfast.ts';
 import { moosefs } from './moosefs.ts';
 import { MeasuredPlace, type System } from './place.ts';
 import { RoundsTime } from './rounds-time.ts';
@@ -44,6 +45,8 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** What is compared, and how often. */
 interface Comparison {
   readonly systems: readonly System[];
+  /** Another build of Holdfast, which gets columns of its own. */
+  readonly beside: Build | undefined;
   readonly workloads: readonly (readonly [string, Workload])[];
   readonly scale: Scale;
   readonly rounds: number;
@@ -51,10 +54,10 @@ interface Comparison {
   readonly megabits: number | undefined;
 }
 
-/** One system that is measured; without a directory it did not start. */
+/** One system that is measured; without directories it did not start. */
 interface Contender {
   readonly title: string;
-  readonly directory: string | undefined;
+  readonly directories: Directories | undefined;
   readonly figures: Record<string, Cell[]>;
   readonly time: RoundsTime;
   /** Holdfast's two columns share one. */
@@ -114,26 +117,30 @@ export async function compareSystems(comparison: Comparison): Promise<void> {
 
 /** Starts Holdfast and the others, one after the other. */
 async function startAll(
-  { systems, scale, megabits }: Comparison,
+  { systems, beside, scale, megabits }: Comparison,
   stop: AbortSignal,
   endings: Endings,
 ): Promise<Contender[]> {
   // Before anything runs, since this process does nothing else while apt works.
   const installed = systems.filter(install);
   stop.throwIfAborted();
-  const { directories, pids } = await startHoldfast(endings, megabits);
-  const background = new BackgroundWork(() => pids);
-  const contenders: Contender[] = Object.entries(directories).map(([title, directory]) => {
-    const time = new RoundsTime(Number.POSITIVE_INFINITY);
-    return { title, directory, figures: {}, time, background };
-  });
+  const columnsOf = async (name: string, build?: Build): Promise<Contender[]> => {
+    const { directories, pids } = await startHoldfast(endings, megabits, build?.startLocalCluster);
+    const background = new BackgroundWork(() => pids);
+    return Object.entries(directories).map(([type, directories]) => {
+      const time = new RoundsTime(Number.POSITIVE_INFINITY);
+      return { title: `${name}, ${type}`, directories, figures: {}, time, background };
+    });
+  };
+  const contenders = await columnsOf('Holdfast');
+  if (beside !== undefined) contenders.push(...(await columnsOf('Other build', beside)));
   for (const system of systems) {
     stop.throwIfAborted();
     const place = new MeasuredPlace(stop);
     endings.push(() => place.close());
     contenders.push({
       title: system.title,
-      directory: installed.includes(system)
+      directories: installed.includes(system)
         ? await start(system, place, megabits, stop)
         : undefined,
       figures: {},
@@ -161,20 +168,21 @@ function install({ title, packages }: Pick<System, 'title' | 'packages'>): boole
   }
 }
 
-/** Resolves with a directory on the system, or without one when it does not start. */
+/** Resolves with undefined when the system does not start. */
 async function start(
   system: System,
   place: MeasuredPlace,
   megabits: number | undefined,
   stop: AbortSignal,
-): Promise<string | undefined> {
+): Promise<Directories | undefined> {
   try {
     await place.connect();
-    const directory = await system.start(place);
+    const here = await system.start(place);
+    const elsewhere = await system.mountAgain?.(place);
     if (megabits !== undefined)
       await place.limit((await system.remotePorts?.(place)) ?? [], megabits);
-    console.error(`${system.title} runs: ${directory}`);
-    return directory;
+    console.error(`${system.title} runs: ${here}`);
+    return { here, elsewhere };
   } catch (error) {
     stop.throwIfAborted();
     console.error(`bench: no column for ${system.title}, it did not start: ${messageOf(error)}`);
@@ -206,13 +214,15 @@ async function takeTurn(
   }: { readonly name: string; readonly workload: Workload; readonly round: number },
   { contenders, scale, resting }: Run,
 ): Promise<void> {
-  const { title, directory, time } = contender;
-  if (directory === undefined || !time.allows(name)) return;
+  const { title, directories, time } = contender;
+  if (directories === undefined || !time.allows(name)) return;
   const others = new Set(contenders.map(({ background }) => background));
   others.delete(contender.background);
   const counts = Array.from(others, (background) => background.count());
-  const path = join(directory, `round-${round}`);
-  const ms = await timed(() => measure(contender, path, workload, scale));
+  const ofRound = (directory: string): string => join(directory, `round-${round}`);
+  const here = ofRound(directories.here);
+  const elsewhere = directories.elsewhere && ofRound(directories.elsewhere);
+  const ms = await timed(() => measure(contender, { here, elsewhere }, workload, scale));
   for (const end of counts) end();
   time.spent(name, ms);
   console.error(`  ${title} took ${(ms / 1000).toFixed(1)} s`);
@@ -230,13 +240,13 @@ async function takeTurn(
 /** Runs a workload; one that fails leaves its cell empty. */
 async function measure(
   contender: Contender,
-  path: string,
+  { here, elsewhere }: Directories,
   workload: Workload,
   scale: Scale,
 ): Promise<void> {
   try {
-    mkdirSync(path, { recursive: true });
-    for (const [name, figure] of Object.entries(await workload(path, scale)))
+    mkdirSync(here, { recursive: true });
+    for (const [name, figure] of Object.entries(await workload(here, scale, elsewhere)))
       note(contender, name, figure);
   } catch (error) {
     scale.signal?.throwIfAborted();
@@ -251,7 +261,7 @@ function note({ title, figures }: Contender, name: string, figure: Cell): void {
 
 function backgroundLine(contenders: readonly Contender[]): string {
   const parts = contenders
-    .filter(({ directory, background }) => directory !== undefined && background.percent >= 0)
+    .filter(({ directories, background }) => directories !== undefined && background.percent >= 0)
     .map(({ title, background }) => `${title}: ${background.percent.toFixed(1)}`);
   if (parts.length === 0) return '';
   return `Percent of a core that each took while other systems were measured. ${parts.join('; ')}.`;

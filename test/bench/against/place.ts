@@ -24,6 +24,8 @@ export interface System {
   readonly remark?: string;
   /** Starts it; resolves with a directory on it. What goes on running does so in the place, which ends it. */
   readonly start: (place: MeasuredPlace) => Promise<string>;
+  /** Mounts it as a second host would; resolves with the same directory there. */
+  readonly mountAgain?: (place: MeasuredPlace) => Promise<string>;
   /** The ports of the servers that would be on other hosts than the mount. Without them, it cannot be measured on a slow link. */
   readonly remotePorts?: (place: MeasuredPlace) => Promise<readonly number[]>;
 }
@@ -39,7 +41,7 @@ const WAIT_MS_MAX = 60_000;
 /** A directory and a network for one system. All that runs in that network ends with the place. */
 export class MeasuredPlace {
   readonly root = mkdtempSync('/var/tmp/holdfast-against-');
-  readonly #mountPath = this.directory('mnt');
+  readonly #mountPaths: string[] = [];
   readonly #logPath = join(this.root, 'log');
   readonly #stop: AbortSignal;
   /** Does nothing: the network lives as long as a process in it. */
@@ -108,12 +110,14 @@ export class MeasuredPlace {
     this.#spawn(enter, rest);
   }
 
-  /** Starts what mounts a file system; resolves with a new directory on it, once it takes one. */
+  /** Starts what mounts a file system; resolves with the directory `bench` on it, once it takes one. */
   async mount(mounter: (path: string) => readonly [string, ...string[]]): Promise<string> {
-    this.start(...mounter(this.#mountPath));
-    const directory = join(this.#mountPath, 'bench');
+    const path = this.directory(`mnt${this.#mountPaths.length + 1}`);
+    this.#mountPaths.push(path);
+    this.start(...mounter(path));
+    const directory = join(path, 'bench');
     await this.until('a mount that can be written', async () => {
-      return this.#isMounted() && (await this.succeeds('mkdir', '-p', directory));
+      return isMounted(path) && (await this.succeeds('mkdir', '-p', directory));
     });
     return directory;
   }
@@ -142,7 +146,7 @@ export class MeasuredPlace {
 
   /** Unmounts, ends every process in the network, and removes all files. */
   async close(): Promise<void> {
-    if (this.#isMounted()) await command('umount', ['-l', this.#mountPath]);
+    for (const path of this.#mountPaths.filter(isMounted)) await command('umount', ['-l', path]);
     this.#holder.kill('SIGKILL');
     // SIGKILL, since nothing of it is kept; again, since one may have started another meanwhile.
     const allGone = (): boolean => {
@@ -169,16 +173,16 @@ export class MeasuredPlace {
     }
   }
 
-  #isMounted(): boolean {
-    return readFileSync('/proc/self/mounts', 'utf8').includes(` ${this.#mountPath} `);
-  }
-
   /** The ids of all processes in the network. */
   processes(): number[] {
     if (this.#network === '') return [];
     const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
     return pids.filter((pid) => networkOf(pid) === this.#network);
   }
+}
+
+function isMounted(path: string): boolean {
+  return readFileSync('/proc/self/mounts', 'utf8').includes(` ${path} `);
 }
 
 /** Names the network namespace of a process; empty when the process is gone. */
