@@ -45,6 +45,7 @@ import {
   isLeaseValid,
   sendAppends,
   sendHeartbeats,
+  sendReadRound,
 } from './replication.ts';
 import { type GroupStatus, isMembershipSettled, statusOf } from './status.ts';
 import { afterCommit, stepMessage } from './step.ts';
@@ -124,7 +125,8 @@ export class RaftGroup {
       checkQuorum(replica);
       if (replica.role !== 'leader') return;
     }
-    if (isIdle ? isOnBeat(replica) : replica.now % heartbeatTicks === 0) sendHeartbeats(replica);
+    const isDue = isIdle ? isOnBeat(replica) : replica.now % heartbeatTicks === 0;
+    if (isDue || replica.reads.isPressing) sendHeartbeats(replica);
   }
 
   /**
@@ -264,7 +266,7 @@ export class RaftGroup {
   /** All that is to be done since the last call. What the driver owes for it: {@link Ready}. */
   ready(): Ready {
     const replica = this.#replica;
-    if (this.#wantsReadRound()) sendHeartbeats(replica);
+    if (this.#wantsReadRound()) sendReadRound(replica);
     sendAppends(replica);
     this.#readyNumber += 1;
     const number = this.#readyNumber;

@@ -15,7 +15,7 @@ export function isIdleLeader(replica: Replica): boolean {
   const { role, log, reads, transfer, now, appendedAt, settings, progress } = replica;
   if (role !== 'leader' || now - appendedAt < settings.electionTicks) return false;
   if (log.commit < log.lastIndex || transfer || reads.isPressing) return false;
-  const isGone = ({ roundAcked }: Progress) => roundAcked < reads.round - SILENT_ROUNDS;
+  const isGone = ({ roundsUnanswered }: Progress) => roundsUnanswered > SILENT_ROUNDS;
   return replica.mayIdle() && progress.values().every((one) => hasAll(replica, one) || isGone(one));
 }
 

@@ -82,6 +82,8 @@ export class Progress {
   isActive = false;
   /** Highest heartbeat round answered in this leadership. */
   roundAcked = 0;
+  /** Heartbeats that were sent to it since it last answered one. */
+  roundsUnanswered = 0;
   /** Probe sent, or no use in sending: wait for an answer or for the next heartbeat's answer. */
   isPaused = false;
   /** Send an append, empty if need be: the answer tells whether something on the way was lost. */

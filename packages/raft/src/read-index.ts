@@ -90,9 +90,9 @@ export class ReadRounds {
     return this.#round;
   }
 
-  /** A quorum has answered `round` or later ones. */
-  confirm(round: number): void {
-    if (round <= this.#confirmed) return;
+  /** A quorum has answered `round` or later ones. Returns whether that is news. */
+  confirm(round: number): boolean {
+    if (round <= this.#confirmed) return false;
     this.#confirmedTick = this.#sentTicks[round - this.#confirmed - 1]!;
     this.#sentTicks.splice(0, round - this.#confirmed);
     this.#confirmed = round;
@@ -101,6 +101,7 @@ export class ReadRounds {
       this.#ridingCount -= reads.length;
       for (const { context } of reads) this.#states.push({ context, index });
     }
+    return true;
   }
 
   /** Ticks since the newest confirmed round was sent. */

@@ -84,6 +84,8 @@ export class Replica {
   /** Leader: the tick in which it last appended an entry. */
   appendedAt = 0;
   readonly reads = new ReadRounds();
+  /** Leader: the followers whose answers have confirmed the last round. */
+  confirmers: readonly Progress[] = [];
   transfer: LeaderTransfer | undefined;
   /** A target was told to campaign in this term: that word may arrive at any time, so no lease any more. */
   isLeaseForfeited = false;
@@ -238,6 +240,7 @@ export class Replica {
     this.votes = new Map();
     this.isSelfVotePending = false;
     this.progress = new Map();
+    this.confirmers = [];
     this.transfer = undefined;
     this.heldReply = undefined;
     this.uncommitted = [];

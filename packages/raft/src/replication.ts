@@ -18,7 +18,7 @@ import type {
 } from './messages.ts';
 import type { LogIndex, ReplicaId } from './numbers.ts';
 import { Progress } from './progress.ts';
-import { quorumReached } from './quorum.ts';
+import { quorumReached, quorumVote } from './quorum.ts';
 import type { Replica } from './replica.ts';
 import { type Entry, entryBytes } from './storage.ts';
 
@@ -134,12 +134,29 @@ function sendState(replica: Replica, progress: Progress): void {
   replica.send({ kind: 'installSnapshot', to: progress.id, snapshot });
 }
 
+/**
+ * Starts a round for the reads that wait. It asks only the quorum that was the first to answer last time, which spares the other
+ * followers a wake-up for each read. If one of them is silent, all are asked at the next tick.
+ */
+export function sendReadRound(replica: Replica): void {
+  const { confirmers, memberships, progress } = replica;
+  const isAsked = (id: ReplicaId) => id === replica.id || confirmers.some((one) => one.id === id);
+  const isEnough =
+    quorumVote(memberships.latest, isAsked) === 'won' &&
+    confirmers.every((one) => progress.get(one.id) === one);
+  sendHeartbeats(replica, isEnough ? confirmers : progress.values());
+}
+
 /** Starts a heartbeat round; reads that wait ride on it. */
-export function sendHeartbeats(replica: Replica): void {
+export function sendHeartbeats(
+  replica: Replica,
+  followers: Iterable<Progress> = replica.progress.values(),
+): void {
   const { log, reads } = replica;
   const round = reads.begin(replica.now, hasCommittedInTerm(replica) ? log.commit : undefined);
   const isIdle = isIdleLeader(replica);
-  for (const progress of replica.progress.values()) {
+  for (const progress of followers) {
+    progress.roundsUnanswered += 1;
     const commit = Math.min(log.commit, progress.match);
     const term = log.term(progress.match);
     const confirmed = { index: progress.match, term: typeof term === 'number' ? term : 0 };
@@ -157,7 +174,9 @@ function confirmRounds(replica: Replica): void {
   const { reads, progress } = replica;
   const answered = (id: ReplicaId) =>
     id === replica.id ? reads.round : (progress.get(id)?.roundAcked ?? 0);
-  reads.confirm(quorumReached(replica.memberships.latest, answered));
+  const round = quorumReached(replica.memberships.latest, answered);
+  if (!reads.confirm(round)) return;
+  replica.confirmers = [...progress.values()].filter(({ roundAcked }) => roundAcked >= round);
 }
 
 /** Before its first commit a new leader does not know which earlier entries are committed. */
@@ -186,6 +205,7 @@ export function handleHeartbeatReply(replica: Replica, message: HeartbeatReply):
   progress.heard(replica.log.lastIndex);
   progress.hasState = !message.needsState;
   if (message.needsState) sendState(replica, progress);
+  progress.roundsUnanswered = 0;
   progress.roundAcked = Math.max(progress.roundAcked, message.round);
   confirmRounds(replica);
 }
