@@ -1,4 +1,4 @@
-/** What a backup and a stream cost when nothing in the volume has changed since the last one. */
+/** What a backup and a stream cost when little or nothing in the volume has changed since the last one. */
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { latency, timed } from '@holdfast/host/bench/figures';
@@ -29,7 +29,7 @@ export async function* byVolumeSize(
         await fill(path, files);
         yield [
           `${files.toLocaleString('en')} files and ${(files / FILES_PER_MIB).toLocaleString('en')} MiB`,
-          await measure(cluster, use.Name),
+          await measure(cluster, use.Name, path),
         ];
       } finally {
         await host.docker('Unmount', use);
@@ -47,7 +47,7 @@ async function fill(path: string, files: number): Promise<void> {
   syncDirectory(path);
 }
 
-async function measure(cluster: LocalCluster, name: string): Promise<Figures> {
+async function measure(cluster: LocalCluster, name: string, path: string): Promise<Figures> {
   const holdfast = async (...words: string[]): Promise<void> => {
     await cluster.peer(0).holdfast(...words);
   };
@@ -58,9 +58,17 @@ async function measure(cluster: LocalCluster, name: string): Promise<Figures> {
   await holdfast('backup', 'repo', 'init', ...repository);
   const first = await time('backup', 'create', name, ...repository);
   const second = await time('backup', 'create', name, ...repository);
+  const [file] = fs.globSync('*/*', { cwd: path });
+  fs.appendFileSync(join(path, file as string), 'changed', { flush: true });
+  const third = await time('backup', 'create', name, ...repository);
   for (const snapshot of ['one', 'two'])
     await holdfast('snapshot', 'create', `${name}@${snapshot}`);
   const send = ['volume', 'send', `${name}@two`, '--from', 'one'];
   const stream = await time(...send, '-o', join(cluster.root, `${name}.stream`));
-  return { 'first backup': first, 'unchanged backup': second, 'unchanged stream': stream };
+  return {
+    'first backup': first,
+    'unchanged backup': second,
+    'backup of one changed file': third,
+    'unchanged stream': stream,
+  };
 }

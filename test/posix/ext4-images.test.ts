@@ -44,8 +44,8 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-function shell(script: string): void {
-  execFileSync('sh', ['-ec', script], { cwd: directory, stdio: 'pipe' });
+function shell(script: string): string {
+  return execFileSync('sh', ['-ec', script], { cwd: directory, stdio: 'pipe', encoding: 'utf8' });
 }
 
 function mount(name: string): void {
@@ -119,6 +119,8 @@ it.each([
   copy('snapshot', how);
   expect([...(await imageOf('snapshot')).journalledBlocks].length > 0).toBe(how === 'unfrozen');
   await expectAsMounted('snapshot');
+  const used = await (await imageOf('snapshot')).usedInodes();
+  expect(shell("find snapshot.mounted/files -printf '%i\\n' | sort -u | wc -l")).toBe(`${used}\n`);
 });
 
 it('does not replay blocks that were freed since, and replays those that begin like the journal', async () => {
@@ -184,6 +186,77 @@ it.each([
   const root = await new Ext4Source(newer, { top: 'files', deviceId: 1n, change }).root();
   expect(root.unchanged).toBe(unchanged);
 });
+
+/** Changes that `FILL` and a tree of 50 directories get, each with the paths that a walk then has to look at. */
+const CHANGES: readonly (readonly [string, string, readonly string[]])[] = [
+  ['bytes', 'echo x | dd of=tree/7/in/file conv=notrunc status=none', ['tree/7/in/file']],
+  ['a new file', 'echo x >tree/9/in/new', ['tree/9/in/new']],
+  ['a removal', 'rm tree/9/in/file', ['tree/9/in']],
+  ['a directory that moves', 'mv tree/3/in tree/4/moved', ['tree/3', 'tree/4/moved']],
+  ['a file with two names', 'echo x >>small', ['small', 'second-name', 'tree/50/in/third-name']],
+  ['a file far from its directory', 'echo x >>a/b/c/far', ['a/b/c/far']],
+  [
+    'deep extents',
+    'echo x | dd of=scattered bs=4096 seek=1 conv=notrunc status=none',
+    ['scattered'],
+  ],
+  ['attributes', 'setfattr -n user.long -v "$(seq -s. 500)" large', ['large']],
+  ['a short link', 'touch -h short', ['short']],
+  ['a device', 'chmod 600 new', ['new']],
+  ['a large directory', 'touch many/more', ['many/more']],
+];
+
+it.each(['frozen', 'unfrozen'] as const)(
+  'marks all as unchanged but what a change has touched, in an image that was %s',
+  async (how) => {
+    make('-E lazy_itable_init=0');
+    shell(`
+      cd live.mounted; ${FILL}
+      for name in $(seq 50); do mkdir -p tree/$name/in; echo $name >tree/$name/in/file; done
+      echo far >far; mv far a/b/c; ln small tree/50/in/third-name
+    `);
+    copy('0', how);
+    for (const [index, [what, line, touched]] of CHANGES.entries()) {
+      const [before, after] = [`${index}`, `${index + 1}`];
+      shell(`cd live.mounted/files; ${line}`);
+      copy(after, how);
+      const expected = touched.flatMap((path) =>
+        path.split('/').map((_, depth, names) => names.slice(0, depth + 1).join('/')),
+      );
+      expect(await touchedPaths(before, after), what).toEqual([...new Set(expected)].sort());
+      shell(`rm ${before}`);
+    }
+  },
+);
+
+it('looks at every file when bytes were written that no changed inode explains', async () => {
+  make('-E lazy_itable_init=0');
+  shell('cd live.mounted; mkdir -p files/a files/b; echo old >files/a/file; echo b >files/b/file');
+  copy('older', 'frozen');
+  // As when a file's new time is in one snapshot, and its new bytes in the next.
+  shell(`
+    cp older newer; block=$(debugfs -R 'bmap /files/a/file 0' newer)
+    printf new | dd of=newer bs=4096 seek=$block conv=notrunc status=none
+  `);
+  expect(await touchedPaths('older', 'newer')).toEqual(['a', 'a/file', 'b', 'b/file']);
+});
+
+/** The paths that a backup of the newer image has to look at. */
+async function touchedPaths(before: string, after: string): Promise<string[]> {
+  const [older, newer] = [await imageOf(before), await imageOf(after)];
+  const change = new Ext4Change(older, newer, differingBlocks(before, after));
+  const source = new Ext4Source(newer, { top: 'files', deviceId: 1n, change });
+  const paths: string[] = [];
+  const visit = async (path: string, entry: SourceEntry): Promise<void> => {
+    if (entry.unchanged === 'all') return;
+    if (path !== '') paths.push(path);
+    if (entry.kind !== 'directory') return;
+    for await (const child of source.list(path, entry))
+      await visit(path === '' ? child.name : `${path}/${child.name}`, child);
+  };
+  await visit('', await source.root());
+  return paths.sort();
+}
 
 function differingBlocks(one: string, other: string): ByteRange[] {
   const [a, b] = [readFileSync(join(directory, one)), readFileSync(join(directory, other))];

@@ -300,7 +300,7 @@ async function copyPath(
       const path = stored.slice(0, from.names.length).join('/');
       const entry = await files.source.find(path).catch(missing);
       const { usedBytes: bytes, usedInodes } = held.snapshot;
-      if (path === '') onExpected({ bytes, files: files.usedInodes ?? usedInodes });
+      if (path === '') onExpected({ bytes, files: (await files.usedInodes?.()) ?? usedInodes });
       const options = {
         name: from.names.at(-1) ?? `${from.volume}@${from.snapshot}`,
         kind: entry.kind,

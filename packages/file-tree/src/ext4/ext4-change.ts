@@ -1,11 +1,11 @@
-/** Tells which bytes of a file differ between two images of one file system. */
+/** Tells which files, and which of their bytes, differ between two images of one file system. */
+import { codeOf } from '@holdfast/protocol';
 import type { ByteRange } from '../entry.ts';
+import { withAncestors } from './ancestors.ts';
+import { changedInodes } from './changed-inodes.ts';
 import type { Ext4Image } from './ext4-image.ts';
-import { type Ext4Extent, merged, overlapping } from './extents.ts';
+import { type Ext4Extent, merged, overlapping, without } from './extents.ts';
 import { BLOCK_BYTES, type Ext4Inode } from './format.ts';
-
-/** Reserved for the journal: `EXT4_JOURNAL_INO` in Linux's fs/ext4/ext4.h. */
-const JOURNAL_INODE = 8;
 
 /**
  * A byte of a file is the same if it lies in the same place of both images, and that place was not written. Times are of no use
@@ -15,7 +15,7 @@ export class Ext4Change {
   readonly #older: Ext4Image;
   readonly #newer: Ext4Image;
   readonly #written: readonly ByteRange[];
-  #isEmpty: Promise<boolean> | undefined;
+  #touched: Promise<ReadonlySet<number> | undefined> | undefined;
 
   /** `written` are the ranges in which the images may differ. */
   constructor(older: Ext4Image, newer: Ext4Image, written: readonly ByteRange[]) {
@@ -27,19 +27,19 @@ export class Ext4Change {
     this.#written = merged([...written, ...journalled]);
   }
 
-  /** Whether all files and directories are as they were: only the superblock and the journal were written, as a freeze does. */
-  isEmpty(): Promise<boolean> {
-    this.#isEmpty ??= this.#sparesFiles();
-    return this.#isEmpty;
+  /** Whether an inode is known to be as it was in everything, and so is all below it. */
+  async spares(number: number): Promise<boolean> {
+    this.#touched ??= this.#findTouched().catch((error: unknown) => {
+      // This reads records that the files do not need.
+      if (codeOf(error) !== 'CORRUPT') throw error;
+      return undefined;
+    });
+    return (await this.#touched)?.has(number) === false;
   }
 
-  async #sparesFiles(): Promise<boolean> {
-    const journal = await this.#newer.extents(await this.#newer.inode(JOURNAL_INODE));
-    const places = journal.map(({ at, length }) => ({ offset: at, length }));
-    const own = merged([{ offset: 0, length: BLOCK_BYTES }, ...places]);
-    return this.#written.every(({ offset, length }) =>
-      own.some((one) => one.offset <= offset && offset + length <= one.offset + one.length),
-    );
+  async #findTouched(): Promise<ReadonlySet<number> | undefined> {
+    const changed = await changedInodes(this.#older, this.#newer, this.#written);
+    return changed && withAncestors(this.#newer, changed);
   }
 
   /** Where a file may differ from the one that had its inode in the older image, ascending. Undefined if there was none. */
@@ -66,13 +66,10 @@ function* notIn(
   extents: readonly Ext4Extent[],
   others: readonly Ext4Extent[],
 ): Generator<ByteRange> {
-  for (const { offset, length, at } of extents) {
-    let from = offset;
-    for (const other of overlapping(others, offset, offset + length)) {
-      if (other.at - other.offset !== at - offset) continue;
-      if (other.offset > from) yield { offset: from, length: other.offset - from };
-      from = other.offset + other.length;
-    }
-    if (from < offset + length) yield { offset: from, length: offset + length - from };
+  for (const extent of extents) {
+    const { offset, length, at } = extent;
+    const near = [...overlapping(others, offset, offset + length)];
+    const same = near.filter((other) => other.at - other.offset === at - offset);
+    yield* without([extent], same);
   }
 }

@@ -5,9 +5,7 @@ import type { SearchableSource, SourceEntry, SourceFile } from '../source.ts';
 import type { Ext4Change } from './ext4-change.ts';
 import type { Ext4Image } from './ext4-image.ts';
 import { merged, overlapping } from './extents.ts';
-import { damaged, type Ext4Inode } from './format.ts';
-
-const ROOT_INODE = 2;
+import { damaged, type Ext4Inode, ROOT_INODE } from './format.ts';
 
 interface Ext4SourceOptions {
   /** The name of the directory in the image's root that is the root of the tree. */
@@ -127,8 +125,7 @@ export class Ext4Source implements SearchableSource {
       rdev: isDevice ? BigInt(content.readUInt32LE(0) || content.readUInt32LE(4)) : 0n,
       target: kind === 'symlink' ? await this.#image.target(inode) : '',
     };
-    if (kind === 'directory' && (await this.#options.change?.isEmpty()))
-      return { ...entry, unchanged: 'all' };
+    if (await this.#options.change?.spares(number)) return { ...entry, unchanged: 'all' };
     if (kind !== 'file') return entry;
     const isSame = (await this.#options.change?.of(inode))?.length === 0;
     return isSame ? { ...entry, unchanged: 'content' } : { ...entry, mayHaveChanged: true };

@@ -107,3 +107,18 @@ export function merged(ranges: readonly ByteRange[]): ByteRange[] {
   }
   return result;
 }
+
+/** The parts of some ranges that others do not cover. Both are ascending. */
+export function* without(
+  ranges: readonly ByteRange[],
+  others: readonly ByteRange[],
+): Generator<ByteRange> {
+  for (const { offset, length } of ranges) {
+    let from = offset;
+    for (const other of overlapping(others, offset, offset + length)) {
+      if (other.offset > from) yield { offset: from, length: other.offset - from };
+      from = other.offset + other.length;
+    }
+    if (from < offset + length) yield { offset: from, length: offset + length - from };
+  }
+}

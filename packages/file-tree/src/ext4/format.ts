@@ -7,11 +7,17 @@ import { type FileKind, HoldfastError } from '@holdfast/protocol';
 /** Bytes of a block. Block volumes have no other size. */
 export const BLOCK_BYTES = 4096;
 
+/** `EXT4_ROOT_INO` and `EXT4_JOURNAL_INO` in Linux's fs/ext4/ext4.h. */
+export const ROOT_INODE = 2;
+export const JOURNAL_INODE = 8;
+
 const MAGIC = 0xef53;
 /** The incompatible features that are understood: filetype, recover, meta_bg, extents, 64bit, flex_bg, csum_seed and largedir. */
 const KNOWN_FEATURES = 0x2 | 0x4 | 0x10 | 0x40 | 0x80 | 0x200 | 0x2000 | 0x4000;
 const FEATURE = { recover: 0x4, metaGroups: 0x10, wide: 0x80 } as const;
 const READ_ONLY_FEATURE = { sparseSuper: 0x1, bigAlloc: 0x200 } as const;
+/** `EXT4_FT_DIR`. */
+const DIRECTORY_TYPE = 2;
 const HAS_EXTENTS = 0x8_0000;
 /** Bytes of the part that every inode has. */
 const OLD_INODE_BYTES = 128;
@@ -47,8 +53,6 @@ export function joined(high: number, low: number): number {
 /** What is needed of `ext4_super_block`. */
 export interface Superblock {
   readonly inodes: number;
-  /** As of the last freeze or unmount. */
-  readonly freeInodes: number;
   readonly inodeBytes: number;
   readonly inodesPerGroup: number;
   readonly blocksPerGroup: number;
@@ -70,7 +74,6 @@ export function decodeSuperblock(block: Buffer): Superblock {
     throw unsupported(`the features 0x${features.toString(16)} and 0x${readOnly.toString(16)}`);
   const superblock = {
     inodes: bytes.readUInt32LE(0),
-    freeInodes: bytes.readUInt32LE(0x10),
     inodeBytes: bytes.readUInt16LE(0x58),
     inodesPerGroup: bytes.readUInt32LE(0x28),
     blocksPerGroup: bytes.readUInt32LE(0x20),
@@ -89,6 +92,8 @@ export function decodeSuperblock(block: Buffer): Superblock {
 /** What is needed of `ext4_inode`. */
 export interface Ext4Inode {
   readonly number: number;
+  /** All its bytes. */
+  readonly record: Buffer;
   /** Undefined if the inode is not in use. */
   readonly kind: FileKind | undefined;
   readonly mode: number;
@@ -119,6 +124,7 @@ export function decodeInode(number: number, bytes: Buffer): Ext4Inode {
   const [mode, links] = [bytes.readUInt16LE(0), bytes.readUInt16LE(0x1a)];
   return {
     number,
+    record: bytes,
     kind: links === 0 ? undefined : KINDS[mode >>> 12],
     mode: mode & 0o7777,
     uid: bytes.readUInt16LE(0x78) * 2 ** 16 + bytes.readUInt16LE(0x2),
@@ -135,15 +141,22 @@ export function decodeInode(number: number, bytes: Buffer): Ext4Inode {
   };
 }
 
-/** The names in one block of a directory, without '.' and '..'. A block of its hash index looks like an empty one. Throws CORRUPT. */
-export function* decodeNames(block: Buffer): Generator<{ name: string; inode: number }> {
+/** An entry of a directory. */
+export interface Ext4Name {
+  readonly name: string;
+  readonly inode: number;
+  readonly isDirectory: boolean;
+}
+
+/** The names in one block of a directory. A block of its hash index looks like an empty one. Throws CORRUPT. */
+export function* decodeNames(block: Buffer): Generator<Ext4Name> {
   for (let at = 0; at + 8 <= BLOCK_BYTES;) {
     const [inode, length] = [block.readUInt32LE(at), block.readUInt16LE(at + 4)];
     const nameEnd = at + 8 + block.readUInt8(at + 6);
     if (at + length < nameEnd || at + length > BLOCK_BYTES)
       throw damaged('an entry of a directory has an impossible length');
     const name = block.toString('latin1', at + 8, nameEnd);
-    if (inode !== 0 && name !== '.' && name !== '..') yield { name, inode };
+    if (inode !== 0) yield { name, inode, isDirectory: block.readUInt8(at + 7) === DIRECTORY_TYPE };
     at += length;
   }
 }

@@ -159,7 +159,8 @@ export async function backupVolume(
       if (snapshot.generation !== (generation ?? snapshot.generation))
         throw new HoldfastError('NOT_FOUND', `snapshot '${name}' was replaced meanwhile`);
       await using files = await openSnapshotFiles(client, { volume: record, root, signal });
-      const [usedBytes, usedInodes] = [snapshot.usedBytes, files.usedInodes ?? snapshot.usedInodes];
+      const { usedBytes } = snapshot;
+      const usedInodes = (await files.usedInodes?.()) ?? snapshot.usedInodes;
       const source = async (parent: BackupSnapshot | undefined): Promise<TreeSource> => {
         const base = await holdBase(baseOf(parent, record));
         const of = { volume: record, files, base, snapshot, signal };

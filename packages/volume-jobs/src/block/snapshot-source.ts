@@ -32,7 +32,7 @@ interface SnapshotToRead {
 export interface SnapshotFiles extends AsyncDisposable {
   readonly source: SearchableSource;
   /** About how many inodes a block volume has, of which its snapshot knows nothing. */
-  readonly usedInodes?: number;
+  readonly usedInodes?: () => Promise<number>;
   /** For a block volume: the same files, with what has changed since an older snapshot. Undefined when that cannot be told. */
   readonly since?: (
     older: NodeReference,
@@ -68,7 +68,12 @@ export async function openSnapshotFiles(
     return new Ext4Source(newer.image, { ...options, change });
   };
   const source = new Ext4Source(newer.image, options);
-  return { source, usedInodes: newer.image.usedInodes, since, [Symbol.asyncDispose]: close };
+  return {
+    source,
+    usedInodes: () => newer.image.usedInodes(),
+    since,
+    [Symbol.asyncDispose]: close,
+  };
 }
 
 /** Undefined if the volume had never been attached to the end. The file is added to `files`, for the caller to close. */
