@@ -196,9 +196,6 @@ importers:
       '@holdfast/schedule':
         specifier: workspace:*
         version: link:../schedule
-      '@noble/ciphers':
-        specifier: 2.5.0
-        version: 2.5.0
     devDependencies:
       fast-check:
         specifier: 'catalog:'

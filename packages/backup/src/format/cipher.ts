@@ -3,9 +3,16 @@
  * The IV is also the MAC's nonce, so it must never repeat under one key: callers hand in 16 fresh
  * random bytes a time. (restic design, "Keys, Encryption and MAC"; Bernstein, poly1305-20050329.)
  */
-import { createCipheriv, createDecipheriv, timingSafeEqual } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createMac, timingSafeEqual } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
-import { poly1305 } from '@noble/ciphers/_poly1305.js';
+
+/** The types of Node.js 26 do not have it yet. */
+declare module 'node:crypto' {
+  function createMac(
+    algorithm: 'poly1305',
+    key: Uint8Array,
+  ): { update(bytes: Uint8Array): { final(): Buffer } };
+}
 
 /** Bytes of the initialisation vector in front of a sealed message. */
 export const IV_BYTES = 16;
@@ -39,7 +46,9 @@ export function cipherKeyFrom(bytes: Uint8Array): CipherKey {
 function authenticator(key: CipherKey, iv: Uint8Array, ciphertext: Uint8Array): Uint8Array {
   const block = createCipheriv('aes-128-ecb', key.macK, null);
   block.setAutoPadding(false);
-  return poly1305(ciphertext, Buffer.concat([key.macR, block.update(iv)]));
+  return createMac('poly1305', Buffer.concat([key.macR, block.update(iv)]))
+    .update(ciphertext)
+    .final();
 }
 
 /** Encrypts and authenticates. `iv`: 16 random bytes that this key has never seen. */

@@ -3,7 +3,13 @@
  * or in version 2 the byte 2 and JSON compressed with zstd. The config is never compressed.
  */
 import { promisify } from 'node:util';
-import { constants, zstdCompress, zstdDecompress } from 'node:zlib';
+import {
+  constants,
+  zstdCompress,
+  zstdCompressSync,
+  zstdDecompress,
+  zstdDecompressSync,
+} from 'node:zlib';
 import { HoldfastError } from '@holdfast/protocol';
 import { fromJson, toJson } from './json.ts';
 
@@ -18,19 +24,33 @@ const ZSTD_LEVEL = 3;
 /** Bytes that one unpacked object may decompress to: an index of a few million blobs. */
 const UNPACKED_BYTES_MAX = 1024 * 1024 * 1024;
 
-/** zstd in the thread pool; the frame carries its content size. */
-export function compress(bytes: Uint8Array, level: number = ZSTD_LEVEL): Promise<Uint8Array> {
-  return compressAsync(bytes, {
+/** Up to so many plain bytes, the way to the thread pool and back costs more than the work. */
+const AT_ONCE_BYTES_MAX = 128 * 1024;
+/** Node.js goes to the pool once for each piece of output, and its own pieces have 16 KiB. */
+const PIECE_BYTES_MAX = 1024 * 1024;
+
+/** Bytes of a piece for so much output. It has some to spare, or a second one would be needed to find the end. */
+function pieceBytes(expected: number): number {
+  return Math.min(expected, PIECE_BYTES_MAX) + constants.Z_MIN_CHUNK;
+}
+
+/** zstd; the frame carries its content size. */
+export async function compress(bytes: Uint8Array, level: number = ZSTD_LEVEL): Promise<Uint8Array> {
+  const run = bytes.length <= AT_ONCE_BYTES_MAX ? zstdCompressSync : compressAsync;
+  return run(bytes, {
     params: { [constants.ZSTD_c_compressionLevel]: level },
     pledgedSrcSize: bytes.length,
+    chunkSize: pieceBytes(bytes.length),
   });
 }
 
 /** The reverse; CORRUPT when it is no zstd or more than `bytesMax` bytes would come out. */
 export async function decompress(bytes: Uint8Array, bytesMax: number): Promise<Uint8Array> {
   try {
+    const run = bytesMax <= AT_ONCE_BYTES_MAX ? zstdDecompressSync : decompressAsync;
     // At least one byte: an empty limit would be refused as an option.
-    return await decompressAsync(bytes, { maxOutputLength: Math.max(1, bytesMax) });
+    const maxOutputLength = Math.max(1, bytesMax);
+    return await run(bytes, { maxOutputLength, chunkSize: pieceBytes(bytesMax) });
   } catch (cause) {
     throw new HoldfastError('CORRUPT', 'compressed bytes do not decompress', { cause });
   }
