@@ -238,8 +238,10 @@ export async function importFile(
     const format =
       options.format ?? (isFile ? formatOfBytes(first.subarray(0, bytesRead)) : undefined);
     if (format === 'zip' && isFile) await run.zip(file.fd);
-    else
-      await run.run(file.createReadStream({ ...(isFile ? { start: 0 } : {}), autoClose: false }));
+    else {
+      const how = { autoClose: false, highWaterMark: ARCHIVE_LIMITS.readBytes };
+      await run.run(file.createReadStream({ ...how, ...(isFile && { start: 0 }) }));
+    }
   } finally {
     await file.close();
   }

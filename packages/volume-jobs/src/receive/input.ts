@@ -32,7 +32,7 @@ async function* unpacked(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
 
 async function* fileBytes(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   try {
-    yield* createReadStream(path, { signal });
+    yield* createReadStream(path, { signal, highWaterMark: 2 ** 20 });
   } catch (cause) {
     // Node.js has no name for this one.
     if ((cause as NodeJS.ErrnoException).errno !== -constants.errno.ESTALE) throw cause;
