@@ -240,11 +240,13 @@ function serveWrites(
       underWay.add(write);
       await write.finally(() => underWay.delete(write));
       const hasAmpleSpace = await store.grantReservation(claim?.holder);
+      const { freeBytes, totalBytes } = await store.space();
+      const usedPart = 1 - freeBytes / Math.max(1, totalBytes);
       const second = Math.floor(Date.now() / 1000);
       void forwarding?.then((isDone) => isDone && RECEIVED_BODIES.release(body));
       const yielding = rules.isYielding?.() === true && { isYielding: true };
       return {
-        header: { hasAmpleSpace, second, ...yielding },
+        header: { hasAmpleSpace, second, usedPart, ...yielding },
         isDoneWithBody: forwarding === undefined,
       };
     },

@@ -22,11 +22,14 @@ import {
 import { BoundedWait, BulkGate } from '@holdfast/runtime';
 import type { ChunkCluster } from './cluster.ts';
 import { type CopyCalls, Forwarding } from './forwarding.ts';
+import { Locality } from './locality.ts';
 import { OverduePeers } from './overdue-peers.ts';
 import { areZonesEnough, type WriteQuorum, writeQuorum } from './write-quorum.ts';
 
 /** Partitions looked at to find one whose replicas are all up. */
 const PARTITION_TRIES = 32;
+/** More for each peer, to find one that has this host among them. */
+const TRIES_PER_PEER = 8;
 /** Spreads consecutive chunks over the partitions (odd, so that every partition has its turn). */
 const PARTITION_STRIDE = 7_919;
 
@@ -69,6 +72,8 @@ interface StoredAnswer {
   readonly second?: number;
   /** Synced writes to that peer are slow at present. */
   readonly isYielding?: boolean;
+  /** How much of its space is taken, from 0 to 1. Since feature level 4. */
+  readonly usedPart?: number;
 }
 
 /** Options of {@link ChunkWriter.store}. */
@@ -98,6 +103,15 @@ interface Place extends WriteQuorum {
   readonly class: CopyPolicy['class'];
 }
 
+/** A partition for a new chunk, with its replicas and those of them that are up. More `worth` is better, and then more `fit`. */
+interface Candidate {
+  readonly partition: number;
+  readonly row: readonly PeerNumber[];
+  readonly up: readonly PeerNumber[];
+  readonly worth: number;
+  readonly fit: number;
+}
+
 /** Stores chunks on all their replicas at once; enough durable copies make a write. */
 export class ChunkWriter {
   /** Large chunks go through it. Tell it of slow syncs on this host. */
@@ -116,12 +130,13 @@ export class ChunkWriter {
   /** Peers whose last copy failed: they were full, or away. */
   readonly #failing = new Set<PeerNumber>();
   readonly #overdue = new OverduePeers(() => this.#nowMs());
+  readonly #locality = new Locality();
   readonly #forwarding = new Forwarding();
   /** The most durable copies that a chunk has needed. */
   #neededMax = 1;
   #waiting: (() => void)[] = [];
 
-  /** `nowMs`: milliseconds since the epoch. Without `reservationHolder` no space is set aside. */
+  /** `nowMs`: milliseconds since the epoch. Only a mount has a `reservationHolder`: peers set space aside for it, and its own gets a copy. */
   constructor(
     cluster: ChunkCluster,
     nowMs = (): number => Date.now(),
@@ -266,7 +281,8 @@ export class ChunkWriter {
   }
 
   /**
-   * A new chunk in the next partition whose replicas are all up, in time and have space, if there is one nearby. `isLastResort`:
+   * A new chunk in the next partition whose replicas are all up, in time and have space, if there is one nearby. Among
+   * those, Locality decides. `isLastResort`:
    * all partitions are searched for one with enough such replicas, since only a few peers may have set space aside.
    * `isAfterOutage`: replicas that are down are asked too. The map says whom the system shard's leader reaches, not this host.
    */
@@ -281,10 +297,11 @@ export class ChunkWriter {
         .filter(({ state, number }) => state === 'up' && !full.has(number))
         .map(({ number }) => number),
     );
-    let best:
-      | { partition: number; row: readonly PeerNumber[]; up: PeerNumber[]; worth: number }
-      | undefined;
-    const triesMax = isLastResort && up.size >= minReplicas ? PARTITION_COUNT : PARTITION_TRIES;
+    const own = this.#reservationHolder && this.#cluster.identity.number;
+    const rating = this.#locality.rating(up, own, this.#nowMs());
+    let best: Candidate | undefined;
+    const nearby = PARTITION_TRIES + (own === undefined ? 0 : TRIES_PER_PEER * up.size);
+    const triesMax = isLastResort && up.size >= minReplicas ? PARTITION_COUNT : nearby;
     for (let i = 0; i < triesMax; i++) {
       this.#partition = (this.#partition + PARTITION_STRIDE) % PARTITION_COUNT;
       const row = placementOf(map, this.#partition as PartitionId).replicas.slice(0, replicas);
@@ -294,10 +311,11 @@ export class ChunkWriter {
         alive.length < row.length && !writeQuorum(map, minReplicas, row).isEnough(alive)
           ? alive.length - replicas
           : this.#promptAmong(alive);
-      if (best === undefined || worth > best.worth)
-        best = { partition: this.#partition, row, up: alive, worth };
-      if (best.worth === best.row.length) break;
-      if (i >= PARTITION_TRIES && best.up.length >= minReplicas && best.worth >= 0) break;
+      const fit = rating.of(alive);
+      if (best === undefined || (worth - best.worth || fit - best.fit) > 0)
+        best = { partition: this.#partition, row, up: alive, worth, fit };
+      if (best.worth === best.row.length && best.fit === rating.best) break;
+      if (i >= nearby && best.up.length >= minReplicas && best.worth >= 0) break;
     }
     if (best === undefined || best.row.length === 0) {
       throw new HoldfastError('NO_REPLICA', 'the cluster map places no replica for new chunks');
@@ -439,7 +457,11 @@ export class ChunkWriter {
     return (await connection.call<StoredAnswer>(method, header, options)).header;
   }
 
-  #stored(peer: PeerNumber, { hasAmpleSpace, second = 0, isYielding }: StoredAnswer): void {
+  #stored(
+    peer: PeerNumber,
+    { hasAmpleSpace, second = 0, isYielding, usedPart }: StoredAnswer,
+  ): void {
+    if (usedPart !== undefined) this.#locality.told(peer, usedPart, this.#nowMs());
     if (isYielding === true) this.bulk.slowed();
     // A promised chunk cannot be written again if a shard finds it too old. So a clock that is behind is overridden by the peers'.
     if (this.#reservationHolder !== undefined && second > 0 && second < CHUNK_NUMBERS_MAX)
