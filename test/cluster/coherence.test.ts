@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import {
   appendFileSync,
+  chmodSync,
   closeSync,
   constants,
   existsSync,
@@ -24,6 +25,7 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -175,11 +177,55 @@ describe('one truth on every host', () => {
     };
     await waitFor('the code to be cached', isCached, 120_000);
     for (let i = 0; i < 6; i++) upload();
+    // The mount keeps the directory's mode for the kernel's permission checks.
+    for (const mode of [0o777, 0o755, 0o777, 0o755]) {
+      upload();
+      chmodSync(at(round, 'uploads'), mode);
+      for (const peer of [round, round + 1]) {
+        const make = run('mktemp', ['-p', at(peer, 'uploads')], { uid: 1 });
+        const outcome = await make.then(
+          ({ stdout }) => unlinkSync(stdout.trim()) ?? 'made',
+          String,
+        );
+        expect(outcome).toMatch(mode === 0o777 ? /^made$/ : /Permission denied/);
+      }
+    }
     renameSync(at(round, 'uploads'), at(round, 'moved'));
     expect(existsSync(at(round + 1, 'uploads'))).toBe(false);
     writeFileSync(at(0, 'code'), 'newer');
     expect(statSync(at(1, 'code')).size).toBe(5);
     await reader.holdfast('volume', 'rm', 'site', '--force');
+  });
+
+  it('keeps every file that three hosts make in turns, while their mount daemons are killed', {
+    tags: 'long',
+  }, async () => {
+    await cluster.volume('turns');
+    const at = (peer: number, name = ''): string =>
+      join(cluster.peer(peer).mountPath, 'turns', 'all', name);
+    mkdirSync(at(0));
+    const made: string[] = [];
+    const end = new AbortController();
+    const writers = [0, 1, 2].map(async (peer) => {
+      for (let file = 0; !end.signal.aborted; file++) {
+        await writeFile(at(peer, `${peer}.${file}`), `${peer}.${file}`, { flag: 'wx' });
+        made.push(`${peer}.${file}`);
+      }
+    });
+    const killer = async (): Promise<void> => {
+      for (const peer of cluster.peers) {
+        const hasTurn = async (): Promise<boolean> =>
+          (await peer.mountMetric('holdfast_mount_recalls_total')) > 10 &&
+          (await peer.mountMetric('holdfast_mount_delegated_directories')) > 0;
+        await waitFor(`a turn of ${peer.name}`, hasTurn, 120_000);
+        process.kill(await peer.mountDaemonPid(), 'SIGKILL');
+      }
+    };
+    await Promise.all([...writers, killer().finally(() => end.abort())]);
+    for (const peer of [0, 1, 2]) expect(readdirSync(at(peer)).sort()).toEqual(made.toSorted());
+    for (const [index, name] of made.entries())
+      expect(readFileSync(at(index % 3, name), 'utf8')).toBe(name);
+    await cluster.peer(0).holdfast('volume', 'rm', 'turns', '--force');
   });
 
   it('shows each change in a directory that one host holds to another host', async () => {

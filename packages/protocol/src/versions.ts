@@ -33,6 +33,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Mounts report how full block volumes are and write them back for snapshots, and drivers report refused database servers.
  *    Clones and rolled back volumes are flattened, share chunks, and borrow them from other shards. A clone's origin can be destroyed.
  *    Idle shards send fewer heartbeats, and Raft's messages count as signs of life.
+ *    A no-cache directory without subdirectories can be delegated, and peers tell writers how full they are.
  */
 export const FEATURE_LEVEL: number = 4;
 

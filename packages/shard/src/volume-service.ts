@@ -528,7 +528,9 @@ export class VolumeService {
   #recall(session: SessionId, what: Recallable): void {
     this.blocked.recalled(session, what);
     if (!this.leases.isVacant(session)) {
-      this.leases.notify(session, { notice: 'recall', ...what });
+      const { volume, directory } = what;
+      const isTurn = directory !== undefined && this.#delegator.hasTurns(volume, directory);
+      this.leases.notify(session, { notice: 'recall', ...what, ...(isTurn && { isTurn }) });
       return;
     }
     this.#revocations.take(session, what).catch(() => {});

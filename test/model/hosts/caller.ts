@@ -25,6 +25,9 @@ const LOG_PAUSE_MS = 400;
 /** The same in a directory that all hosts change: enough for it to become no-cache, and for the rest to be cached again. */
 const SHARED_CALLS = 120;
 const SHARED_PAUSE_MS = 120;
+/** Further calls there, which follow so closely that the hosts take turns. */
+const BUSY_CALLS = 400;
+const BUSY_PAUSE_MS = 2;
 /** Calls on files of a host that has moved in. */
 const FILE_CALLS = 150;
 /** Milliseconds between them when some are looks at another host's files. */
@@ -195,16 +198,19 @@ export class Caller {
   }
 
   /** Keeps using a directory that all hosts change, as an application does with its uploads, and looks beside it. */
-  async share(): Promise<void> {
+  async share(isBusy = false): Promise<void> {
     const { random } = this.#options;
     const top = { parent: 1, name: 'a' };
     await this.#names({ op: 'create', ...top, kind: 'directory' });
     await this.#names({ op: 'create', parent: 1, name: 'b', kind: 'file' });
     const parent = Number(await this.#names({ op: 'lookup', ...top }));
     const inside = (): Place => ({ parent, name: random.pick(NAMES) });
-    for (let call = 0; call < SHARED_CALLS && !Number.isNaN(parent); call += 1) {
-      await pause(random.around(SHARED_PAUSE_MS));
-      const lot = random.unit();
+    const calls = SHARED_CALLS + (isBusy ? BUSY_CALLS : 0);
+    for (let call = 0; call < calls && !Number.isNaN(parent); call += 1) {
+      const isInHurry = call >= SHARED_CALLS;
+      await pause(random.around(isInHurry ? BUSY_PAUSE_MS : SHARED_PAUSE_MS));
+      // A rename into the directory would have it cached again.
+      const lot = Math.max(random.unit(), isInHurry ? 0.01 : 0);
       const file = this.#open.at(-1);
       const beside = { parent: 1, name: random.pick(NAMES.slice(1)) };
       if (lot < 0.005) await this.#names(this.#rename(beside, inside()));

@@ -43,6 +43,13 @@ describe('hosts that use one volume at random have one order that explains every
     await expectOrder({ ...NO_FAULTS, isShared: true });
   });
 
+  it('while all take turns at one directory, and leaders and mount daemons change', {
+    tags: 'long',
+  }, async () => {
+    const changes = { leaderEveryMs: 10_000, killEveryMs: 5_000 };
+    await expectOrder({ ...NO_FAULTS, isShared: true, isBusy: true, ...changes });
+  });
+
   it('while each links and removes open files in its own directory, and mount daemons are killed', {
     tags: 'long',
   }, async () => {

@@ -100,6 +100,35 @@ describe('a no-cache subtree of a volume', () => {
     },
   );
 
+  it.each(['a', 'b'] as const)(
+    'has rights that a host keeps, until %s changes them',
+    async (who) => {
+      await onTwoHosts(async (scene) => {
+        const { a, b, uncache } = scene;
+        await uncache('/var');
+        const directory = await a.node('/var');
+        await b.make('/var/new');
+        expect(a.files.knownRights(directory)).toMatchObject({
+          attributes: { mode: 0o755 },
+          validMs: 0,
+        });
+        const host = scene[who];
+        const changing = host.call((by) =>
+          host.files.setAttributes(directory, { mode: 0o700 }, by),
+        );
+        await Promise.all([a.stat('/var'), changing]);
+        expect(a.files.knownRights(directory)?.attributes.mode).not.toBe(0o755);
+      });
+    },
+  );
+
+  it('has no rights that a host keeps below its top', async () => {
+    await onTwoHosts(async ({ a, uncache }) => {
+      await uncache('/var', true);
+      expect(a.files.knownRights(await a.node('/var/sub'))).toBeUndefined();
+    });
+  });
+
   it('is not taken for empty because it once was', async () => {
     await onTwoHosts(async ({ a, b, uncache }) => {
       await uncache('/var/sub');

@@ -33,6 +33,8 @@ export interface Faults {
   readonly turnMs: number;
   /** At first all hosts keep changing one directory. */
   readonly isShared?: boolean;
+  /** Then they do so as fast as they can. */
+  readonly isBusy?: boolean;
   /** At first each host links, removes and writes open files in a directory of its own. */
   readonly withFiles?: boolean;
   /** At first each host works in a directory of its own, and keeps looking into that of another. */
@@ -138,7 +140,8 @@ class World {
     ]);
     const tasks = this.#callers.slice(0, HOSTS);
     const lot = this.#random.unit();
-    if (faults.isShared === true) await Promise.all(tasks.map((caller) => caller.share()));
+    if (faults.isShared === true)
+      await Promise.all(tasks.map((caller) => caller.share(faults.isBusy)));
     else if (faults.recallEveryMs !== undefined)
       await Promise.all(tasks.map((caller, host) => caller.runTasks(host)));
     else if (lot < 0.4 || faults.withFiles === true || faults.withReaders === true)

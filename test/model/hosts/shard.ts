@@ -3,10 +3,12 @@ import {
   type ChunkId,
   type CommandResult,
   encode,
+  FEATURE_LEVEL,
   HoldfastError,
   INTERNAL_SESSION,
   type Operation,
   type PeerNumber,
+  ROOT_VOLUME,
   type ShardId,
   type VolumeNumber,
 } from '@holdfast/protocol';
@@ -83,10 +85,15 @@ export class TestShard {
         },
       });
     });
-    const operation = { op: 'init-volume', name: 'v', ...VOLUME_OPTIONS } as const;
     const numbers = { sequence: 1, answeredBelow: 1, timeNs: 1n };
-    const command = { v: 1, session: INTERNAL_SESSION, ...numbers, volume: VOLUME, operation };
-    this.#machine.apply([{ index: ++this.#index, data: encode(command) } as never]);
+    for (const [volume, operation] of [
+      [ROOT_VOLUME, { op: 'prepare-level', level: FEATURE_LEVEL }],
+      [ROOT_VOLUME, { op: 'raise-level', level: FEATURE_LEVEL }],
+      [VOLUME, { op: 'init-volume', name: 'v', ...VOLUME_OPTIONS }],
+    ] as const) {
+      const command = { v: 1, session: INTERNAL_SESSION, ...numbers, volume, operation };
+      this.#machine.apply([{ index: ++this.#index, data: encode(command) } as never]);
+    }
   }
 
   get peers(): readonly PeerNumber[] {

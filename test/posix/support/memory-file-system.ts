@@ -430,6 +430,8 @@ export class MemoryFileSystem implements FileSystem {
   /** Whether all volumes may be cached. */
   cached = true;
 
+  knownRights(): undefined {}
+
   isCached(): boolean {
     return this.cached;
   }

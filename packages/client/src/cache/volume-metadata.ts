@@ -1,5 +1,6 @@
 /** Answers queries about one volume's names and attributes from the cache or from the shard. */
 import {
+  ACL_XATTR,
   type Attributes,
   aclBitOf,
   HoldfastError,
@@ -18,6 +19,7 @@ import type { Delegation } from '../delegation/delegation.ts';
 import type { AccessTimes } from '../volume/access-times.ts';
 import type { VolumeChanges } from '../write-back/volume-changes.ts';
 import type { DetailCache, DetailView } from './detail-cache.ts';
+import { DirectoryRights } from './directory-rights.ts';
 import type { ListingSource, LiveListings } from './live-listings.ts';
 import type { MetadataCache } from './metadata-cache.ts';
 import type { MetadataCaches } from './metadata-caches.ts';
@@ -50,6 +52,7 @@ export class VolumeMetadata {
   readonly #source: VolumeMetadataOptions['source'];
   readonly #caches: SharedCaches;
   readonly #accessTimes: VolumeMetadataOptions['accessTimes'];
+  readonly #rights = new DirectoryRights();
   /** The name that the shard last confirmed, and the cache epoch of that query. */
   #confirmed: { readonly name: string; readonly cacheEpoch: number } | undefined;
   #noCacheAnswers = 0;
@@ -89,7 +92,8 @@ export class VolumeMetadata {
     const ofAbsence = this.#cacheEpochIn(name.parent);
     const mayKeep = (found: Attributes | undefined): boolean =>
       this.#delegation.validMs(found === undefined ? ofAbsence : cacheEpoch) > 0;
-    const found = await this.#cache.lookUp(name, ask, mayKeep);
+    const askShard = this.#delegation.hasNoCache ? () => this.#rights.lookUp(ask, mayKeep) : ask;
+    const found = await this.#cache.lookUp(name, askShard, mayKeep);
     if (found === undefined) throw this.#noSuchName(ofAbsence);
     return this.answer(found, cacheEpoch);
   }
@@ -130,13 +134,20 @@ export class VolumeMetadata {
     return this.#valid?.attributes(ino);
   }
 
+  /** See FileSystem.knownRights. */
+  knownRights(ino: InodeNumber): Attributes | undefined {
+    const known = this.#rights.of(ino);
+    return known && this.#delegation.validMs() > 0 ? known : undefined;
+  }
+
   /**
    * Whether an inode is known to lack the named extended attribute, or to have none at all.
    * Programs such as `ls` ask this of each file, as does the kernel before a permission check or a
    * write.
    */
   lacksXattr(ino: InodeNumber, name = ''): boolean {
-    const known = this.known(ino);
+    const known =
+      this.known(ino) ?? (name === ACL_XATTR.access ? this.knownRights(ino) : undefined);
     if (known === undefined) return false;
     const acl = aclBitOf(name);
     return acl === 0 ? known.hasXattrs !== true : ((known.acls ?? 0) & acl) === 0;
@@ -179,7 +190,8 @@ export class VolumeMetadata {
 
   /** Runs a change. Cached entries that it may touch are not trusted meanwhile. */
   changing(operation: Operation, send: () => Promise<OperationAnswer>): Promise<OperationAnswer> {
-    return this.#cache.change(operation, () => this.#delegation.watch(send()), this.#mayKeep());
+    const act = () => this.#delegation.watch(this.#rights.change(operation, send));
+    return this.#cache.change(operation, act, this.#mayKeep());
   }
 
   /** Takes note of a change of one inode that has just been made, without any wait. */
@@ -233,6 +245,7 @@ export class VolumeMetadata {
   /** Drops all that this process has cached. */
   forget(): void {
     this.#caches.metadata.forget(this.#volume);
+    this.#rights.forget();
     this.#confirmed = undefined;
   }
 

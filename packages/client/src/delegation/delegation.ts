@@ -9,6 +9,8 @@ import {
   type Operation,
   type OperationAnswer,
   DELEGATION_TUNING as TUNING,
+  type View,
+  type ViewAnswers,
 } from '@holdfast/protocol';
 import type { Session, VolumeAddress } from '../session/session.ts';
 import { leaveRefusal } from '../write-back/outcomes.ts';
@@ -65,6 +67,7 @@ export class Delegation {
   #isUnsure = false;
   /** Another session had a read delegation first, and may still have it. */
   #isShared = false;
+  #fetches = 0;
   #hasNoCache = false;
   #isCachingStopped = false;
   #alone: { readonly atMs: number; readonly isAlone: Promise<boolean> } | undefined;
@@ -129,6 +132,11 @@ export class Delegation {
   /** Whether programs have stopped using the volume. For a while the kernel answers them by itself. */
   get isIdle(): boolean {
     return performance.now() - this.#usedAtMs >= TUNING.windowMs;
+  }
+
+  /** Whether records for the local copy are on their way. */
+  get isFetching(): boolean {
+    return this.#fetches > 0;
   }
 
   /** How many recalls have come. */
@@ -220,16 +228,22 @@ export class Delegation {
       session: this.#session.idWith(shard),
       volume,
       ask: (from, count, since) =>
-        this.#session.view(this.#address, {
-          view: 'records',
-          from,
-          count,
-          ...(since !== undefined && { since }),
-        }),
+        this.#fetch({ from, count, ...(since !== undefined && { since }) }),
       pause: () => new Promise((resolve) => setImmediate(resolve)),
     });
     // The grant may include subtrees that an earlier process of this session acquired.
     this.#write = { directories: new Set(delegation.directories), local, leaseLapses };
+  }
+
+  async #fetch(
+    page: Omit<Extract<View, { view: 'records' }>, 'view'>,
+  ): Promise<ViewAnswers['records']> {
+    this.#fetches += 1;
+    try {
+      return await this.#session.view(this.#address, { view: 'records', ...page });
+    } finally {
+      this.#fetches -= 1;
+    }
   }
 
   /**

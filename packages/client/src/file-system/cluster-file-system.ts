@@ -447,6 +447,11 @@ export class ClusterFileSystem implements FileSystem {
     return this.#volumes.get(node.volume)?.metadata.isCached(node.ino) === true;
   }
 
+  knownRights(node: NodeReference): NodeAnswer | undefined {
+    const attributes = this.#volumes.get(node.volume)?.metadata.knownRights(node.ino);
+    return attributes && { node, attributes, validMs: 0 };
+  }
+
   delegationEpochOf(node: NodeReference, mustLast = false): number | undefined {
     return this.#volumes
       .get(node.volume)

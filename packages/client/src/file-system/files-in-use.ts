@@ -10,7 +10,7 @@ import {
   type VolumeNumber,
 } from '@holdfast/protocol';
 import { interruptible } from '@holdfast/runtime';
-import { GatheredOrphans } from './gathered-orphans.ts';
+import { CONTENDED_GATHER_MS, GATHER_MS, GatheredOrphans } from './gathered-orphans.ts';
 
 /**
  * Milliseconds for which an inode may still be opened after its lookup; at most twice as long. This
@@ -38,6 +38,8 @@ export interface FilesInUseOptions {
   readonly release: (volume: VolumeNumber, inos: readonly InodeNumber[]) => Promise<void>;
   /** Asks the kernel to forget orphans that are kept only because it has looked them up. It may ignore that. */
   readonly prune?: (nodes: readonly NodeReference[]) => void;
+  /** Whether several hosts keep changing a volume. */
+  readonly isContended?: (volume: VolumeNumber) => boolean;
   /** Milliseconds of a clock that never goes back. */
   readonly nowMs: () => number;
 }
@@ -96,7 +98,11 @@ export class FilesInUse {
   readonly #referenced = new Set<string>();
   #kernel: KernelInodes | undefined;
   readonly #lanes = new Map<string, Lane>();
-  readonly #gathered = new GatheredOrphans((keys) => this.#releaseUnused(keys));
+  readonly #gathered = new GatheredOrphans((keys) => this.#releaseUnused(keys), GATHER_MS);
+  readonly #contended = new GatheredOrphans(
+    (keys) => this.#releaseUnused(keys),
+    CONTENDED_GATHER_MS,
+  );
   /** Numbers of the lookups in flight, oldest first. */
   readonly #lookups = new Set<number>();
   #lastLookup = 0;
@@ -181,7 +187,8 @@ export class FilesInUse {
     else this.#found.delete(key);
     const orphan = this.#orphans.get(key);
     if (orphan === undefined) return;
-    if (orphan.isOwn) this.#gathered.add(node.volume, key);
+    if (this.#options.isContended?.(node.volume) === true) this.#contended.add(node.volume, key);
+    else if (orphan.isOwn) this.#gathered.add(node.volume, key);
     else void this.#releaseUnused([key]);
   }
 
@@ -198,8 +205,10 @@ export class FilesInUse {
     volume: VolumeNumber,
     caller: Pick<RequestContext, 'signal'>,
   ): Promise<void> {
-    const releasing = this.#gathered.release(volume);
-    if (releasing !== undefined) await interruptible(releasing, caller.signal);
+    for (const gathered of [this.#gathered, this.#contended]) {
+      const releasing = gathered.release(volume);
+      if (releasing !== undefined) await interruptible(releasing, caller.signal);
+    }
   }
 
   /** These inodes lost their last name: they are released as soon as they are not in use. */
@@ -222,7 +231,9 @@ export class FilesInUse {
     });
     for (const node of nodes) this.#orphans.set(nodeKey(node), node);
     this.#turn(); // an idle host has had no lookup to do that
-    void this.#releaseUnused(nodes.map(nodeKey));
+    const keys = nodes.map(nodeKey);
+    if (this.#options.isContended?.(volume) !== true) void this.#releaseUnused(keys);
+    else for (const key of keys) this.#contended.add(volume, key);
   }
 
   /** A file has got a name. If it was an unnamed one (O_TMPFILE), it is no orphan any more. */
@@ -241,6 +252,7 @@ export class FilesInUse {
   close(): void {
     clearTimeout(this.#timer);
     this.#gathered.close();
+    this.#contended.close();
     this.#orphans.clear();
     this.#referenced.clear();
   }

@@ -3,17 +3,22 @@ import type { VolumeNumber } from '@holdfast/protocol';
 
 /** Milliseconds for which orphans gather. `rm -rf` removes some dozen in that time. */
 export const GATHER_MS = 10;
+/** The same in a volume that several hosts change, where each release is a commit. A change that needs the space waits for it. */
+export const CONTENDED_GATHER_MS = 250;
 
 /** Releases the orphans with these keys. */
 type Release = (keys: readonly string[]) => Promise<void>;
 
-/** Releases the first orphan after a pause at once, and later ones every {@link GATHER_MS}. */
+/** Releases the first orphan after a pause at once, and later ones at intervals. */
 export class GatheredOrphans {
   readonly #release: Release;
+  readonly #intervalMs: number;
   /** Only volumes that are gathering. */
   readonly #volumes = new Map<VolumeNumber, { keys: string[]; readonly timer: NodeJS.Timeout }>();
 
-  constructor(release: Release) {
+  /** `intervalMs`: milliseconds for which orphans gather. */
+  constructor(release: Release, intervalMs: number) {
+    this.#intervalMs = intervalMs;
     this.#release = release;
   }
 
@@ -26,7 +31,7 @@ export class GatheredOrphans {
     const timer = setTimeout(() => {
       if (this.release(volume) === undefined) this.#volumes.delete(volume);
       else timer.refresh();
-    }, GATHER_MS).unref();
+    }, this.#intervalMs).unref();
     this.#volumes.set(volume, { keys: [], timer });
     void this.#release([key]);
   }

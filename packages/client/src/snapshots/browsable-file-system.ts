@@ -344,6 +344,8 @@ export class BrowsableFileSystem implements FileSystem {
 
   readonly readFrozen: FileSystem['readFrozen'] = (...what) => this.#live.readFrozen(...what);
 
+  readonly knownRights: FileSystem['knownRights'] = (node) => this.#live.knownRights(node);
+
   isCached(node: NodeReference): boolean {
     return node.volume >= SNAPSHOT_NUMBERS_FROM || this.#live.isCached(node);
   }

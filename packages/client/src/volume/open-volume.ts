@@ -8,6 +8,7 @@ import {
   type Operation,
   type OperationAnswer,
   type RequestContext,
+  type SessionNotice,
   type VolumeRecord,
   type VolumeSpace,
 } from '@holdfast/protocol';
@@ -16,6 +17,7 @@ import type { Volumes } from '../admin/volumes.ts';
 import type { Invalidations } from '../cache/invalidations.ts';
 import { type SharedCaches, VolumeMetadata } from '../cache/volume-metadata.ts';
 import { Delegation } from '../delegation/delegation.ts';
+import { finishTurn } from '../delegation/turn.ts';
 import { attributesOf } from '../file-system/answers.ts';
 import type { FilesInUse } from '../file-system/files-in-use.ts';
 import { DelegatedSpace } from '../free-space/delegated-space.ts';
@@ -31,6 +33,8 @@ import { Leaving } from './leaving.ts';
 
 /** Milliseconds between refreshes of a volume's options, of whose changes a mount is not notified. */
 const REFRESH_MS = 10_000;
+
+type Recall = Extract<SessionNotice, { notice: 'recall' }>;
 
 /** What all open volumes of a client share. */
 export interface OpenVolumeOptions {
@@ -56,6 +60,8 @@ export class OpenVolume {
   #isProbing = false;
   /** A program on this host is removing the volume. */
   #isRemoving = false;
+  /** Changes since the volume was opened. */
+  #changeCount = 0;
   #refreshedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(address: VolumeAddress, options: OpenVolumeOptions) {
@@ -92,9 +98,15 @@ export class OpenVolume {
    * delegation of the volume is downgraded first, and returned only if the recall is repeated. An
    * outage is ignored, because the shard repeats the recall.
    */
-  recalled(directory?: InodeNumber): void {
+  recalled({ directory, isTurn }: Pick<Recall, 'directory' | 'isTurn'> = {}): void {
     if (directory !== undefined) {
-      this.changes.transitions.returnDirectory(directory).catch(leaveRefusal);
+      const activity = () => ({
+        changes: this.#changeCount,
+        isFetching: this.delegation.isFetching,
+      });
+      const giveBack = () => this.changes.transitions.returnDirectory(directory);
+      const returning = isTurn ? finishTurn(activity).then(giveBack) : giveBack();
+      returning.catch(leaveRefusal);
       return;
     }
     this.delegation.recalled();
@@ -186,6 +198,7 @@ export class OpenVolume {
     options: ExecuteOptions,
   ): Promise<OperationAnswer> {
     const { asOwner } = context;
+    this.#changeCount += 1;
     const sent = asOwner === undefined ? operation : { ...operation, asOwner };
     return this.metadata.changing(operation, () => this.changes.execute(sent, context, options));
   }

@@ -113,6 +113,7 @@ export class OpenVolumes {
     this.invalidations = new Invalidations({ data: this.data, volumes: records });
     this.inUse = new FilesInUse({
       release: (volume, inos) => this.#releaseOrphans(volume, inos),
+      isContended: (volume) => this.get(volume)?.delegation.hasNoCache === true,
       prune: (nodes) => this.invalidations.prune(nodes),
       nowMs: () => performance.now(),
     });
@@ -315,7 +316,7 @@ export class OpenVolumes {
     const open = this.at({ shard, volume: notice.volume });
     if (notice.notice === 'recall-if-idle' && !open.delegation.isIdle) return;
     this.#recalls += 1;
-    open.recalled(notice.notice === 'recall' ? notice.directory : undefined);
+    open.recalled(notice.notice === 'recall' ? notice : {});
   }
 
   /** Another host has had a volume with access 'single' to itself. */

@@ -89,8 +89,10 @@ export class VolumeQueries {
   ): Promise<ViewAnswers[V['view']]> {
     const { session, address } = this.#options;
     const answer = await session.view(address, view, signal);
-    const ino = 'attributes' in answer ? answer.attributes.ino : undefined;
-    if (ino === undefined || !this.#delegation.directories.has(ino)) return answer;
-    return { ...answer, ...(await this.view({ view: 'attributes', ino }, signal)) };
+    const told = 'attributes' in answer ? answer.attributes : undefined;
+    if (told === undefined || !this.#delegation.directories.has(told.ino)) return answer;
+    const { attributes } = await this.view({ view: 'attributes', ino: told.ino }, signal);
+    const { isNameCached } = told;
+    return { ...answer, attributes: { ...attributes, ...(isNameCached && { isNameCached }) } };
   }
 }

@@ -5,6 +5,7 @@ import type { SetAttributesRequest } from '../kernel/requests.ts';
 import { catchUpWith } from '../page-cache/buffered-reads.ts';
 import { WHOLE_FILE } from '../page-cache/write-order.ts';
 import { isUndoingWrite } from '../quirks/async-callers.ts';
+import { isCheckingPermission } from '../quirks/permission-checks.ts';
 import type { PendingRequest } from '../server/pending-request.ts';
 import { attributesReply, type HandlerTable, type MountState } from './handler.ts';
 
@@ -16,6 +17,9 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     const file = handle === undefined ? undefined : handles.get(handle);
     // The kernel is about to serve a read from its cache, the first one since the file changed.
     if (file?.isPaged || file?.isCloseToOpen) fileSystem.accessed(request.node);
+    const rights = fileSystem.knownRights(request.node);
+    if (rights !== undefined && isCheckingPermission(request.pid))
+      return attributesReply(rights, state, encode);
     const answer = await fileSystem.getAttributes(request.node, request);
     const inode = handles.inodes.get(request.node);
     if (inode?.isBuffered) await catchUpWith(answer, inode, state);

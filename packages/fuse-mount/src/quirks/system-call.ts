@@ -7,9 +7,15 @@ import { runnableTicksOf } from '../device/thread-state.ts';
 const NAMES_BY_PROCESSOR = {
   x64: {
     0: 'read',
+    2: 'open',
     17: 'pread',
     19: 'readv',
     82: 'rename',
+    83: 'mkdir',
+    87: 'unlink',
+    257: 'openat',
+    258: 'mkdirat',
+    263: 'unlinkat',
     264: 'renameat',
     295: 'preadv',
     316: 'renameat2',
@@ -18,7 +24,10 @@ const NAMES_BY_PROCESSOR = {
     426: 'io_uring_enter',
   },
   arm64: {
+    34: 'mkdirat',
+    35: 'unlinkat',
     38: 'renameat',
+    56: 'openat',
     63: 'read',
     65: 'readv',
     67: 'pread',
@@ -42,6 +51,8 @@ export interface SystemCall {
   readonly name: Names[keyof Names];
   /** Its six arguments. Those beyond 2^53, such as -1, are rounded. */
   readonly values: readonly number[];
+  /** The thread runs only in the kernel: it has no program counter (`copy_thread`). */
+  readonly isOfWorker: boolean;
 }
 
 /** The call in which a thread sleeps now. Undefined for other calls, and when the thread is not visible from here. */
@@ -50,7 +61,7 @@ export function currentCallOf(pid: number): SystemCall | 'running' | undefined {
   if (line.startsWith('running')) return 'running';
   const [call, ...values] = line.split(' ').map(Number);
   const name = values.length === 0 ? undefined : NAMES[call ?? -1];
-  return name && { name, values };
+  return name && { name, values, isOfWorker: values.at(-1) === 0 };
 }
 
 /** Like {@link currentCallOf}, but waits for a thread that has sent its request and is not asleep yet. */

@@ -54,6 +54,7 @@ const NOTICES: ReadonlySet<string> = new Set([
   'onLockWanted',
   'keepReferenced',
   'isCached',
+  'knownRights',
   'delegationEpochOf',
   'answered',
   'resumed',

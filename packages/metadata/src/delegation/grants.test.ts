@@ -54,6 +54,20 @@ it('has caches recalled when any one of the new subtrees may be cached', () => {
   expect(acquire([inTree])).toEqual([inTree]);
 });
 
+it('grants a no-cache directory without a recall, unless others may have something in it', () => {
+  const [flat, deep, used] = mkdirs(3) as [InodeNumber, InodeNumber, InodeNumber];
+  shard.mkdir('cached', deep);
+  const log = shard.create('log', { parent: used }).ino;
+  for (const ino of [flat, deep, used])
+    shard.do({ op: 'stop-caching', ino }, { session: INTERNAL_SESSION });
+  const other = shard.open(2);
+  shard.do({ op: 'acquire-delegation', mode: 'read' }, { session: other });
+  expect(acquire([flat]), 'below feature level 4').toBeUndefined();
+  for (const op of ['prepare-level', 'raise-level'] as const) shard.internal({ op, level: 4 });
+  expect(acquire([log], other)).toEqual([log]);
+  expect(acquire([flat, deep, used])).toEqual([flat]);
+});
+
 it('sets few inode numbers aside with a new subtree, and many with a renewal', () => {
   const own = shard.mkdir('own');
   acquire([own]);

@@ -2,6 +2,7 @@
 import { type InodeNumber, LIMITS } from '@holdfast/protocol';
 import { type Context, changeVolume, volumeOf } from '../context.ts';
 import { isDirectory, partWith } from '../no-cache/subtrees.ts';
+import { countersOf } from '../sessions/counters.ts';
 import { isOpen } from '../sessions/open-sessions.ts';
 import {
   inodeRecordOf,
@@ -107,13 +108,23 @@ class OwnSubtrees {
     if (way.length === 0 || inodeRecordOf(context, top)?.nlink === 0) return false;
     if (way.some((ino) => this.#own.has(ino))) return true;
     if (way.some((ino) => this.#ofOthers.has(ino))) return false;
-    // Nobody caches anything of a no-cache file but its name, so it can be delegated.
-    const isNoCacheFile = this.#noCache.includes(top) && !isDirectory(context, top);
-    if (this.#blocked.has(top) && !isNoCacheFile) return false;
+    if (this.#blocked.has(top) && !this.#isFreeTop(top)) return false;
     const below = [...this.#own].filter(([, path]) => path.includes(top));
     if (below.length === 0 && this.#own.size >= this.#countMax) return false;
     for (const [one] of below) this.#own.delete(one);
     this.#own.set(top, way);
     return true;
+  }
+
+  /** Whether this is the top of a no-cache subtree of which others have nothing but the name. They may cache a subdirectory. */
+  #isFreeTop(top: InodeNumber): boolean {
+    const context = this.#context;
+    if (!this.#noCache.includes(top)) return false;
+    if (!isDirectory(context, top)) return true;
+    return (
+      countersOf(context.transaction).level >= 4 &&
+      inodeRecordOf(context, top)?.nlink === 2 &&
+      !withAllAround(context, [...this.#ofOthers]).has(top)
+    );
   }
 }

@@ -360,6 +360,11 @@ export interface FileSystem {
    * true in a snapshot.
    */
   isCached(node: NodeReference): boolean;
+  /**
+   * Attributes of a directory that is not cached, if its owner and mode are known without asking. All else in them may be old,
+   * so they serve only a permission check.
+   */
+  knownRights(node: NodeReference): NodeAnswer | undefined;
   readonly readFrozen: ReadFrozen;
   /**
    * The epoch of this host's write delegation for an inode, if it has one. While the epoch stays

@@ -31,6 +31,14 @@ export const DELEGATION_TUNING = {
   noCacheConflicts: 8,
   /** A tree is no longer cached only if its conflicts lie in this many of its subdirectories. */
   treeBranches: 8,
+  /** Milliseconds for which a busy holder finishes its turn at a directory. Passing it on costs as much as ten commits. */
+  turnMs: 200,
+  /** It ends its turn early when its programs have left it alone for so many milliseconds. */
+  turnIdleMs: 20,
+  /** A session writes as fast as it can while the leader hears from it at least this often, in milliseconds. */
+  turnGapMs: 50,
+  /** Milliseconds for which a session counts as a user of a directory in which turns are taken. */
+  turnUsersMs: 1_000,
   /** Milliseconds between a mount's requests for a read delegation, while the leader refuses. */
   readRetryMs: 100,
   /** Milliseconds that a mount holds up new changes, so that running ones end before it acquires. */

@@ -18,6 +18,8 @@ export type SessionNotice =
       readonly notice: 'recall';
       readonly volume: VolumeNumber;
       readonly directory?: InodeNumber | undefined;
+      /** The others wait for their turn at that directory, so a busy holder may finish its own first. */
+      readonly isTurn?: boolean;
     }
   /**
    * Another session could get the volume's write delegation. Treat this as a 'recall' unless the

@@ -76,6 +76,11 @@ export class Delegator {
     return !isRecalling(volume) && this.#of(volume).mayCache(session, nowMs());
   }
 
+  /** Whether hosts take turns at a directory. */
+  hasTurns(volume: VolumeNumber, directory: InodeNumber): boolean {
+    return this.#policies.peek(volume)?.hasTurns(directory, this.#options.nowMs()) === true;
+  }
+
   /** Call for each query of a session. */
   queried(volume: VolumeNumber, session: SessionId, view: View): void {
     const place = placeOf(view);

@@ -1,5 +1,6 @@
 /** What the delegation policy remembers of one place. Times are milliseconds of a monotonic clock. */
 import { type InodeNumber, type SessionId, DELEGATION_TUNING as TUNING } from '@holdfast/protocol';
+import type { Turns } from './turns.ts';
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -35,6 +36,8 @@ export class PlaceUse {
   readonly conflicts = new Conflicts();
   /** For a directory: the conflicts in its subdirectories. */
   below: Conflicts | undefined;
+  /** For a no-cache directory. */
+  turns: Turns | undefined;
   #user: SessionId | undefined;
   #usedAtMs = NEVER;
   /** The last use by another session than `#user`. */

@@ -14,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { LRUCache } from 'lru-cache';
 import { Conflicts, PlaceUse } from './place-use.ts';
+import { Turns } from './turns.ts';
 
 /** The most places that are tracked; the least recently used is evicted. Each new file is one. */
 const PLACES_MAX = 4_096;
@@ -47,12 +48,14 @@ export class DelegationPolicy {
   /** Records a query. */
   queried(session: SessionId, position: Position, nowMs: number): void {
     for (const ino of wayOf(position)) this.#at(ino).used(session, nowMs);
+    this.#turnsAt(position)?.used(session, 0, nowMs);
   }
 
   /** Records changes that a session has written back. They conflict with nobody. */
   wroteBack(session: SessionId, position: Position, count: number, nowMs: number): void {
     this.#changedAtMs = nowMs;
     for (const ino of wayOf(position)) this.#at(ino).changed(session, count, nowMs);
+    this.#turnsAt(position)?.used(session, count, nowMs);
   }
 
   /** Records that a session's change recalls the read delegations of all others, or is about to. */
@@ -76,6 +79,7 @@ export class DelegationPolicy {
     let contended: NoCacheSubtree | undefined;
     for (const position of positions) {
       const conflicts = wayOf(position).filter((ino) => this.#at(ino).changed(session, 1, nowMs));
+      this.#turnsAt(position)?.used(session, 1, nowMs);
       contended = this.#count(position, conflicts, nowMs) ?? contended;
     }
     return contended;
@@ -130,7 +134,7 @@ export class DelegationPolicy {
     this.#noCacheSinceMs = new Map(parts.map(({ ino }) => [ino, before.get(ino) ?? nowMs]));
     for (const [ino, sinceMs] of this.#noCacheSinceMs) {
       const isCalm = this.#at(ino).conflicts.count(nowMs) < TUNING.noCacheConflicts / 2;
-      if (isCalm && nowMs - sinceMs >= TUNING.windowMs) return ino;
+      if (isCalm && nowMs - sinceMs >= TUNING.windowMs && !this.hasTurns(ino, nowMs)) return ino;
     }
     return undefined;
   }
@@ -158,6 +162,8 @@ export class DelegationPolicy {
     const { part } = position;
     const way = wayOf(position);
     const directory = directoryOf(position);
+    if (part !== undefined && this.#turnsAt(position)?.isNext(session, nowMs) === true)
+      if (this.#at(part.ino).isDue(nowMs)) return [part.ino];
     const isOnTrial = kind === 'files' && part === undefined && subtrees < TUNING.subtreesOnTrial;
     // Locks disturb no reader, but their delegation would. It is worth that only beside other
     // subtrees, where each lock in the shard costs a batch too.
@@ -177,6 +183,21 @@ export class DelegationPolicy {
     return way.filter(mayHave).reverse();
   }
 
+  /** Whether hosts take turns at a directory. */
+  hasTurns(directory: InodeNumber, nowMs: number): boolean {
+    return this.#places.peek(directory)?.turns?.areTaken(nowMs) === true;
+  }
+
+  /** The turns of the no-cache directory that is at a position, or has its file. A tree has room for a delegation for each. */
+  #turnsAt(position: Position): Turns | undefined {
+    const { part } = position;
+    if (part === undefined || part.isTree || part.ino === ROOT_INODE) return undefined;
+    if (part.ino !== directoryOf(position)) return undefined;
+    const place = this.#at(part.ino);
+    place.turns ??= new Turns();
+    return place.turns;
+  }
+
   /** Whether a session that has subtrees should take the whole volume instead. */
   offersVolume(session: SessionId, { isVolumeFree }: Standing, nowMs: number): boolean {
     const root = this.#at(ROOT_INODE);
@@ -186,12 +207,15 @@ export class DelegationPolicy {
   /** Records a grant. The root stands for the write delegation of the volume. */
   granted(session: SessionId, scope: InodeNumber | 'read', nowMs: number): void {
     (scope === 'read' ? this.#cached : this.#at(scope)).granted(session, nowMs);
+    if (scope !== 'read') this.#at(scope).turns?.granted(session, nowMs);
   }
 
   /** Records that a write delegation has ended, whether or not it was recalled. */
   returned(session: SessionId, scope: InodeNumber, nowMs: number): void {
     const place = this.#places.peek(scope);
-    if (place?.holder === session) place.returned(nowMs);
+    if (place?.holder !== session) return;
+    place.returned(nowMs);
+    place.turns?.returned(nowMs);
   }
 
   /**
