@@ -5,7 +5,7 @@
 import { type SessionId, DELEGATION_TUNING as TUNING } from '@holdfast/protocol';
 
 interface User {
-  /** Its changes since it last made a pause or began a turn. */
+  /** Its changes since its last turn began. Each pause halves them, since a busy machine makes pauses too. */
   changes: number;
   usedAtMs: number;
   /** When its last turn began. */
@@ -28,7 +28,7 @@ export class Turns {
     }));
     // During a turn the holder sends only batches, and the others wait.
     const pauseMs = nowMs - Math.max(user.usedAtMs, this.#returnedAtMs);
-    if (this.#holder === undefined && pauseMs >= TUNING.turnGapMs) user.changes = 0;
+    if (this.#holder === undefined && pauseMs >= TUNING.turnGapMs) user.changes /= 2;
     user.changes += changes;
     user.usedAtMs = nowMs;
   }
