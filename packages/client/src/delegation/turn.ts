@@ -5,7 +5,7 @@ import { DELEGATION_TUNING as TUNING } from '@holdfast/protocol';
 const QUIET_LOOKS = 2;
 
 /** What a holder is doing. */
-export interface Activity {
+interface HolderWork {
   /** Counts its changes. */
   readonly changes: number;
   /** Whether it waits for records. */
@@ -13,7 +13,7 @@ export interface Activity {
 }
 
 /** Resolves when programs have made a pause, and after `turnMs` at the latest. */
-export async function finishTurn(activity: () => Activity): Promise<void> {
+export async function finishTurn(activity: () => HolderWork): Promise<void> {
   const endMs = performance.now() + TUNING.turnMs;
   let before = activity();
   for (let quiet = 0; quiet < QUIET_LOOKS && performance.now() < endMs;) {
