@@ -13,10 +13,10 @@ const LEAD_MAX = 1 / 3;
 const AVOIDED_MS = 60_000;
 
 /** How well some peers suit a new chunk; more is better. */
-export const FIT = { crowded: 0, remote: 1, local: 2 } as const;
+const FIT = { crowded: 0, remote: 1, local: 2 } as const;
 
 /** Rates the replicas of a partition. `best` is the most that any can get. */
-export interface Rating {
+interface Rating {
   readonly best: number;
   readonly of: (replicas: readonly PeerNumber[]) => number;
 }

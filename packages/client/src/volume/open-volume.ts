@@ -104,8 +104,8 @@ export class OpenVolume {
         changes: this.#changeCount,
         isFetching: this.delegation.isFetching,
       });
-      const giveBack = () => this.changes.transitions.returnDirectory(directory);
-      const returning = isTurn ? finishTurn(activity).then(giveBack) : giveBack();
+      const returnIt = () => this.changes.transitions.returnDirectory(directory);
+      const returning = isTurn ? finishTurn(activity).then(returnIt) : returnIt();
       returning.catch(leaveRefusal);
       return;
     }
