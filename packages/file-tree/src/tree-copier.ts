@@ -146,26 +146,28 @@ export class TreeCopier<Entry extends CopiedEntry> {
 
   /** Resolves when the entries are complete. */
   async #children(into: SinkDirectory, entries: Entries<Entry>, above: Path): Promise<void> {
-    const running = new Set<Promise<void>>();
+    const running = new Map<string, Promise<void>>();
     try {
       for await (const entry of entries) {
         this.#options.signal?.throwIfAborted();
         this.#failed.signal.throwIfAborted();
+        // A hostile backup can have a name twice. The last one wins, and does not race with the first.
+        if (running.has(entry.name)) await running.get(entry.name);
         const path = [...above, entry.name];
         const started = await this.#attempt(path, () => this.#begin(into, entry, path));
         if (started === undefined) continue;
         const { done } = started;
-        running.add(done);
+        running.set(entry.name, done);
         // One that fails stays, to be thrown below.
         done.then(
-          () => running.delete(done),
+          () => running.delete(entry.name),
           () => {},
         );
       }
     } finally {
-      await Promise.allSettled(running);
+      await Promise.allSettled(running.values());
     }
-    await Promise.all(running);
+    await Promise.all(running.values());
     this.#options.onProgress?.(this.counts);
   }
 
