@@ -93,6 +93,7 @@ export function connectFileSystem(path: string): FileSystem {
     onLockWanted: () => {},
     keepReferenced: () => {},
     isCached: () => false,
+    knownRights: () => undefined,
     delegationEpochOf: () => undefined,
     resumed: () => {},
     close: async () => socket.destroy(),
