@@ -17,7 +17,8 @@ export async function fill(
   volumes: readonly string[],
   files: number,
 ): Promise<void> {
-  const writer = cluster.peer(0);
+  // The writer's host gets a copy of all, so it must not be the one that survives.
+  const writer = cluster.peer(cluster.peers.length - 1);
   await writer.startMount();
   for (const volume of volumes)
     for (let file = 0; file < files; file++)

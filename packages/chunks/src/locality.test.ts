@@ -37,9 +37,9 @@ function tenHosts(down?: PeerNumber) {
       connections: { to },
     };
     const writer = new ChunkWriter(cluster, () => nowMs, { holder: 'mount', owedBytes: () => 0 });
-    return async (chunks: number): Promise<void> => {
+    return async (chunks: number, policy = POLICY): Promise<void> => {
       for (let chunk = 0; chunk < chunks; chunk++, nowMs += 10)
-        await writer.write(Buffer.from('bytes'), POLICY);
+        await writer.write(Buffer.from('bytes'), policy);
     };
   };
   return { held, mountOn };
@@ -52,6 +52,12 @@ it("gives the writer's host a copy of each chunk, and spreads the other two", as
   held.delete(4 as PeerNumber);
   expect(Math.min(...held.values())).toBeGreaterThan(30);
   expect(Math.max(...held.values())).toBeLessThan(90);
+});
+
+it('spreads a volume that has one copy', async () => {
+  const { held, mountOn } = tenHosts();
+  await mountOn(4 as PeerNumber)(100, { replicas: 1, minReplicas: 1 });
+  expect(held.get(4 as PeerNumber)).toBeLessThan(30);
 });
 
 it('writes elsewhere while its own peer is down', async () => {

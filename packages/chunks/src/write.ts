@@ -297,7 +297,8 @@ export class ChunkWriter {
         .filter(({ state, number }) => state === 'up' && !full.has(number))
         .map(({ number }) => number),
     );
-    const own = this.#reservationHolder && this.#cluster.identity.number;
+    // A volume with one copy would depend on one disk, for its speed and for all of its data.
+    const own = replicas > 1 ? this.#reservationHolder && this.#cluster.identity.number : undefined;
     const rating = this.#locality.rating(up, own, this.#nowMs());
     let best: Candidate | undefined;
     const nearby = PARTITION_TRIES + (own === undefined ? 0 : TRIES_PER_PEER * up.size);
