@@ -156,11 +156,10 @@ test('the only peer that has the content reads all of it right, whatever happene
 async function hideRecords(directory: string): Promise<void> {
   const tables = (await readdir(directory)).filter((name) => name.endsWith('.ldb'));
   for (const name of tables) {
-    // LevelDB merges tables in the background: one may be gone by now, or was cut off half written. No record is in it.
-    const table = await readFile(join(directory, name)).catch(() => Buffer.alloc(0));
-    if (!table.includes('filter.leveldb')) continue;
+    const table = await readFile(join(directory, name));
     const end = table.lastIndexOf('filter.leveldb') - 40;
-    await writeFile(join(directory, name), table.fill(0, end - 200, end));
+    // In place: LevelDB maps its tables, and reading a mapped file that was cut short is SIGBUS.
+    await writeFile(join(directory, name), table.fill(0, end - 200, end), { flag: 'r+' });
   }
 }
 
@@ -169,7 +168,9 @@ test('records that damage hides from a lookup by key are known to be damaged', a
   const directory = join(parent, 'volumes');
   const [shard] = SHARDS as [ShardId, ShardId];
   try {
-    await fill(directory, { shouldReopen: true, cutAfter: 1, isOnlyCopy: false });
+    // One table: from four on, LevelDB would merge them in the background while they are harmed.
+    await fill(directory, { shouldReopen: false, cutAfter: 1, isOnlyCopy: false });
+    await (await LevelStore.open(directory)).close();
     const sound = join(parent, 'sound');
     await cp(directory, sound, { recursive: true });
     await hideRecords(directory);
