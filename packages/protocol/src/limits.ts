@@ -26,6 +26,8 @@ export const LIMITS = {
    * it for the extents that they have stored.
    */
   inlineBytesMax: 32 * 1024,
+  /** Small files that share a chunk, which stays until the last of them is gone or it is repacked. */
+  chunkFilesMax: 128,
   /** Bytes of one FUSE read or write. */
   ioBytesMax: 1024 * 1024,
   /** Bytes of one framed message: a chunk and its header. */

@@ -1,3 +1,5 @@
+import { LIMITS } from '@holdfast/protocol';
+
 /** Limits of moving inline bytes into chunks, of one shard's leader. */
 export const INLINE_LIMITS = {
   /** Milliseconds for which bytes must have been left alone: a page that is written again is not moved. */
@@ -22,8 +24,8 @@ export const INLINE_LIMITS = {
   filesPerLook: 256,
   /** Files written lately whose last look is remembered; others settle as a whole. */
   filesRemembered: 16_384,
-  /** Files that share a chunk: it stays until the last of them is gone. With 16, one writer was faster than the mover. */
-  filesPerChunk: 128,
+  /** Files that share a chunk. */
+  filesPerChunk: LIMITS.chunkFilesMax,
   /** Commands that refer to one chunk. */
   partsPerChunk: 1_024,
   /** Ranges of one move-inline. */

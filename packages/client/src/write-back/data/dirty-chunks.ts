@@ -123,7 +123,7 @@ export class DirtyChunks implements ChunkSink, ChunkSource {
   /** Whether a write may be acknowledged now, before any peer has its bytes. */
   usesWriteBack(volume: VolumeRecord, policy: CopyPolicy = volume.policy): boolean {
     const { writer, isWriteBack } = this.#options;
-    return this.#files !== undefined && isWriteBack(volume) && writer.hasAmpleSpace(policy);
+    return isWriteBack(volume) && writer.hasAmpleSpace(policy);
   }
 
   /**

@@ -117,13 +117,13 @@ describe('small writes of a batch', () => {
     expect(chunks).toEqual([]);
   });
 
-  it('of many new files share chunks, 16 files each, and stay in the log when the stores are full', async () => {
-    const inos = Array.from({ length: 18 }, (_, i) => i + 2);
+  it('of many new files share chunks, 128 files each, and stay in the log when the stores are full', async () => {
+    const inos = Array.from({ length: 130 }, (_, i) => i + 2);
     const { fills, chunks } = await sent(inos.flatMap(newFile));
     expect(fills).toEqual(inos);
-    expect(chunks.map(({ length }) => length / PAGE)).toEqual([16, 2]);
+    expect(chunks.map(({ length }) => length / PAGE)).toEqual([128, 2]);
     expect((await sent(inos.flatMap(newFile), 1)).fills).toEqual([
-      ...inos.slice(0, 16),
+      ...inos.slice(0, 128),
       'inline',
       'inline',
     ]);

@@ -26,8 +26,8 @@ const PACKED_BYTES_MIN = 64 * 1024;
  */
 const SPREAD_BYTES_MIN = 256 * 1024;
 const PAGE_BYTES = 4096;
-/** Limit on files that share a chunk, which stays until the last of them is gone. */
-const FILES_MAX = 16;
+/** So many new files are packed, however short they are. */
+const FILES_MIN = 16;
 /** A file with this many bytes shares no chunk, or a long-lived small file would pin them. */
 const ALONE_BYTES_MIN = 256 * 1024;
 /**
@@ -179,11 +179,11 @@ function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
     writes.sort((a, b) => a.offset - b.offset);
     const bytes = bytesOf(writes);
     if (bytes >= Math.max(bytesMin, ALONE_BYTES_MIN)) alone.push(writes);
-    else if (bytes >= bytesMin) long.push(writes);
     else if (created.has(ino)) small.push(writes);
+    else if (bytes >= bytesMin) long.push(writes);
     else if (bytes >= PAGE_BYTES || emptied.has(ino)) spread.push(writes);
   }
-  const areMany = small.length >= FILES_MAX || bytesOf(small.flat()) >= bytesMin;
+  const areMany = small.length >= FILES_MIN || bytesOf(small.flat()) >= bytesMin;
   return [
     ...alone,
     ...inPacks(long),
@@ -193,7 +193,8 @@ function packsOf(steps: readonly AnsweredStep[], bytesMin: number): Pack[] {
 }
 
 function* inPacks(files: readonly SmallWrite[][]): Generator<Pack> {
-  for (let at = 0; at < files.length; at += FILES_MAX) yield files.slice(at, at + FILES_MAX).flat();
+  const count = LIMITS.chunkFilesMax;
+  for (let at = 0; at < files.length; at += count) yield files.slice(at, at + count).flat();
 }
 
 /** Merges extents that are adjacent both in the file and in their chunk. */
