@@ -2,6 +2,7 @@
 import { flushCompileCache } from 'node:module';
 import { watchCaller } from '@holdfast/install/container/caller-watch';
 import { warnOfUnclosedFiles } from '@holdfast/memory/unclosed-files';
+import { collectSeldom } from '@holdfast/memory/v8-garbage-collection';
 import { describeFailure, HoldfastError } from '@holdfast/protocol';
 import { type Command, CommanderError } from 'commander';
 import { asKnown, EXIT, exitStatusOf, failureAsJson } from './failures.ts';
@@ -10,6 +11,9 @@ import { withHint } from './usage-hints.ts';
 
 /** Milliseconds after which a service has loaded the rest of its modules. */
 const LOADED_MS = 10_000;
+
+/** The groups of the commands that move whole volumes. */
+const MOVING: ReadonlySet<string> = new Set(['volume', 'backup']);
 
 const json = process.argv.includes('--json');
 let program: Command | undefined;
@@ -22,6 +26,9 @@ watchCaller(() => process.kill(process.pid, 'SIGTERM'));
 
 try {
   program = await makeProgram(process.argv.slice(2));
+  program.hook('preSubcommand', (_, group) => {
+    if (MOVING.has(group.name())) collectSeldom();
+  });
   // Node.js saves compiled modules only at an orderly exit, and it is after a kill or a power cut that a quick start matters.
   flushCompileCache();
   setTimeout(flushCompileCache, LOADED_MS).unref();

@@ -11,12 +11,15 @@ const BYTES_BETWEEN = 8 * 2 ** 20;
 const DROPPED_BYTES_MAX = Math.min(budgeted(64 * 2 ** 20), 128 * 2 ** 20);
 /** Bytes of old garbage that may gather between two collections of the whole heap. */
 const GARBAGE_BYTES = Math.min(budgeted(48 * 2 ** 20), 96 * 2 ** 20);
+/** The same in a command that moves a whole volume. With the usual amount, an import spent a quarter of its time on these. */
+const COMMAND_GARBAGE_BYTES = 4 * GARBAGE_BYTES;
 /** The same in percent of what is in use. The upper bound is V8's own. */
 const GARBAGE_PERCENT_MIN = 25;
 const GARBAGE_PERCENT_MAX = 300;
 
 let bytes = 0;
 let droppedBytes = 0;
+let garbageBytes = GARBAGE_BYTES;
 const counted = new WeakSet<ArrayBufferLike>();
 let collect: (() => void) | undefined;
 
@@ -55,9 +58,14 @@ export function cachedBytesDropped(count: number): void {
   measureMemory({ execution: 'eager' }).catch(() => {});
 }
 
+/** Lets more garbage gather, in a process that ends with its work. */
+export function collectSeldom(): void {
+  garbageBytes = COMMAND_GARBAGE_BYTES;
+}
+
 /** By how many percent a process may grow, from so many bytes in use, until V8 goes through its whole heap. */
 export function garbagePercent(usedBytes: number): number {
-  const percent = Math.round((100 * GARBAGE_BYTES) / usedBytes);
+  const percent = Math.round((100 * garbageBytes) / usedBytes);
   return Math.min(GARBAGE_PERCENT_MAX, Math.max(GARBAGE_PERCENT_MIN, percent));
 }
 
