@@ -86,7 +86,9 @@ export function keeperArguments(
   return [
     ...keeperCommand(mount.path, mount.stateDirectory, options.volumes),
     process.execPath,
-    '--disable-sigusr1', // see bin/holdfast
+    // See bin/holdfast.
+    '--disable-sigusr1',
+    '--retain-maps-for-n-gc=100000',
     // V8 keeps as much old space free as it has young space, so with more it goes through the whole heap more often.
     '--max-semi-space-size=8',
     '--disable-warning=ExperimentalWarning',
