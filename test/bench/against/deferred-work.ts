@@ -86,6 +86,11 @@ export class BackgroundWork {
     return (100 * this.#cpuMs) / this.#wallMs;
   }
 
+  /** A count of the same processes that begins at zero. */
+  anew(): BackgroundWork {
+    return new BackgroundWork(this.#pids);
+  }
+
   /** Call when another system's turn begins, and the result when it ends. */
   count(): () => void {
     const before = this.#pids().map((pid) => [pid, processCpuMs(pid)] as const);

@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { cpus, loadavg, release, totalmem } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { percentile, timed } from '@holdfast/host/bench/figures';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { installPrograms } from '../../../scripts/debian-packages.ts';
@@ -74,6 +75,10 @@ interface Run {
 
 /** Samples of which the median is taken for that. */
 const RESTING_SAMPLES = 5;
+/** The pause before the idle cost is measured, and the time over which, as multiples of Scale.idleSeconds. */
+const IDLE_AFTER_TIMES = 15;
+const IDLE_FOR_TIMES = 10;
+const IDLE = 'idle, all hosts together';
 
 /** Starts all systems, measures them in turn, ends them, and prints a table in Markdown. */
 export async function compareSystems(comparison: Comparison): Promise<void> {
@@ -98,6 +103,7 @@ export async function compareSystems(comparison: Comparison): Promise<void> {
           await takeTurn(contender, { name, workload, round }, run);
       }
     }
+    await measureIdle(run);
     console.log(
       `${conditions(comparison)}, load ${load} before.\n\n${markdownTable(contenders, rounds)}\n`,
     );
@@ -235,6 +241,19 @@ async function takeTurn(
   const { cpuMs, writtenBytes } = await untilIdle(sample, resting, scale.idleSeconds);
   note(contender, `after \`${name}\`, processor time`, { value: cpuMs, unit: 'ms' });
   note(contender, `after \`${name}\`, disk writes`, { value: writtenBytes / 2 ** 20, unit: 'MiB' });
+}
+
+/** Notes what all processes of each system take when nobody uses it, once they have given their memory back. */
+async function measureIdle({ contenders, scale: { idleSeconds, signal } }: Run): Promise<void> {
+  console.error('bench: idle');
+  await sleep(IDLE_AFTER_TIMES * idleSeconds * 1000, undefined, { signal });
+  const running = contenders.filter(({ directories }) => directories !== undefined);
+  const works = running.map(({ background }) => background.anew());
+  const counts = works.map((work) => work.count());
+  await sleep(IDLE_FOR_TIMES * idleSeconds * 1000, undefined, { signal });
+  for (const end of counts) end();
+  for (const [at, contender] of running.entries())
+    note(contender, IDLE, { value: works[at]?.percent ?? Number.NaN, unit: '% of a core' });
 }
 
 /** Runs a workload; one that fails leaves its cell empty. */
