@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path';
 
 /** Some 900 files together. */
-const LIBRARIES = ['fastify', 'libp2p', 'pino', 'prom-client'];
+const LIBRARIES = ['fastify', 'libp2p', 'prom-client', 'yaml'];
 const INSTALLED = join(import.meta.dirname, '../../packages/node/node_modules');
 
 /** Makes the tree, a folder for each library, for as long as it is used. What is put beside it is removed with it. */

@@ -13,9 +13,13 @@ const UPLOAD_PAUSE_MS = 500;
 
 type Step = (turn: number) => Promise<unknown>;
 
-/** `here` and `there` are one directory on two hosts. Without a second host, there are no figures. */
-export async function twoHosts(here: string, scale: Scale, there?: string): Promise<Figures> {
-  if (there === undefined) return {};
+/** One directory, as each of two hosts sees it. */
+export type Shared = readonly [here: string, there: string];
+
+/** Without a second host, there are no figures. */
+export async function twoHosts(_own: string, scale: Scale, shared?: Shared): Promise<Figures> {
+  if (shared === undefined) return {};
+  const [here, there] = shared;
   for (const name of ['one', 'two', 'both', 'site/code', 'site/uploads', 'queue'])
     await mkdir(join(here, name), { recursive: true });
   for (let file = 0; file < SITE_FILES; file++)

@@ -4,10 +4,10 @@ import { manyFiles } from './many-files.ts';
 import { chosen } from './names.ts';
 import { randomRates } from './random-rates.ts';
 import type { Scale } from './scale.ts';
-import { twoHosts } from './two-hosts.ts';
+import { type Shared, twoHosts } from './two-hosts.ts';
 
-/** Works in a directory of its own. `elsewhere` is the same directory on a second host, if there is one. */
-export type Workload = (directory: string, scale: Scale, elsewhere?: string) => Promise<Figures>;
+/** Works in a directory of its own, or in a shared one if there is a second host. */
+export type Workload = (directory: string, scale: Scale, shared?: Shared) => Promise<Figures>;
 
 /** In the order they run. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {

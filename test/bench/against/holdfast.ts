@@ -5,6 +5,7 @@ import { startOnNetwork } from '../../cluster/routed-cluster.ts';
 import { RoutedNetwork } from '../../cluster/routed-network.ts';
 import { LocalCluster, startLocalCluster } from '../../demo/local-cluster.ts';
 import { attachBlockVolume } from '../block-volume.ts';
+import type { Shared } from '../two-hosts.ts';
 
 /** Ends what was started, the last first. */
 export type Endings = (() => Promise<void>)[];
@@ -12,8 +13,7 @@ export type Endings = (() => Promise<void>)[];
 /** Where a system is measured. */
 export interface Directories {
   readonly here: string;
-  /** The same directory on a second host. */
-  readonly elsewhere?: string | undefined;
+  readonly shared?: Shared | undefined;
 }
 
 /**
@@ -31,7 +31,8 @@ export async function startHoldfast(
   const directories = {
     file: {
       here: await cluster.volume('bench'),
-      elsewhere: join(cluster.peer(1).mountPath, 'bench'),
+      // Another volume, since one on which PostgreSQL has run is refused to a second host.
+      shared: [await cluster.volume('shared'), join(cluster.peer(1).mountPath, 'shared')] as const,
     },
     block: { here: await attachBlockVolume(cluster.peer(0), 'block') },
   };

@@ -188,7 +188,7 @@ async function start(
     if (megabits !== undefined)
       await place.limit((await system.remotePorts?.(place)) ?? [], megabits);
     console.error(`${system.title} runs: ${here}`);
-    return { here, elsewhere };
+    return { here, shared: elsewhere === undefined ? undefined : [here, elsewhere] };
   } catch (error) {
     stop.throwIfAborted();
     console.error(`bench: no column for ${system.title}, it did not start: ${messageOf(error)}`);
@@ -227,8 +227,9 @@ async function takeTurn(
   const counts = Array.from(others, (background) => background.count());
   const ofRound = (directory: string): string => join(directory, `round-${round}`);
   const here = ofRound(directories.here);
-  const elsewhere = directories.elsewhere && ofRound(directories.elsewhere);
-  const ms = await timed(() => measure(contender, { here, elsewhere }, workload, scale));
+  const both = directories.shared;
+  const shared = both && ([ofRound(both[0]), ofRound(both[1])] as const);
+  const ms = await timed(() => measure(contender, { here, shared }, workload, scale));
   for (const end of counts) end();
   time.spent(name, ms);
   console.error(`  ${title} took ${(ms / 1000).toFixed(1)} s`);
@@ -259,13 +260,13 @@ async function measureIdle({ contenders, scale: { idleSeconds, signal } }: Run):
 /** Runs a workload; one that fails leaves its cell empty. */
 async function measure(
   contender: Contender,
-  { here, elsewhere }: Directories,
+  { here, shared }: Directories,
   workload: Workload,
   scale: Scale,
 ): Promise<void> {
   try {
     mkdirSync(here, { recursive: true });
-    for (const [name, figure] of Object.entries(await workload(here, scale, elsewhere)))
+    for (const [name, figure] of Object.entries(await workload(here, scale, shared)))
       note(contender, name, figure);
   } catch (error) {
     scale.signal?.throwIfAborted();
