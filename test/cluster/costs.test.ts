@@ -2,6 +2,7 @@
  * Counts what the main workloads cost, since their time differs threefold between machines. Each bound is less than one above
  * what an operation costs, so one more request, commit or flush for each fails it. The rest is for work in the background.
  */
+import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -106,6 +107,22 @@ describe('each operation costs no more than it did, when', () => {
       });
     } finally {
       fs.closeSync(file);
+    }
+  });
+
+  it('an archive of files that are too large for the log is imported', async () => {
+    const tree = fs.mkdtempSync(join(cluster.root, 'tree-'));
+    const content = (file: number): Buffer => Buffer.alloc(48 * 1024, `file ${file}`);
+    for (let file = 0; file < 500; file++) fs.writeFileSync(join(tree, `${file}`), content(file));
+    execFileSync('tar', ['-cf', `${tree}.tar`, '-C', tree, '.']);
+    const before = await counted();
+    await cluster.peer(0).holdfast('volume', 'import', 'imported', `${tree}.tar`);
+    const after = await counted();
+    expect((after.chunkCopies - before.chunkCopies) / 500).toBeLessThanOrEqual(0.9);
+    expect((after.commits - before.commits) / 500).toBeLessThanOrEqual(0.5);
+    for (let file = 0; file < 500; file++) {
+      const read = fs.readFileSync(join(cluster.peer(1).mountPath, 'imported', `${file}`));
+      expect(read.equals(content(file)), `file ${file}`).toBe(true);
     }
   });
 
