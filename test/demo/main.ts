@@ -21,7 +21,12 @@ const WIDTH = 24;
 // Before the first file call: its threads are made then.
 process.env['UV_THREADPOOL_SIZE'] = String(WIDTH);
 
-const { values: options } = parseArgs({ options: { once: { type: 'boolean', default: false } } });
+const flag = { type: 'boolean', default: false } as const;
+const { values: options } = parseArgs({ options: { once: flag, help: flag } });
+if (options.help) {
+  console.log('npm run demo [-- --once]: three peers on this machine; --once cleans up and exits');
+  process.exit(0);
+}
 const started = performance.now();
 let stopping = false;
 
