@@ -87,7 +87,7 @@ export class BackgroundWork {
   }
 
   /** A count of the same processes that begins at zero. */
-  anew(): BackgroundWork {
+  fromZero(): BackgroundWork {
     return new BackgroundWork(this.#pids);
   }
 

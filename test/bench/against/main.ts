@@ -249,7 +249,7 @@ async function measureIdle({ contenders, scale: { idleSeconds, signal } }: Run):
   console.error('bench: idle');
   await sleep(IDLE_AFTER_TIMES * idleSeconds * 1000, undefined, { signal });
   const running = contenders.filter(({ directories }) => directories !== undefined);
-  const works = running.map(({ background }) => background.anew());
+  const works = running.map(({ background }) => background.fromZero());
   const counts = works.map((work) => work.count());
   await sleep(IDLE_FOR_TIMES * idleSeconds * 1000, undefined, { signal });
   for (const end of counts) end();
