@@ -206,12 +206,8 @@ test('one command brings the rest back, also when it is killed on the way', asyn
   });
   expect(await holdfast('backup', 'schedule', 'show', 'cache')).toContain('opted out');
   expect(await holdfast('backup', 'repo', 'schedule', 'nightly')).toContain('0 0 1 1 *');
-  execFileSync('restic', [
-    '--no-cache',
-    '--repo',
-    REPOSITORY,
-    '--password-file',
-    password,
-    'check',
-  ]);
+  // The restored volumes are being backed up again, and restic checks only a repository that nobody else has locked.
+  await peer.killBackupWorker();
+  const where = ['--repo', REPOSITORY, '--password-file', password];
+  execFileSync('restic', ['--no-cache', '--no-lock', ...where, 'check']);
 });
