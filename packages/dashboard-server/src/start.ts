@@ -39,8 +39,8 @@ const PIPELINED_MAX = 4;
 const RENEWAL_LOOK_MS = 5_000;
 
 /** Options of {@link startDashboard}. */
-export interface DashboardOptions extends Pick<DashboardParts, 'fill' | 'mounts' | 'log'> {
-  readonly dataDirectory: string;
+export interface DashboardOptions
+  extends Pick<DashboardParts, 'dataDirectory' | 'fill' | 'mounts' | 'log'> {
   /** IP address to listen on. Default: as the peer does, and the loopback with `http`. */
   readonly bind?: string | undefined;
   /** Plain HTTP, for a proxy or a tunnel. */
@@ -64,6 +64,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Listeni
       workers,
     );
   const parts: DashboardParts = {
+    dataDirectory,
     signIns: await SignIns.open(dataDirectory, secret, log),
     peer,
     origin: new URL(origin).origin,

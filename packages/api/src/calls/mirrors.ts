@@ -117,6 +117,19 @@ export const MIRROR_CALLS = {
       changed(`ended the split-brain of mirror '${request.name}', and kept '${answer.kept}'`),
     http: { route: 'POST /v1/mirrors/{name}/resync' },
   }),
+  drill: call({
+    summary:
+      'On a standby: clone the last whole round into volumes that can be written, all or none',
+    request: { name, suffix: z.string().describe("what the clones' names end with") },
+    answer: z.object({
+      volumes: NAMES.describe('the clones'),
+      at: z.string().describe('ISO 8601: the instant that they show'),
+    }),
+    roles: ADMINS,
+    event: ({ request, answer }) =>
+      changed(`made ${answer.volumes.join(', ')} for a drill of mirror '${request.name}'`),
+    http: { route: 'POST /v1/mirrors/{name}/drill', pace: 'long' },
+  }),
   remove: call({
     summary: 'End a mirror on this cluster; its volumes stay, and can be written',
     request: { name },

@@ -2,11 +2,11 @@ import { setPriority } from 'node:os';
 import { ClusterClient } from '@holdfast/client';
 import { requireMember } from '@holdfast/host/data-directory';
 import { endSoon, stopReason } from '@holdfast/host/stop-signal';
+import { MEMBERSHIP } from '@holdfast/node/mirror-membership';
 import { Workers } from '@holdfast/runtime';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { runsForLong } from '../memory.ts';
-import { MEMBERSHIP } from '../mirror-membership.ts';
 import { parseCount } from '../sizes.ts';
 
 /** How far programs of the host go before this one (nice(1)). */

@@ -41,9 +41,13 @@ export function addMirrorRoles(mirror: Command): void {
     .command('drill <name>')
     .description('on the standby: clone the last whole round into volumes that can be written')
     .option('--suffix <text>', "what the clones' names end with", '-drill')
-    .action((name: string, { suffix }: { suffix: string }, command: Command) =>
-      drill(contextOf(command), name, suffix),
-    );
+    .action(async (name: string, { suffix }: { suffix: string }, command: Command) => {
+      const { admin, output } = contextOf(command);
+      const made = await admin('POST /v1/mirrors/{name}/drill', { name, suffix });
+      output.result(made, () => [
+        `made ${made.volumes.join(', ')} with the state of ${made.at}; remove them after the drill`,
+      ]);
+    });
 }
 
 async function mirrorNamed({ admin }: CommandContext, name: string): Promise<MirrorStatus> {
@@ -106,46 +110,5 @@ async function promote(context: CommandContext, name: string, force: boolean): P
     `this cluster is the primary of '${name}'${isCut ? `, with the state of ${at}` : ''}`,
     ...lacking.map(({ volume }) => `volume '${volume}' had no whole copy of that instant`),
     ...unmetLines(begun),
-  ]);
-}
-
-async function drill(context: CommandContext, name: string, suffix: string): Promise<void> {
-  const { admin, output } = context;
-  const existing = new Set((await admin('GET /v1/volumes')).volumes.map((one) => one.name));
-  const { role, snapshot, volumes, lagMs } = await mirrorNamed(context, name);
-  if (role !== 'standby')
-    throw new HoldfastError(
-      'CONFLICT',
-      `this cluster is not the standby of '${name}'; run this on the other one`,
-    );
-  if (snapshot === undefined || lagMs === undefined)
-    throw new HoldfastError(
-      'CONFLICT',
-      `'${name}' has no whole copy yet; see 'holdfast mirror ls'`,
-    );
-  const clones = volumes.map(({ volume }) => ({ name: `${volume}${suffix}`, of: volume }));
-  const taken = clones.find((clone) => existing.has(clone.name));
-  if (taken !== undefined)
-    throw new HoldfastError(
-      'EEXIST',
-      `there is a volume '${taken.name}' already; remove it, or choose another --suffix`,
-    );
-  const made: string[] = [];
-  try {
-    for (const clone of clones) {
-      await admin('POST /v1/volumes', { name: clone.name, from: `${clone.of}@${snapshot}` });
-      made.push(clone.name);
-    }
-  } catch (error) {
-    for (const clone of made)
-      await admin('DELETE /v1/volumes/{name}', { name: clone, force: true });
-    // A round has ended meanwhile, and removed the snapshot.
-    if ((await mirrorNamed(context, name)).snapshot !== snapshot)
-      return drill(context, name, suffix);
-    throw error;
-  }
-  const at = volumes[0]?.syncedAt;
-  output.result({ volumes: made, at }, () => [
-    `made ${made.join(', ')} with the state of ${at}; remove them after the drill`,
   ]);
 }

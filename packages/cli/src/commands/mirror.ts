@@ -1,10 +1,10 @@
+import { MEMBERSHIP } from '@holdfast/node/mirror-membership';
 import { HoldfastError, parseDuration } from '@holdfast/protocol';
 import { ENGINE_SOCKET } from '@holdfast/volume-driver/engine-api';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { type ProjectOptions, readyVolumes, volumesOf, withProject } from '../group-options.ts';
 import { mirrorLines } from '../mirror-lines.ts';
-import { MEMBERSHIP } from '../mirror-membership.ts';
 import { parseSize } from '../sizes.ts';
 import { addMirrorRoles } from './mirror-roles.ts';
 
@@ -143,31 +143,12 @@ function addJoin(mirror: Command): void {
     )
     .action(async (token: string, { peer }: { peer: string }, command: Command) => {
       const { admin, output, dataDirectory } = contextOf(command);
-      // Fails before the token is used if this host cannot change its own cluster.
-      await admin('GET /v1/tokens');
-      const { MirrorPartner } = await import('@holdfast/volume-jobs/mirror/partner');
-      const invitation = { token: token.replaceAll(/\s/g, ''), addresses: peer.split(',') };
-      await using primary = await MirrorPartner.open(dataDirectory, invitation, MEMBERSHIP).catch(
-        inMirrorWords,
-      );
-      const terms = await primary.terms();
-      const { name } = terms;
-      const access = await primary.access();
-      const joined = await admin('POST /v1/mirrors/{name}/join', { name, terms, access });
+      const { joinMirror } = await import('@holdfast/volume-jobs/mirror/join');
+      const parts = { admin, dataDirectory, membership: MEMBERSHIP };
+      const joined = await joinMirror(parts, { token, addresses: peer.split(',') });
+      const { name, role, volumes } = joined.mirror;
       output.result(joined, () => [
-        `this cluster is the ${joined.mirror.role} of mirror '${name}', with ${terms.volumes.join(', ')}; 'holdfast mirror ls' shows the lag`,
+        `this cluster is the ${role} of mirror '${name}', with ${volumes.map(({ volume }) => volume).join(', ')}; 'holdfast mirror ls' shows the lag`,
       ]);
     });
-}
-
-/** A mirror joins as a client, whose refusals advise other commands. */
-function inMirrorWords(cause: unknown): never {
-  if (!(cause instanceof HoldfastError)) throw cause;
-  const message = cause.message.includes('--name')
-    ? "this token is in use already; see 'holdfast mirror ls'. For a new one, run 'holdfast mirror create --replace' on the primary"
-    : cause.message.replace(
-        "'holdfast token create'",
-        "'holdfast mirror create --replace' on the primary",
-      );
-  throw new HoldfastError(cause.code, message, { cause });
 }

@@ -1,12 +1,6 @@
 /** What `holdfast snapshot create`, `rollback` and `rm` do with a group of volumes. */
 import { stopReason } from '@holdfast/host/stop-signal';
-import {
-  askAnew,
-  countText,
-  type GroupVolume,
-  HoldfastError,
-  projectsOf,
-} from '@holdfast/protocol';
+import { askAnew, countText, type GroupVolume, HoldfastError, straysOf } from '@holdfast/protocol';
 import { type GroupSelection, guessRefused } from '@holdfast/volume-jobs/group-selection';
 import { between, type CommandOptions } from '../command-options.ts';
 import type { CommandContext } from '../context.ts';
@@ -72,16 +66,16 @@ async function certainVolumes(
   throw guessRefused(group.project, found.guessed, `${found.names.join(',')}@${name}`);
 }
 
-/** A volume of no known project may be this one's, if it has a snapshot of the same instant. Leaving it out would mix two instants. */
+/** See {@link straysOf}. Throws CONFLICT if there are any. */
 async function refuseLeftOut(
   context: CommandContext,
   { names, others: rest }: FoundVolumes<GroupVolume>,
   name: string,
 ): Promise<void> {
-  const unknown = rest.filter((one) => projectsOf(one).length === 0).map((one) => one.name);
-  const times = await timesOf(context, [...names.slice(0, 1), ...unknown], name);
-  const instant = times.get(names[0] ?? '');
-  const others = unknown.filter((one) => instant !== undefined && times.get(one) === instant);
+  const timeOf = async (volume: string) => (await timesOf(context, [volume], name)).get(volume);
+  const instant = await timeOf(names[0] ?? '');
+  if (instant === undefined) return;
+  const others = (await straysOf(rest, instant, timeOf)).map((one) => one.name);
   if (others.length === 0) return;
   throw new HoldfastError(
     'CONFLICT',

@@ -10,6 +10,7 @@ import {
 } from '@holdfast/protocol';
 import type { Registry } from '@holdfast/shard/system/registry';
 import { CopyOptions } from '../mirrors/copy-options.ts';
+import { drill } from '../mirrors/drill.ts';
 import { MirrorLeases } from '../mirrors/leases.ts';
 import { MirrorRecords } from '../mirrors/mirror-records.ts';
 import { mirrorStatus } from '../mirrors/mirror-status.ts';
@@ -24,7 +25,7 @@ import { type ApiCaller, type HandlersOf, present } from './handlers.ts';
 /** What {@link mirrorHandlers} works with. */
 export interface MirrorCallParts extends Pick<MirrorPairingParts, 'map' | 'createToken'> {
   readonly registry: Pick<Registry, 'view' | 'execute' | 'changeMap' | 'applied'>;
-  readonly volumes: Pick<VolumeLifecycle, 'tellAgain' | 'update'>;
+  readonly volumes: Pick<VolumeLifecycle, 'tellAgain' | 'update' | 'create' | 'remove'>;
   readonly snapshots: VolumeSnapshots;
   readonly groups: Pick<VolumeGroups, 'create'>;
   readonly identity: { readonly clusterId: string };
@@ -69,6 +70,7 @@ export function mirrorHandlers(given: MirrorCallParts): HandlersOf<'mirrors'> {
       });
       return shown(changed);
     },
+    drill: (request, { signal }) => drill(parts, request, signal),
     remove: async ({ name }) => ({ kept: await pairing.remove(name) }),
     ...roleHandlers(parts),
     ...partnerHandlers(parts),

@@ -22,6 +22,7 @@ declare module 'fastify' {
 
 /** The parts of the dashboard's server. */
 export interface DashboardParts {
+  readonly dataDirectory: string;
   readonly signIns: SignIns;
   readonly peer: PeerSocket;
   /** Where browsers find this server, in the form of RFC 6454, 6.2. */

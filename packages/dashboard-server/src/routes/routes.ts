@@ -12,6 +12,7 @@ import {
 } from 'fastify-type-provider-zod';
 import { addBackups } from './backup-routes.ts';
 import { addFiles } from './file-routes.ts';
+import { addMirrors } from './mirror-routes.ts';
 import { addPage } from './page-routes.ts';
 import type { DashboardParts } from './parts.ts';
 import { addAdminApi, addLive } from './peer-routes.ts';
@@ -53,6 +54,7 @@ export function addDashboardRoutes(
   addLive(api, parts);
   addFiles(api, parts, admit);
   addBackups(api, parts);
+  addMirrors(api, parts);
 }
 
 /** The OpenAPI document of the routes under /ui. Those under /v1 are the admin API's. */

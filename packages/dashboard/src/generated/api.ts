@@ -4281,6 +4281,74 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/mirrors/{name}/drill": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** On a standby: clone the last whole round into volumes that can be written, all or none */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path: {
+                    name: string;
+                };
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        /** @description what the clones' names end with */
+                        suffix: string;
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            /** @description the clones */
+                            readonly volumes: string[];
+                            /** @description ISO 8601: the instant that they show */
+                            at: string;
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/caller": {
         parameters: {
             query?: never;
@@ -6106,6 +6174,69 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/ui/mirrors": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Become a mirror's standby, like 'holdfast mirror join' */
+        post: {
+            parameters: {
+                query?: never;
+                header?: never;
+                path?: never;
+                cookie?: never;
+            };
+            requestBody: {
+                content: {
+                    "application/json": {
+                        token: string;
+                        readonly addresses: string[];
+                    };
+                };
+            };
+            responses: {
+                /** @description Default Response */
+                200: {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": {
+                            mirror: components["schemas"]["Mirror"];
+                        };
+                    };
+                };
+                /** @description Default Response */
+                "4XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+                /** @description Default Response */
+                "5XX": {
+                    headers: {
+                        [name: string]: unknown;
+                    };
+                    content: {
+                        "application/json": components["schemas"]["Failure"];
+                    };
+                };
+            };
+        };
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
 }
 export type webhooks = Record<string, never>;
 export interface components {
@@ -6229,6 +6360,46 @@ export interface components {
             modifiedMs: number;
             /** @description of a symbolic link, else '' */
             target: string;
+        };
+        MirrorInput: {
+            name: string;
+            /**
+             * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+             * @enum {string}
+             */
+            role: "primary" | "demoted" | "standby" | "promoting";
+            readonly volumes: {
+                volume: string;
+                /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
+                syncedAt?: string;
+                /** @description on a standby: the primary's options that a promoted copy would lack, and why */
+                readonly unmetOptions?: string[];
+            }[];
+            /** @description that shows this state in each of those volumes */
+            snapshot?: string;
+            /** @description the age of that state; absent until all volumes have one */
+            lagMs?: number;
+            /** @description from one round to the next */
+            intervalMs: number;
+            /** @description that the standby fetches at most; 0: no limit */
+            bytesPerSecond: number;
+            /** @description the other cluster as it was last heard; absent until it has joined */
+            partner?: {
+                clusterId: string;
+                /**
+                 * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+                 * @enum {string}
+                 */
+                role: "primary" | "demoted" | "standby" | "promoting";
+            };
+            /** @description the lag is far longer than the interval */
+            isBehind: boolean;
+            /** @description both clusters have been writable since the last round */
+            isSplitBrain: boolean;
+            /** @description it was promoted by force, and has not heard the other since */
+            isAlone?: boolean;
+            /** @description why the work fails, here or on the standby */
+            problem?: string;
         };
         SessionInput: {
             name: string;
@@ -6387,46 +6558,6 @@ export interface components {
              * @enum {string}
              */
             encryption?: "fscrypt" | "luks";
-        };
-        MirrorInput: {
-            name: string;
-            /**
-             * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
-             * @enum {string}
-             */
-            role: "primary" | "demoted" | "standby" | "promoting";
-            readonly volumes: {
-                volume: string;
-                /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
-                syncedAt?: string;
-                /** @description on a standby: the primary's options that a promoted copy would lack, and why */
-                readonly unmetOptions?: string[];
-            }[];
-            /** @description that shows this state in each of those volumes */
-            snapshot?: string;
-            /** @description the age of that state; absent until all volumes have one */
-            lagMs?: number;
-            /** @description from one round to the next */
-            intervalMs: number;
-            /** @description that the standby fetches at most; 0: no limit */
-            bytesPerSecond: number;
-            /** @description the other cluster as it was last heard; absent until it has joined */
-            partner?: {
-                clusterId: string;
-                /**
-                 * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
-                 * @enum {string}
-                 */
-                role: "primary" | "demoted" | "standby" | "promoting";
-            };
-            /** @description the lag is far longer than the interval */
-            isBehind: boolean;
-            /** @description both clusters have been writable since the last round */
-            isSplitBrain: boolean;
-            /** @description it was promoted by force, and has not heard the other since */
-            isAlone?: boolean;
-            /** @description why the work fails, here or on the standby */
-            problem?: string;
         };
         /** @description what it is about */
         SubjectInput: {
@@ -7502,6 +7633,46 @@ export interface components {
             /** @description of a symbolic link, else '' */
             target: string;
         };
+        Mirror: {
+            name: string;
+            /**
+             * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+             * @enum {string}
+             */
+            role: "primary" | "demoted" | "standby" | "promoting";
+            readonly volumes: {
+                volume: string;
+                /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
+                syncedAt?: string;
+                /** @description on a standby: the primary's options that a promoted copy would lack, and why */
+                readonly unmetOptions?: string[];
+            }[];
+            /** @description that shows this state in each of those volumes */
+            snapshot?: string;
+            /** @description the age of that state; absent until all volumes have one */
+            lagMs?: number;
+            /** @description from one round to the next */
+            intervalMs: number;
+            /** @description that the standby fetches at most; 0: no limit */
+            bytesPerSecond: number;
+            /** @description the other cluster as it was last heard; absent until it has joined */
+            partner?: {
+                clusterId: string;
+                /**
+                 * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
+                 * @enum {string}
+                 */
+                role: "primary" | "demoted" | "standby" | "promoting";
+            };
+            /** @description the lag is far longer than the interval */
+            isBehind: boolean;
+            /** @description both clusters have been writable since the last round */
+            isSplitBrain: boolean;
+            /** @description it was promoted by force, and has not heard the other since */
+            isAlone?: boolean;
+            /** @description why the work fails, here or on the standby */
+            problem?: string;
+        };
         Session: {
             name: string;
             /** @enum {string} */
@@ -7659,46 +7830,6 @@ export interface components {
              * @enum {string}
              */
             encryption?: "fscrypt" | "luks";
-        };
-        Mirror: {
-            name: string;
-            /**
-             * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
-             * @enum {string}
-             */
-            role: "primary" | "demoted" | "standby" | "promoting";
-            readonly volumes: {
-                volume: string;
-                /** @description ISO 8601: the newest state that the standby has whole; absent: it has none */
-                syncedAt?: string;
-                /** @description on a standby: the primary's options that a promoted copy would lack, and why */
-                readonly unmetOptions?: string[];
-            }[];
-            /** @description that shows this state in each of those volumes */
-            snapshot?: string;
-            /** @description the age of that state; absent until all volumes have one */
-            lagMs?: number;
-            /** @description from one round to the next */
-            intervalMs: number;
-            /** @description that the standby fetches at most; 0: no limit */
-            bytesPerSecond: number;
-            /** @description the other cluster as it was last heard; absent until it has joined */
-            partner?: {
-                clusterId: string;
-                /**
-                 * @description only a primary can be written; a demoted one hands over, and a promoting one takes over
-                 * @enum {string}
-                 */
-                role: "primary" | "demoted" | "standby" | "promoting";
-            };
-            /** @description the lag is far longer than the interval */
-            isBehind: boolean;
-            /** @description both clusters have been writable since the last round */
-            isSplitBrain: boolean;
-            /** @description it was promoted by force, and has not heard the other since */
-            isAlone?: boolean;
-            /** @description why the work fails, here or on the standby */
-            problem?: string;
         };
         /** @description what it is about */
         Subject: {

@@ -61,6 +61,21 @@ export function groupMatesOf<T extends GroupVolume>(volume: T, volumes: readonly
   return group?.volumes.filter((one) => one !== volume) ?? [];
 }
 
+/**
+ * Those of `others` that are of no known project, and have a project's snapshot of this `instant` too. They may be that project's,
+ * so a rollback without them could mix two instants. `timeOf` says when a volume got the snapshot, if it has it.
+ */
+export async function straysOf<T extends ProjectVolume>(
+  others: readonly T[],
+  instant: string,
+  timeOf: (volume: string) => Promise<string | undefined>,
+): Promise<T[]> {
+  const strays: T[] = [];
+  for (const one of others)
+    if (projectsOf(one).length === 0 && (await timeOf(one.name)) === instant) strays.push(one);
+  return strays;
+}
+
 function groupNamesOf(volume: GroupVolume): readonly string[] {
   const { group } = volume.policy;
   if (group === undefined) return projectsOf(volume);

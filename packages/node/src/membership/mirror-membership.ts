@@ -1,14 +1,14 @@
 /** Joins a mirror's other cluster, and renews the certificate there, as any client does. */
-import type { ClientMembership } from '@holdfast/volume-jobs/mirror/partner';
+import type { MirrorInvitation } from '@holdfast/protocol';
 
 /** Milliseconds for a join. A worker tries again, and must not be held up when it is to promote. */
 const JOIN_MS = 5_000;
 
-/** It loads gRPC only when it is used. */
-export const MEMBERSHIP: ClientMembership = {
-  join: async (dataDirectory, { token, addresses }) => {
+/** What `MirrorPartner` of volume-jobs is given. It loads gRPC only when it is used. */
+export const MEMBERSHIP = {
+  async join(dataDirectory: string, { token, addresses }: MirrorInvitation): Promise<void> {
     const [{ joinCluster }, { parseToken }] = await Promise.all([
-      import('@holdfast/node'),
+      import('./join.ts'),
       import('@holdfast/control/access/tokens'),
     ]);
     // A second join with the same token takes the place of the first.
@@ -16,8 +16,8 @@ export const MEMBERSHIP: ClientMembership = {
     const waitMs = JOIN_MS * addresses.length;
     await joinCluster({ dataDirectory, token, peer: addresses, role: 'client', name, waitMs });
   },
-  renew: async (directory, addresses) => {
-    const { renewClient } = await import('@holdfast/node/renewal');
+  async renew(directory: string, addresses: readonly string[]): Promise<void> {
+    const { renewClient } = await import('./renewal.ts');
     await renewClient(directory, addresses, Date.now());
   },
 };
