@@ -37,6 +37,9 @@ test('a standby follows the chosen volumes, and nobody can write to them there',
   await expectReadOnly(west);
   expect((await west.peer.status()).volumes).toBe(2);
   expect(await west.holdfast('status')).toMatch(
+    /^mirror shop: standby here, the standby is \d+ \w+ behind/m,
+  );
+  expect(await west.holdfast('status', '--verbose')).toMatch(
     /^shop +standby +\w{8} +\d+ \w+ +1s +none +db, up/m,
   );
   expect((await east.snapshots('db')).length).toBeLessThanOrEqual(2);

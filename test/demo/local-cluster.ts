@@ -411,7 +411,9 @@ export class LocalCluster {
     try {
       await until('every copy in its place', () => this.settled());
     } catch (cause) {
-      throw new Error(await this.peer(this.peers.length - 1).holdfast('status'), { cause });
+      throw new Error(await this.peer(this.peers.length - 1).holdfast('status', '--verbose'), {
+        cause,
+      });
     }
   }
 

@@ -10,9 +10,9 @@ import { buildLines } from '../build-lines.ts';
 import { contextOf } from '../context.ts';
 import { awaitKey } from '../key-options.ts';
 import { runsForLong } from '../memory.ts';
+import { nodeLines } from '../status/peer-lines.ts';
 import { addDrain, findPeer } from './node-drain.ts';
 import { addReplace } from './node-replace.ts';
-import { nodeLines } from './status.ts';
 
 /** Flags of the peer that are handed to its configuration as they are. */
 const FLAGS = {
