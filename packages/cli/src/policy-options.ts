@@ -1,6 +1,12 @@
 /** The options of commands that say how a volume is kept. */
-import { POLICY_KEYS, type PolicyKey, policyField, type VolumePolicy } from '@holdfast/protocol';
-import { parseOption } from '@holdfast/volume-options';
+import {
+  HoldfastError,
+  POLICY_KEYS,
+  type PolicyKey,
+  policyField,
+  type VolumePolicy,
+} from '@holdfast/protocol';
+import { parseOption, parseOptions } from '@holdfast/volume-options';
 import { type Command, Option } from 'commander';
 
 /** Adds an option for each field of the policy. */
@@ -17,11 +23,30 @@ export function policyOption(key: PolicyKey, help: string): Option {
   );
 }
 
-/** What the options of a command ask for. */
-export function policyAsked(options: object): Partial<VolumePolicy> {
+/** What words of the form OPTION=VALUE ask for. BAD_REQUEST for any other word. */
+export function parseSettings(settings: readonly string[]): Partial<VolumePolicy> {
+  return parseOptions(settings.map(nameAndValue));
+}
+
+function nameAndValue(setting: string): [string, string] {
+  const [, name, value] = /^(?!-)([^=]+)=(.*)$/s.exec(setting) ?? [];
+  if (name !== undefined && value !== undefined) return [name, value];
+  throw new HoldfastError('BAD_REQUEST', `'${setting}': give OPTION=VALUE, such as size=20G`);
+}
+
+/** What the options of a command ask for, and its `settings` of the form OPTION=VALUE. BAD_REQUEST for one that is in both. */
+export function policyAsked(
+  options: object,
+  settings: readonly string[] = [],
+): Partial<VolumePolicy> {
   const given = new Map(Object.entries(options));
   const fields = POLICY_KEYS.map((key) => [key, given.get(policyOption(key, '').attributeName())]);
-  return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
+  const flagged = Object.fromEntries(fields.filter(([, value]) => value !== undefined));
+  const set = parseSettings(settings);
+  const twice = POLICY_KEYS.find((key) => key in flagged && key in set);
+  if (twice === undefined) return { ...flagged, ...set };
+  const { option } = policyField(twice);
+  throw new HoldfastError('BAD_REQUEST', `--${option} and ${option}= mean the same: give one`);
 }
 
 function defaultText(key: PolicyKey): string {

@@ -12,7 +12,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /^holdfast volume create: unknown option '(-o|--opt)/,
-    "write --size 1G here for Docker's -o size=1G",
+    "write size=1G here for Docker's -o size=1G",
   ],
   [
     /^holdfast snapshot (create|rm|rollback): too many arguments/,

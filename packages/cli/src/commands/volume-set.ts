@@ -1,13 +1,7 @@
-import {
-  HoldfastError,
-  POLICY_KEYS,
-  type PolicyKey,
-  policyField,
-  valueText,
-} from '@holdfast/protocol';
-import { parseOptions } from '@holdfast/volume-options';
+import { POLICY_KEYS, type PolicyKey, policyField, valueText } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { parseSettings } from '../policy-options.ts';
 import { tellOfTooFewPeers } from '../too-few-peers.ts';
 import { changePolicy } from '../volume-schedules.ts';
 
@@ -22,7 +16,7 @@ export function addVolumeSet(volume: Command): void {
     .addHelpText('after', settingsHelp)
     .action(async (name: string, settings: string[], _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      const asked = parseOptions(settings.map(nameAndValue));
+      const asked = parseSettings(settings);
       const changed = await changePolicy(admin, name, asked);
       output.result(changed, () =>
         (Object.keys(asked) as PolicyKey[]).map(
@@ -36,12 +30,6 @@ export function addVolumeSet(volume: Command): void {
         );
       await tellOfTooFewPeers({ admin, output }, asked);
     });
-}
-
-function nameAndValue(setting: string): [string, string] {
-  const [, name, value] = /^(?!-)([^=]+)=(.*)$/s.exec(setting) ?? [];
-  if (name !== undefined && value !== undefined) return [name, value];
-  throw new HoldfastError('BAD_REQUEST', `'${setting}': give OPTION=VALUE, such as size=20G`);
 }
 
 function settingsHelp(): string {

@@ -21,6 +21,7 @@ import {
   restoreText,
   sharedMemoryText,
   type VolumeOrigin,
+  type VolumePolicy,
   type VolumeRecord,
   valueText,
 } from '@holdfast/protocol';
@@ -204,8 +205,10 @@ function removedLines(name: string, { snapshots, until, isSpaceLow }: RemovedVol
 
 function addCreate(volume: Command): void {
   const create = volume
-    .command('create <name>')
-    .description('create a volume; success when it exists with the same options')
+    .command('create <name> [setting...]')
+    .description(
+      'create a volume; success when it exists with the same options. Write those as --size 20G, or as size=20G',
+    )
     .option(
       '--from <volume@snapshot>',
       'make it a clone of this snapshot: it is there at once, takes space only for what changes, and has the options of that volume',
@@ -228,51 +231,54 @@ function addCreate(volume: Command): void {
       parseCount('--shard', 1, SHARD_MAX),
     );
   addPolicyOptions(create);
-  create.action(async (name: string, options: CreateOptions, command: Command) => {
-    if (options.shard !== undefined && (options.importVolume ?? options.fromBackup) !== undefined)
-      throw new HoldfastError(
-        'BAD_REQUEST',
-        '--shard cannot be used with --from-backup or --import-volume',
+  create.action(
+    async (name: string, settings: string[], options: CreateOptions, command: Command) => {
+      const policy = policyAsked(options, settings);
+      if (options.shard !== undefined && (options.importVolume ?? options.fromBackup) !== undefined)
+        throw new HoldfastError(
+          'BAD_REQUEST',
+          '--shard cannot be used with --from-backup or --import-volume',
+        );
+      if (options.importVolume !== undefined)
+        return createFromVolume(name, policy, options, command);
+      if (options.fromBackup !== undefined) return createFromBackup(name, policy, options, command);
+      const { admin, startingAdmin, output } = contextOf(command);
+      const body = {
+        name,
+        policy,
+        ...(options.from !== undefined && { from: options.from }),
+        ...(options.shard !== undefined && { shard: options.shard }),
+      };
+      const { volume: made } = await askAnew(async () =>
+        startingAdmin('POST /v1/volumes', { ...body, since: await sinceRevision(startingAdmin) }),
       );
-    if (options.importVolume !== undefined) return createFromVolume(name, options, command);
-    if (options.fromBackup !== undefined) return createFromBackup(name, options, command);
-    const { admin, startingAdmin, output } = contextOf(command);
-    const policy = policyAsked(options);
-    const body = {
-      name,
-      policy,
-      ...(options.from !== undefined && { from: options.from }),
-      ...(options.shard !== undefined && { shard: options.shard }),
-    };
-    const { volume: made } = await askAnew(async () =>
-      startingAdmin('POST /v1/volumes', { ...body, since: await sinceRevision(startingAdmin) }),
-    );
-    output.result(made, () => [
-      `volume ${made.name} is ready (number ${made.number}, shard ${made.shard})`,
-    ]);
-    await tellOfTooFewPeers({ admin, output }, policy);
-  });
+      output.result(made, () => [
+        `volume ${made.name} is ready (number ${made.number}, shard ${made.shard})`,
+      ]);
+      await tellOfTooFewPeers({ admin, output }, policy);
+    },
+  );
 }
 
 async function createFromVolume(
   name: string,
-  { importVolume: localVolume = '', from, fromBackup, ...options }: CreateOptions,
+  policy: Partial<VolumePolicy>,
+  { importVolume: localVolume = '', from, fromBackup }: CreateOptions,
   command: Command,
 ): Promise<void> {
   if (from !== undefined || fromBackup !== undefined)
     throw new HoldfastError('BAD_REQUEST', 'give one of --from, --from-backup and --import-volume');
   const { createTakenOver } = await import('./volume-take-over.ts');
-  const policy = policyAsked(options);
   await createTakenOver(contextOf(command), { name, localVolume, policy });
 }
 
 async function createFromBackup(
   name: string,
+  policy: Partial<VolumePolicy>,
   options: CreateOptions,
   command: Command,
 ): Promise<void> {
   const source = parseBackupSource(options.fromBackup ?? '');
-  const policy = policyAsked(options);
   const fixed = (['uid', 'gid', 'mode'] as const).filter((key) => policy[key] !== undefined);
   if (options.from !== undefined || fixed.length > 0)
     throw new HoldfastError(
