@@ -116,7 +116,7 @@ describe('volumes as archives', () => {
     const file = join(scratch, 'original.zip');
     await done('volume', 'export', 'original', '-o', file);
     expect((await runProgram('unzip', ['-tq', file])).stdout).toMatch(/No errors detected/);
-    expect(await done('volume', 'import', 'unzipped', file)).toMatch(/24 entries/);
+    expect(await done('volume', 'import', 'unzipped', file)).toMatch(/24 files and directories/);
   });
 
   it('come in without their top directory, and with names that began with a slash', async () => {

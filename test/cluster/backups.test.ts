@@ -133,6 +133,26 @@ describe('backups of volumes', () => {
     expect(await backUp('original')).toMatchObject({ bytesRead: 7 });
   });
 
+  it('count files as an import, an export and a restore of the same tree do', async () => {
+    const [tree, archive] = [join(scratch, 'counted'), join(scratch, 'counted.tar')];
+    const make = 'mkdir -p $0/a/b && echo 1 >$0/a/f && ln -s f $0/a/l && tar -C $0 -cf $1 .';
+    await runProgram('sh', ['-c', make, tree, archive]);
+    await done('volume', 'create', 'counted', 'size=1G');
+    const said = [
+      await done('volume', 'import', 'counted', archive),
+      await done('volume', 'export', 'counted', '-o', join(scratch, 'counted.zip')),
+      await done('backup', 'create', 'counted'),
+      await done('backup', 'restore', 'latest', '--volume', 'counted', '--to', 'recounted'),
+    ];
+    for (const text of said) expect(text).toContain(': 4 files and directories, ');
+    expect(JSON.parse(await done('--json', 'volume', 'inspect', 'counted'))).toMatchObject({
+      policy: { quotaBytes: 2 ** 30 },
+    });
+    const { stdout } = await here('--json', 'backup', 'ls', '--volume', 'counted');
+    for (const { id } of JSON.parse(stdout) as BackupFacts[]) await done('backup', 'forget', id);
+    for (const name of ['counted', 'recounted']) await done('volume', 'rm', '--force', name);
+  });
+
   it('show what a command before the snapshot made, and nothing of what the one behind it did', {
     tags: 'long',
   }, async () => {
@@ -169,8 +189,10 @@ describe('backups of volumes', () => {
     expect(lastBackup).toMatchObject({ id, repository, files: expect.any(Number) });
     expect(lastVerification).toMatchObject({ readShare: 1, problems: 0 });
     await done('volume', 'create', 'late', '--backup-period', '7d');
-    expect(await done('status')).toMatch(/^original +1h +\d+ s ago .* 0 problems +- +ok$/m);
-    expect(await done('status')).toMatch(/^late +1w +none .* ok$/m);
+    expect(await done('status', '--verbose')).toMatch(
+      /^original +1h +\d+ s ago .* 0 problems +- +ok$/m,
+    );
+    expect(await done('status', '--verbose')).toMatch(/^late +1w +none .* ok$/m);
     await done('volume', 'rm', 'late');
     await done('backup', 'period', 'original', 'none');
   });

@@ -10,6 +10,8 @@ import { zipBytes } from './zip/writer.ts';
 export interface ArchiveCounts {
   /** Everything that has a name, the root too where the format has it. */
   entries: number;
+  /** Those below the root, and a file with several names once: as a volume counts them. */
+  inodes: number;
   files: number;
   /** Bytes of files; of an export holes included. */
   bytes: number;
@@ -30,7 +32,7 @@ export interface ExportOptions {
 
 /** Counts of nothing yet. */
 export function noCounts(): ArchiveCounts {
-  return { entries: 0, files: 0, bytes: 0, archiveBytes: 0, warnings: 0 };
+  return { entries: 0, inodes: 0, files: 0, bytes: 0, archiveBytes: 0, warnings: 0 };
 }
 
 /**
@@ -48,16 +50,19 @@ export function exportTree(
       onWarning?.(path, text);
     },
     onEntry: ({
+      path,
       entry,
       file,
       sameAs,
     }: {
+      path: string;
       entry: { kind: string };
       file?: { size: number };
       sameAs?: string;
     }): void => {
       signal?.throwIfAborted();
       counts.entries += 1;
+      if (path !== '' && sameAs === undefined) counts.inodes += 1;
       if (entry.kind === 'file' && sameAs === undefined) counts.files += 1;
       counts.bytes += file?.size ?? 0;
       onProgress?.(counts);

@@ -21,6 +21,9 @@ import { Stripping } from './strip.ts';
 import { TarReader } from './tar/reader.ts';
 import { TreeBuilder } from './tree-builder.ts';
 
+/** How archives name their root: '', '.', './' or '/'. */
+const ROOT = /^\.?\/?$/;
+
 /** Bounds against archives that are larger than they look; no others by default than said here. */
 export interface ImportLimits {
   readonly entriesMax?: number;
@@ -148,6 +151,7 @@ class Import {
     const { limits, signal, onProgress } = this.#options;
     signal?.throwIfAborted();
     this.counts.entries += 1;
+    if (!ROOT.test(entry.path) && entry.linkTo === undefined) this.counts.inodes += 1;
     if (entry.kind === 'file' && entry.linkTo === undefined) this.counts.files += 1;
     const max = limits?.entriesMax ?? Number.POSITIVE_INFINITY;
     if (this.counts.entries > max) throw tooLarge(`${max} entries, the limit that was given`);

@@ -1,5 +1,5 @@
-import { describe, expect, it } from 'vitest';
-import { progressOf, progressText } from './progress.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ProgressLine, progressOf, progressText } from './progress.ts';
 
 const MIB = 2 ** 20;
 
@@ -22,6 +22,19 @@ describe('progress', () => {
   it('never shows more done than expected', () => {
     const more = progressOf({ files: 5, bytes: 50 }, { files: 4, bytes: 40 }, 10_000);
     expect(more).toMatchObject({ filesExpected: 5, bytesExpected: 50, secondsLeft: 0 });
+  });
+
+  it.each([
+    [false, 'backup of db: 3 files, 1 MiB'],
+    [true, `{"progress":{"what":"backup of db","files":3,"bytes":${MIB}}}`],
+  ])('is whole lines without a terminal, and JSON only if that is asked for: %s', (json, text) => {
+    const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+    const printed = vi.spyOn(console, 'error').mockReturnValue();
+    onTestFinished(() => void vi.restoreAllMocks());
+    const line = new ProgressLine('backup of db', { json });
+    now.mockReturnValue(60_000);
+    line.update({ files: 3, bytes: MIB });
+    expect(printed.mock.calls).toEqual([[text]]);
   });
 
   it('reads as one line', () => {

@@ -1,6 +1,6 @@
-/** Prints how far a long command is: one line that is overwritten on a terminal, else JSON lines. */
+/** Prints how far a long command is: one line that is overwritten on a terminal, else plain lines, or JSON lines with --json. */
 
-import { bytesText, durationText } from '@holdfast/protocol';
+import { bytesText, countText, durationText } from '@holdfast/protocol';
 import type { Done, ExpectedWork } from '@holdfast/volume-jobs/work-done';
 
 /** Milliseconds between two lines, on a terminal and elsewhere. */
@@ -32,6 +32,11 @@ export function progressOf(done: Done, expected: ExpectedWork, elapsedMs: number
   return { ...known, secondsLeft: Math.ceil((left * elapsedMs) / done.bytes / 1_000) };
 }
 
+/** What a command has dealt with, in the same words for all. The root is not counted. */
+export function filesText(count: number): string {
+  return countText(count, 'file or directory', 'files and directories');
+}
+
 /** A line of progress for people. */
 export function progressText(what: string, progress: WorkProgress): string {
   const { files, bytes, filesExpected, bytesExpected, secondsLeft } = progress;
@@ -45,6 +50,7 @@ export function progressText(what: string, progress: WorkProgress): string {
 /** Shows progress on standard error. */
 export class ProgressLine {
   readonly #what: string;
+  readonly #isJson: boolean;
   readonly #isTerminal: boolean;
   readonly #startMs = performance.now();
   #expected: ExpectedWork = {};
@@ -53,6 +59,7 @@ export class ProgressLine {
 
   constructor(what: string, { json }: { readonly json: boolean }) {
     this.#what = what;
+    this.#isJson = json;
     this.#isTerminal = process.stderr.isTTY && !json;
     this.#nextMs = this.#startMs + (this.#isTerminal ? TERMINAL_MS : LINES_MS);
   }
@@ -68,12 +75,11 @@ export class ProgressLine {
     if (nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + (this.#isTerminal ? TERMINAL_MS : LINES_MS);
     const progress = progressOf(done, this.#expected, nowMs - this.#startMs);
-    if (!this.#isTerminal) {
-      console.error(JSON.stringify({ progress: { what: this.#what, ...progress } }));
-      return;
-    }
-    this.#isShown = true;
-    process.stderr.write(`\r\u001b[K${progressText(this.#what, progress)}`);
+    const text = progressText(this.#what, progress);
+    this.#isShown = this.#isTerminal;
+    if (this.#isTerminal) process.stderr.write(`\r\u001b[K${text}`);
+    else if (!this.#isJson) console.error(text);
+    else console.error(JSON.stringify({ progress: { what: this.#what, ...progress } }));
   }
 
   /** Takes the line away again. */

@@ -27,8 +27,16 @@ export function backedUp({
   return { files: files + belowRoot(directories), bytes: bytesDone };
 }
 
+/** The files and directories that a restore or a copy has made. */
+export function copied({
+  files,
+  directories,
+  others,
+}: Pick<RestoreCounts, 'files' | 'directories' | 'others'>): number {
+  return files + directories + others;
+}
+
 /** How far a restore is. */
 export function restoredSoFar(counts: RestoreCounts): Done {
-  const { files, skippedFiles, directories, others, bytesDone } = counts;
-  return { files: files + skippedFiles + directories + others, bytes: bytesDone };
+  return { files: copied(counts) + counts.skippedFiles, bytes: counts.bytesDone };
 }

@@ -1,7 +1,7 @@
 import { type Repository, withLock } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { stopReason } from '@holdfast/host/stop-signal';
-import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
+import { bytesText, HoldfastError } from '@holdfast/protocol';
 import { noteBackup, totalsOf } from '@holdfast/volume-jobs/backup/backup-reports';
 import {
   type BackupRequest,
@@ -19,13 +19,14 @@ import type { GroupSelection } from '@holdfast/volume-jobs/group-selection';
 import { type TakeSnapshot, withGroupSnapshots } from '@holdfast/volume-jobs/snapshot-hold';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
-import { backedUp } from '@holdfast/volume-jobs/work-done';
+import { backedUp, belowRoot } from '@holdfast/volume-jobs/work-done';
 import type { Command } from 'commander';
 import { between, type CommandOptions, withCommands } from '../command-options.ts';
 import { contextOf } from '../context.ts';
 import { type ProjectOptions, parseVolumes, volumesOf, withGroup } from '../group-options.ts';
 import type { Output } from '../output.ts';
 import { withPlace } from '../place-options.ts';
+import { filesText } from '../progress.ts';
 import { untold, warningTo } from '../warnings.ts';
 import { collected, tagsOf } from './backup-keep.ts';
 import { ID_SHOWN, lockWait, working } from './backup-work.ts';
@@ -170,9 +171,8 @@ function backupValue(volume: string, result: VolumeBackup): unknown {
 function backupLines(text: string, result: VolumeBackup): string[] {
   const { snapshot, counts, written } = result;
   const { files, unchangedFiles, bytes } = totalsOf(result);
-  const named = (count: number) => countText(count, 'file or directory', 'files and directories');
   return [
-    `backup ${snapshot.id.slice(0, ID_SHOWN)} of ${text} is complete: ${named(files)}, ${bytesText(bytes)}`,
-    `${named(unchangedFiles)} unchanged; ${bytesText(counts.bytesRead)} read, ${bytesText(written.packedBytes)} sent`,
+    `backup ${snapshot.id.slice(0, ID_SHOWN)} of ${text} is complete: ${filesText(belowRoot(files))}, ${bytesText(bytes)}`,
+    `${filesText(belowRoot(unchangedFiles))} unchanged; ${bytesText(counts.bytesRead)} read, ${bytesText(written.packedBytes)} sent`,
   ];
 }

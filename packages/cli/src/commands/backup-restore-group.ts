@@ -1,8 +1,9 @@
 /** What `holdfast backup restore` does with a group of volumes. */
+
 import { noneRestored, type Repository, type RestoreCounts } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
-import { bytesText, countText, describeFailure, HoldfastError } from '@holdfast/protocol';
+import { bytesText, describeFailure, HoldfastError } from '@holdfast/protocol';
 import {
   restoreIntoVolume,
   restoreToVolume,
@@ -27,9 +28,11 @@ import { marksOfGroup, type RestoreMarks } from '@holdfast/volume-jobs/restore/m
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
+import { copied } from '@holdfast/volume-jobs/work-done';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import type { Output } from '../output.ts';
+import { filesText } from '../progress.ts';
 import { expiryLines, keptExpiry } from '../snapshots.ts';
 import { warningTo } from '../warnings.ts';
 import { ID_SHOWN, lockWait, namingDamaged, restoring, working } from './backup-work.ts';
@@ -292,7 +295,7 @@ function linesOf(
       `${backup} of ${timeText(timeNs)} would ${way === 'over' ? 'replace the files of' : 'fill'} ${to}`,
     ];
   return [
-    `${backup} is restored to ${to}: ${countText(counts.files, 'file')}, ${bytesText(counts.bytesWritten)}`,
+    `${backup} is restored to ${to}: ${filesText(copied(counts))}, ${bytesText(counts.bytesWritten)}`,
     ...policyLines(policy).map((line) => `  ${line}`),
     ...(kept === undefined ? [] : [`  what was there until now is kept as ${kept}`]),
     ...expiryLines(kept).map((line) => `  ${line}`),

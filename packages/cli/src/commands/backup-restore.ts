@@ -32,12 +32,14 @@ import { placeSingleEntry } from '@holdfast/volume-jobs/restore/single-entry';
 import { hasContent, presentOf } from '@holdfast/volume-jobs/snapshot-hold';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
+import { copied } from '@holdfast/volume-jobs/work-done';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { type ProjectOptions, selectionOf, withProject } from '../group-options.ts';
 import { ownCluster } from '../own-cluster.ts';
 import { withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
+import { filesText } from '../progress.ts';
 import { expiryLines, keptExpiry } from '../snapshots.ts';
 import { warningTo } from '../warnings.ts';
 import { collected } from './backup-keep.ts';
@@ -323,9 +325,9 @@ function restoreLine(
   { to, dryRun = false }: RestoreCommandOptions,
   counts: RestoreCounts,
 ): string {
-  const { files, skippedFiles, removed, bytesWritten } = counts;
+  const { skippedFiles, removed, bytesWritten } = counts;
   const [would, stayed] = dryRun ? ['would be restored', 'would stay'] : ['is restored', 'stayed'];
   const there = skippedFiles === 0 ? '' : `, ${skippedFiles} ${stayed} as they were`;
   const gone = removed === 0 ? '' : `, ${countText(removed, 'name')} removed`;
-  return `backup ${snapshot.id.slice(0, ID_SHOWN)} ${would} to ${to}: ${countText(files, 'file')}${there}${gone}, ${bytesText(bytesWritten)}`;
+  return `backup ${snapshot.id.slice(0, ID_SHOWN)} ${would} to ${to}: ${filesText(copied(counts))}${there}${gone}, ${bytesText(bytesWritten)}`;
 }

@@ -1,12 +1,13 @@
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
-import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
+import { bytesText, HoldfastError } from '@holdfast/protocol';
 import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import type { SnapshotCopyCounts } from '@holdfast/volume-jobs/snapshot-copy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
+import { copied } from '@holdfast/volume-jobs/work-done';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { ProgressLine } from '../progress.ts';
+import { filesText, ProgressLine } from '../progress.ts';
 import { Warnings } from '../warnings.ts';
 
 /** `holdfast snapshot cp` */
@@ -49,9 +50,8 @@ export function addCopy(snapshot: Command): void {
             throw explained(error);
           });
           line.end();
-          const entries = counts.files + counts.directories + counts.others;
           output.result({ copied: text, to: shown, ...counts, warnings: warnings.count }, () => [
-            `${text} is copied to ${shown}: ${countText(entries, 'entry', 'entries')}, ${bytesText(counts.bytes)}`,
+            `${text} is copied to ${shown}: ${filesText(copied(counts))}, ${bytesText(counts.bytes)}`,
           ]);
         } finally {
           line.end();

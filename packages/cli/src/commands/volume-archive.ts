@@ -10,7 +10,7 @@ import {
 import type { ClusterClient } from '@holdfast/client';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
-import { bytesText, countText, HoldfastError } from '@holdfast/protocol';
+import { bytesText, HoldfastError } from '@holdfast/protocol';
 import {
   checkOutput,
   checkReadable,
@@ -24,6 +24,7 @@ import { contextOf } from '../context.ts';
 import { EXIT } from '../failures.ts';
 import type { Output } from '../output.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
+import { filesText } from '../progress.ts';
 import { parseCount, parseSize } from '../sizes.ts';
 import { Warnings } from '../warnings.ts';
 
@@ -232,9 +233,9 @@ function given(options: Record<string, number | undefined>): Record<string, numb
 function summary(
   what: string,
   name: string,
-  { entries, bytes, archiveBytes }: ArchiveCounts,
+  { inodes, bytes, archiveBytes }: ArchiveCounts,
 ): string {
-  return `volume ${name} ${what}: ${countText(entries, 'entry', 'entries')}, ${bytesText(bytes)} of files, ${bytesText(archiveBytes)} of archive`;
+  return `volume ${name} ${what}: ${filesText(inodes)}, ${bytesText(bytes)} of files, ${bytesText(archiveBytes)} of archive`;
 }
 
 /** Runs a transfer with a client of its own. */
@@ -262,10 +263,10 @@ async function reporting<T>(
     return await run({
       signal: stopReason((signal) => `stopped by ${signal}; nothing is left behind`),
       onWarning: (path, text) => warnings.add(path, text),
-      onProgress: ({ entries, bytes }) => {
+      onProgress: ({ inodes, bytes }) => {
         if (performance.now() < nextMs) return;
         nextMs = performance.now() + PROGRESS_MS;
-        output.progress(`${countText(entries, 'entry', 'entries')}, ${bytesText(bytes)}`);
+        output.progress(`${filesText(inodes)}, ${bytesText(bytes)}`);
       },
     });
   } finally {

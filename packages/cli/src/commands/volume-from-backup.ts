@@ -1,12 +1,14 @@
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
-import { type BackupSource, bytesText, countText, type VolumePolicy } from '@holdfast/protocol';
+import { type BackupSource, bytesText, type VolumePolicy } from '@holdfast/protocol';
 import { restoreToVolume } from '@holdfast/volume-jobs/backup/backup-volume';
 import { askingCluster, chooseSource } from '@holdfast/volume-jobs/backup/choose-backup';
 import { openPlace, placeFromEnvironment } from '@holdfast/volume-jobs/backup/repository-place';
 import { policyLines } from '@holdfast/volume-jobs/restore/policy';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import { timeText } from '@holdfast/volume-jobs/time-text';
+import { copied } from '@holdfast/volume-jobs/work-done';
 import type { CommandContext } from '../context.ts';
+import { filesText } from '../progress.ts';
 import { warningTo } from '../warnings.ts';
 import { ID_SHOWN, namingDamaged, restoring, working } from './backup-work.ts';
 
@@ -40,7 +42,7 @@ export async function createRestored(
     );
     const { id, timeNs } = snapshot;
     output.result({ name, id, time: timeText(timeNs), ...counts, ...came }, () => [
-      `volume ${name} is ready, as backup ${id.slice(0, ID_SHOWN)} has it: ${countText(counts.files, 'file')}, ${bytesText(counts.bytesWritten)}`,
+      `volume ${name} is ready, as backup ${id.slice(0, ID_SHOWN)} has it: ${filesText(copied(counts))}, ${bytesText(counts.bytesWritten)}`,
       ...policyLines(came),
     ]);
   } finally {
