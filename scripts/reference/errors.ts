@@ -3,8 +3,7 @@ import { ERROR_TABLE, type ErrorCode, HoldfastError } from '../../packages/proto
 import { GENERATED, markdownTable } from './markdown.ts';
 
 const RETRY = 'wait and try again; `holdfast status` names what is missing';
-const REPORT =
-  'read the log of the peer (standard error of `holdfast run`, or the log of its container)';
+const REPORT = 'read [the log](../how-to/monitor.md#read-the-log) of the peer';
 
 /** What a user does about each. The compiler asks for a line when a code is added. */
 const REMEDIES: Readonly<Record<ErrorCode, string>> = {
@@ -60,7 +59,7 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   NO_QUORUM:
     'start the members that are down: more than half must run; if they are gone for good, run `holdfast cluster recover`',
   NO_REPLICA: 'start the peers that are down',
-  UNREACHABLE: "start it with 'holdfast run'; check address, ports and firewall",
+  UNREACHABLE: 'start Holdfast on its host; check address, ports and firewall',
   OTHER_VERSION: 'upgrade the host that has the older build',
   DEADLINE: RETRY,
   OVERLOADED: 'slow down; if it stays, the disk or the network is the limit',

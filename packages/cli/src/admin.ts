@@ -11,6 +11,7 @@ import { processUsing } from '@holdfast/data-directory/process-using';
 import { refuseNonMember } from '@holdfast/host/data-directory';
 import { authorityAdvice, HoldfastError, LIMITS, parseHostPort } from '@holdfast/protocol';
 import type { HttpServer } from '@holdfast/runtime/http';
+import { startAdvice } from '@holdfast/runtime/installation';
 
 /** Milliseconds to wait for a peer that is starting, and for one of which nothing is seen yet. */
 const STARTING_MS_MAX = 120_000;
@@ -47,8 +48,7 @@ export function startingAdminAt(target: AdminTarget): Admin {
           throw error;
         const limitMs = processUsing(dataDirectory) === undefined ? ABSENT_MS_MAX : STARTING_MS_MAX;
         if (performance.now() - startedAt > limitMs) throw error;
-        if (tries === 1)
-          process.stderr.write("waiting for this host's peer to start ('holdfast run')\n");
+        if (tries === 1) process.stderr.write("waiting for this host's peer to start\n");
       }
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
     }
@@ -194,5 +194,10 @@ function silence(where: string, cause: NodeJS.ErrnoException): string {
     if (peer !== undefined)
       return `the peer of this host (process ${peer}) does not answer yet; it is starting or stopping, try again in a few seconds`;
   }
-  return `no peer answers at ${where} (${cause.code ?? cause.message}); it may still be starting; if not, start its container or service, or 'holdfast run', or name another with --host`;
+  const start = where.startsWith('/')
+    ? startAdvice(
+        "it may still be starting; if not, start its container or service, or 'holdfast run'",
+      )
+    : 'it may still be starting; if not, start Holdfast there';
+  return `no peer answers at ${where} (${cause.code ?? cause.message}); ${start}; or name another with --host`;
 }

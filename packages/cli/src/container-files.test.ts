@@ -101,3 +101,22 @@ it.each([
   runAmong();
   expect(await failure()).not.toMatch(UNSEEN);
 });
+
+it.each([
+  ['a container', [IMAGE], undefined, /docker logs holdfast/],
+  ['the plugin', [IMAGE, '/host/run/holdfast/plugin'], undefined, /journalctl -u docker/],
+  ['a pod', [IMAGE], '10.96.0.1', /kubectl logs/],
+])('tells nobody in %s to start Holdfast by hand', async (_, files, service, log) => {
+  runAmong(...files);
+  vi.stubEnv('KUBERNETES_SERVICE_HOST', service);
+  const dataDirectory = mkdtempSync(join(bound, 'new-'));
+  const said = (line: string): Promise<string> =>
+    runLine(dataDirectory, line).then(({ out }) => out, String);
+  const lines = [await said('status'), await said('init --address 127.0.0.1'), await said('df')];
+  expect(lines).toEqual([
+    expect.stringMatching(NO_CLUSTER),
+    expect.stringContaining('begun in'),
+    expect.stringMatching(log),
+  ]);
+  expect(lines.join()).not.toMatch(/holdfast (run|mount)|--data/);
+});

@@ -59,7 +59,7 @@ describe('the command line', () => {
     [
       ['volume', 'create', 'x', '-o', 'size=1G'],
       2,
-      "holdfast: unknown option '-o'; write --size 1G here for Docker's -o size=1G; see 'holdfast volume create --help'\n",
+      "holdfast: unknown option '-o'; write size=1G here for Docker's -o size=1G; see 'holdfast volume create --help'\n",
     ],
     [
       ['snapshot', 'create', 'photos', 'monday'],
@@ -79,7 +79,7 @@ describe('the command line', () => {
     [
       ['status'],
       3,
-      `holdfast: no cluster in ${join(directory, 'none')}; if this host has one in another directory, name that with --data; else begin one with 'holdfast init', or join one with 'holdfast join TOKEN --peer HOST:PORT' ('holdfast token create' on a member prints the token); then start this host with 'holdfast run', unless a service or a container does\n`,
+      `holdfast: no cluster in ${join(directory, 'none')}; if this host has one in another directory, name that with --data; else begin one with 'holdfast init', or join one with 'holdfast join TOKEN --peer HOST:PORT' ('holdfast token create' on a member prints the token); then start this host with 'holdfast run', unless a service does\n`,
     ],
     [
       ['umount', join(directory, 'nowhere')],

@@ -20,7 +20,7 @@ export function controlSocket(dataDirectory: string): string {
 }
 
 const ABSENT =
-  "no dashboard answers on this host; run this as root on a host with a peer, where 'holdfast run' starts it, and look for the part 'dashboard' in that log";
+  "no dashboard answers on this host; run this as root on a host with a peer, where Holdfast starts it unless --no-ui is set, and look for the part 'dashboard' in its log";
 
 function callControl(dataDirectory: string, call: HttpCall): Promise<unknown> {
   const silent = (cause: unknown) => new HoldfastError('UNREACHABLE', ABSENT, { cause });

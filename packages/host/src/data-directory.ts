@@ -1,10 +1,14 @@
 /** Refuses a host that belongs to no cluster, with the reason. */
+
 import { isMember } from '@holdfast/data-directory/names';
 import { HoldfastError } from '@holdfast/protocol';
+import { firstStartAdvice, installation } from '@holdfast/runtime/installation';
 
 /** What a host is told that belongs to no cluster. */
 function noClusterIn(dataDirectory: string): string {
-  return `no cluster in ${dataDirectory}; if this host has one in another directory, name that with --data; else begin one with 'holdfast init', or join one with 'holdfast join TOKEN --peer HOST:PORT' ('holdfast token create' on a member prints the token); then start this host with 'holdfast run', unless a service or a container does`;
+  const naming =
+    installation() === 'host' ? 'name that with --data' : 'install Holdfast with that one';
+  return `no cluster in ${dataDirectory}; if this host has one in another directory, ${naming}; else begin one with 'holdfast init', or join one with 'holdfast join TOKEN --peer HOST:PORT' ('holdfast token create' on a member prints the token)${firstStartAdvice()}`;
 }
 
 /** Throws what a host that is no member is told: CONFLICT when it has lost its data, EACCES when that is locked, UNREACHABLE when it is new. */

@@ -4,7 +4,7 @@ import type { HostPart } from '@holdfast/api/shapes/peer';
 const SUPERVISOR_GONE: HostPart = {
   name: 'supervisor',
   state: 'down',
-  error: "'holdfast run' has ended, so nothing watches the other parts or starts them again",
+  error: 'it has ended, so nothing watches the other parts or starts them again',
 };
 
 /** Returns a function that gives the latest report. It is empty for a peer that was started by itself. */

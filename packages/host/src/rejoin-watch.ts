@@ -1,6 +1,8 @@
 /** Notices that a host has joined again while `holdfast run` is up. Its parts read their identity only when they start. */
+
 import type { ClientIdentity } from '@holdfast/client';
 import { Workers } from '@holdfast/runtime';
+import { restartAdvice } from '@holdfast/runtime/installation';
 
 /** Milliseconds between two looks. The old certificate is revoked at the join, and programs wait from then on. */
 const LOOK_MS = 1_000;
@@ -40,8 +42,7 @@ export function watchRejoin({
       report('host.rejoined', { peer: found.number });
       reload();
     } else {
-      const message =
-        "this host has joined another cluster, or under another name: stop its containers, and start 'holdfast run' again";
+      const message = `this host has joined another cluster, or under another name: stop its containers, and ${restartAdvice()}`;
       report('host.restart-needed', { message });
     }
   }

@@ -1,13 +1,9 @@
 /** Where Holdfast runs from its image, as container or plugin, most paths that users name are not the host's. */
-import { existsSync } from 'node:fs';
+
 import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { HoldfastError } from '@holdfast/protocol';
-
-/** Made by docker/Dockerfile. A variable would not reach the plugin's commands. */
-const IMAGE_MARK = '/.holdfast-image';
-/** Written by docker/plugin/entrypoint. */
-const PLUGIN_MARK = '/host/run/holdfast/plugin';
+import { installation } from '@holdfast/runtime/installation';
 
 /** `ownMounts` keep nothing for the host. All other mounts were bound in. */
 const CONTAINER = {
@@ -23,14 +19,13 @@ const PLUGIN = {
   advice: '',
 };
 
-function installation(): typeof CONTAINER | undefined {
-  if (!existsSync(IMAGE_MARK)) return undefined;
-  return existsSync(PLUGIN_MARK) ? PLUGIN : CONTAINER;
+function enclosure(): typeof CONTAINER | undefined {
+  return { host: undefined, container: CONTAINER, pod: CONTAINER, plugin: PLUGIN }[installation()];
 }
 
 /** Ends a message about a path that was not found. Empty on the host itself. */
 export function unseenNote(): string {
-  const { name } = installation() ?? {};
+  const { name } = enclosure() ?? {};
   if (name === undefined) return '';
   return `; this command runs in Holdfast's ${name}, which sees only some of the host's files (see docs/how-to/container-paths.md)`;
 }
@@ -40,7 +35,7 @@ export function unseenNote(): string {
  * `instead` tells the user what works without a path.
  */
 export async function refuseContainerPath(path: string, instead: string): Promise<void> {
-  const inside = installation();
+  const inside = enclosure();
   if (inside === undefined) return;
   const there = await stat(path).catch(() => undefined);
   // Devices and pipes pass their bytes on.

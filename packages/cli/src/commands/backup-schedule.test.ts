@@ -15,7 +15,7 @@ function waiting(runs: Partial<JobRuns>): string[] {
 describe('what is shown of a schedule of jobs', () => {
   it('names a run that was asked for or missed, and who has to take it', () => {
     expect(waiting({ askedAt: ASKED_AT })).toEqual([
-      expect.stringMatching(`the run of ${ASKED_AT}; a host with 'holdfast run'`),
+      expect.stringMatching(`the run of ${ASKED_AT}; a host whose backup worker runs`),
     ]);
     expect(waiting({ since: '2026-11-22T10:00:00.000Z' })).toEqual([
       expect.stringContaining('2026-11-23T00:00:00.000Z'),

@@ -12,7 +12,7 @@ import {
 import { addKeepOptions, type KeepOptions, keepText } from './backup-keep.ts';
 import { backupText } from './backup-period.ts';
 
-const WHO_RUNS = "a host with 'holdfast run' or 'holdfast backup worker' has to take it";
+const WHO_RUNS = "a host whose backup worker runs has to take it ('holdfast node ls' lists them)";
 
 interface SetOptions extends KeepOptions {
   readonly repo?: string;

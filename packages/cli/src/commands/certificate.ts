@@ -41,8 +41,7 @@ async function renewHere(dataDirectory: string): Promise<boolean> {
   const client = await connectToCluster(dataDirectory);
   try {
     if (client.cluster.identity.role === 'node') {
-      const message =
-        "a peer renews its certificate by itself while 'holdfast node' runs; start it";
+      const message = 'a peer renews its certificate by itself while it runs';
       throw new HoldfastError('CONFLICT', message);
     }
     const { renewClient } = await import('@holdfast/node');

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { hostPortForShell } from '@holdfast/protocol';
+import { firstStartAdvice } from '@holdfast/runtime/installation';
 import { refuseContainerPath } from '@holdfast/volume-jobs/container-files';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -56,7 +57,7 @@ async function initHere(command: Command, options: PeerCommandOptions): Promise<
   await encryptIfAsked(dataDirectory, options);
   const made = await initCluster({ dataDirectory, ...peerFields(options) });
   output.result(made, () => [
-    `cluster ${made.clusterId} begun in ${dataDirectory}; start this peer with 'holdfast run', unless a service or a container does`,
+    `cluster ${made.clusterId} begun in ${dataDirectory}${firstStartAdvice()}`,
     'other hosts join with:',
     `  holdfast join ${made.tokens.node} --peer ${hostPortForShell(made.grpcAddress)}`,
     "the token expires in 24 hours; 'holdfast token create' prints a new one",

@@ -1,5 +1,6 @@
 import type { JoinResult } from '@holdfast/node';
 import { HoldfastError } from '@holdfast/protocol';
+import { firstStartAdvice } from '@holdfast/runtime/installation';
 import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { encryptIfAsked } from '../key-options.ts';
@@ -49,7 +50,7 @@ export function addJoin(program: Command): void {
       contextOf(command).output.result(joined, () => [
         joined.isReturn
           ? `${joined.role} '${joined.name}' is back in cluster ${joined.clusterId}, with its data; Holdfast takes the new certificate up by itself`
-          : `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}; start it with 'holdfast ${role === 'node' ? 'run' : 'mount'}', unless a service or a container does`,
+          : `${joined.already ? `in ${member} already: nothing was changed` : `joined ${member}`}${firstStartAdvice(role === 'node' ? 'run' : 'mount')}`,
       ]);
       await warnOfAddress(command);
     },

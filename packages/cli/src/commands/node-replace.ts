@@ -58,9 +58,7 @@ function tellJoin({ output }: Context, name: string, how: string): void {
     output.result(undefined, () => [
       `run this on the new host, within a day; it takes the place of ${name}:`,
       '',
-      `  ${join} && holdfast run`,
-      '',
-      "(where Holdfast is a service, 'systemctl start holdfast' instead of 'holdfast run'; where it is a container, only 'join')",
+      `  ${join}`,
     ]);
 }
 

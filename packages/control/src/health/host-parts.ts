@@ -49,6 +49,6 @@ function remedy({ name, state, path }: HostPart, host: string): string {
     return `run 'holdfast doctor --mount-path ${path}' on ${host}; 'holdfast mount ${path}' replaces a dead mount, and the programs that used it then need a restart`;
   if (state === 'starting') return 'nothing: it takes a few seconds';
   if (name === 'supervisor')
-    return `stop the containers on ${host}, end the processes of Holdfast there, and start 'holdfast run' again`;
-  return `run 'holdfast doctor' on ${host}, and read the log there ('docker logs holdfast' or 'journalctl -u holdfast'); a part that ends is tried again by itself, so remove the cause, or restart Holdfast there`;
+    return `stop the containers on ${host}, end the processes of Holdfast there, and start Holdfast again`;
+  return `run 'holdfast doctor' on ${host}, and read Holdfast's log there; a part that ends is tried again by itself, so remove the cause, or restart Holdfast there`;
 }

@@ -77,7 +77,7 @@ function remedyFor(
   if (peer.diskFailure !== undefined) return { fix: 'as for disk.failed' };
   if (first !== undefined && state !== 'draining') return { fix: first };
   if (peer.isSlow && state === 'out') return { fix: `it runs: ${relieve(name)}` };
-  const start = `start ${name}, or Holdfast there (its container, its service, or 'holdfast run')`;
+  const start = `start ${name}, or Holdfast there`;
   if (isDataAbsent && state !== 'draining') return { fix: start };
   // Without --force, both 'node rm' and 'node replace' are refused while the peer may have the only copy of something.
   const remove = `holdfast node rm ${name}`;

@@ -200,7 +200,7 @@ describe('the health of a cluster', () => {
   });
 
   it.each([
-    ['down', { state: 'down' }, 'peer.down', /holdfast run/],
+    ['down', { state: 'down' }, 'peer.down', /or Holdfast there/],
     ['being emptied', { state: 'draining' }, 'peer.draining', /nothing/],
     ['broken', { diskFailure: 'EIO' }, 'disk.failed', /replace the disk/],
     [

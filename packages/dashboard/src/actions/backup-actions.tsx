@@ -110,7 +110,7 @@ function RunScheduleForm({ volume: { name, policy } }: OfVolume) {
         if (taken !== undefined) return taken;
         const which = hosts.length === 0 ? 'a host' : hosts.join(' or ');
         return (
-          <Problem tone="warning">{`the backup has not begun, because no host has taken it. It stays due, and begins when ${which} is free for it. If no other backup, prune or verification is under way, see that 'holdfast run' or 'holdfast backup worker' runs there`}</Problem>
+          <Problem tone="warning">{`the backup has not begun, because no host has taken it. It stays due, and begins when ${which} is free for it. If no other backup, prune or verification is under way, see with 'holdfast node ls' that a backup worker runs there`}</Problem>
         );
       }}
     />

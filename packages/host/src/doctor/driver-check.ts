@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { fetchHttp } from '@holdfast/runtime/http';
+import { restartAdvice, startAdvice } from '@holdfast/runtime/installation';
 import { type Finding, finding } from './finding.ts';
 
 /** Milliseconds for one answer; the driver itself waits 4 s for the cluster. */
@@ -21,7 +22,7 @@ export async function checkDriver(
   const check = 'volume driver';
   if (!existsSync(driver)) {
     const hasEngine = existsSync(engine);
-    const wrong = `no ${driver}: containers cannot use volumes; start 'holdfast run', or 'holdfast volume-driver' alone`;
+    const wrong = `no ${driver}: containers cannot use volumes; ${startAdvice("start 'holdfast run', or 'holdfast volume-driver' alone")}`;
     return finding(check, !hasEngine, 'not needed: no Docker Engine here', wrong);
   }
   const trouble = await troubleWith(driver, limitMs);
@@ -42,17 +43,16 @@ function judged(socketPath: string, status: number, text: string): string | unde
   const error = /^\{"Err":"((?:[^"\\]|\\.)+)"/.exec(text)?.[1];
   if (error !== undefined) return `it says: ${error}`;
   if (text.includes('"driver":"does not answer'))
-    return `it is stopped, starting or hung, and Docker gets cached answers; start 'holdfast run', or see its log`;
+    return `it is stopped, starting or hung, and Docker gets cached answers; ${startAdvice("start 'holdfast run', or see its log")}`;
   if (status === 200 && text.startsWith('{"Volumes":')) return undefined;
   return `what answers at ${socketPath} is not a volume driver (status ${status}); stop it`;
 }
 
 function why(socketPath: string, error: Error, isLate: boolean, limitMs: number): string {
-  if (isLate)
-    return `no answer at ${socketPath} for ${limitMs / 1000} s; start the volume driver again`;
+  if (isLate) return `no answer at ${socketPath} for ${limitMs / 1000} s; ${restartAdvice()}`;
   const { code } = error as NodeJS.ErrnoException;
   if (code === 'ECONNREFUSED')
-    return `nobody listens at ${socketPath}: the driver was killed, and the engine hangs on it; start 'holdfast run' again, or remove that file`;
+    return `nobody listens at ${socketPath}: the driver was killed, and the engine hangs on it; ${restartAdvice()}, or remove that file`;
   if (code === 'EACCES') return `no right to ask at ${socketPath}; run as root`;
-  return `${socketPath} does not answer (${code ?? error.message}); start the volume driver again`;
+  return `${socketPath} does not answer (${code ?? error.message}); ${restartAdvice()}`;
 }

@@ -1,8 +1,10 @@
 /** Checks that the mount answers, and that its daemon does not keep ending. */
+
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { countText } from '@holdfast/protocol';
+import { logAdvice, restartAdvice, startAdvice } from '@holdfast/runtime/installation';
 import { keeperPid, type MountPoint } from '../mounts/mount-point.ts';
 import { isMounted } from '../mounts/mount-target.ts';
 import { type Finding, finding } from './finding.ts';
@@ -52,7 +54,10 @@ export async function checkMount(
 ): Promise<Finding[]> {
   const { path } = mount;
   if (!mounted) {
-    const wrong = `${path} is not mounted; start 'holdfast run', or 'holdfast mount ${path}' alone; if that runs already, 'holdfast status' has the mount's last error; if it is mounted elsewhere, say where with --mount-path`;
+    const start = startAdvice(
+      `start 'holdfast run', or 'holdfast mount ${path}' alone; if that runs already, 'holdfast status' has the mount's last error`,
+    );
+    const wrong = `${path} is not mounted; ${start}; if it is mounted elsewhere, say where with --mount-path`;
     return [finding('mount', false, '', wrong)];
   }
   const answer = await probe(path);
@@ -70,7 +75,7 @@ function ailing(
     return `${path} does not answer for ${ANSWER_MS / 1000} s; look at the cluster below, then end ${who}, by SIGKILL: its keeper starts another, and open files stay`;
   }
   if (/not connected/i.test(answer.error)) {
-    return `${path} is dead, its keeper was killed (${answer.error}); stop the containers that use it, then start 'holdfast run' again, which replaces the mount`;
+    return `${path} is dead, its keeper was killed (${answer.error}); stop the containers that use it, then ${restartAdvice()}; that replaces the mount`;
   }
   return `${path} is mounted but fails: ${answer.error}; see the log of the mount`;
 }
@@ -84,7 +89,7 @@ function daemon(mount: MountPoint): Finding[] {
     return [finding('mount daemon', true, 'has not ended since the mount was made', '')];
   const ageMs = Date.now() - statSync(file('daemon.pid')).mtimeMs;
   const story = `started again ${countText(restarts, 'time')}, the last time ${Math.round(ageMs / 1000)} s ago`;
-  const wrong = `${story}; its log says why (journalctl, docker logs, or ${file('log')})`;
+  const wrong = `${story}; its log says why (${logAdvice()}, or ${file('log')})`;
   return [finding('mount daemon', ageMs > SETTLED_MS, story, wrong)];
 }
 

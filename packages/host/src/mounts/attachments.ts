@@ -1,9 +1,11 @@
 /** The attached volumes of this host. */
+
 import { join } from 'node:path';
 import { Attachments, ClusterUses } from '@holdfast/attachment';
 import type { ClientIdentity, ClusterClient } from '@holdfast/client';
 import { HoldfastError } from '@holdfast/protocol';
 import type { Log } from '@holdfast/runtime';
+import { startAdvice } from '@holdfast/runtime/installation';
 import {
   mainMountOf,
   mountPoint,
@@ -27,7 +29,7 @@ export function attachingMount(dataDirectory: string): string {
   if (mount !== undefined) return mount.path;
   throw new HoldfastError(
     'CONFLICT',
-    "the cluster is not mounted on this host; start 'holdfast run' or 'holdfast mount' first",
+    `the cluster is not mounted on this host; ${startAdvice("start 'holdfast run' or 'holdfast mount' first")}`,
   );
 }
 

@@ -1,6 +1,8 @@
 /** Watches what programs do on the mounts of this host. */
+
 import { readMetrics } from '@holdfast/fuse-mount/metrics-socket';
 import { HoldfastError } from '@holdfast/protocol';
+import { startAdvice } from '@holdfast/runtime/installation';
 import {
   activityBetween,
   type MountActivity,
@@ -41,7 +43,7 @@ export class MountWatch {
     if (mounts.length > 0) return mounts;
     throw new HoldfastError(
       'NOT_FOUND',
-      `nothing of Holdfast is mounted with the data directory ${this.#dataDirectory}; give the path of a mount, or see 'holdfast mount'`,
+      `nothing of Holdfast is mounted with the data directory ${this.#dataDirectory}; give the path of a mount, or see 'holdfast doctor'`,
     );
   }
 
@@ -73,7 +75,7 @@ function mountsAt(path: string | undefined): MountPoint[] {
   throw new HoldfastError(
     'NOT_FOUND',
     path === undefined
-      ? "nothing of Holdfast is mounted on this host; see 'holdfast mount'"
+      ? `nothing of Holdfast is mounted on this host; ${startAdvice("see 'holdfast mount'")}`
       : `nothing of Holdfast is mounted at ${path}; give a path such as /mnt/cluster, or none for all mounts`,
   );
 }

@@ -1,4 +1,5 @@
 /** Writes files into block volumes. Only the kernel can do that, so the host needs a mount of the cluster. */
+
 import { mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { liftLimits } from '@holdfast/attachment/image/lift-limits';
@@ -21,6 +22,7 @@ import {
   nameText,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { startAdvice } from '@holdfast/runtime/installation';
 
 /** This host's mount of the cluster, and its attachments. */
 export interface HostMounts {
@@ -49,7 +51,7 @@ export function requireMount(
   if (mounts !== undefined && mountPath !== undefined) return { mounts, mountPath };
   throw new HoldfastError(
     'CONFLICT',
-    `${what} a mount of the cluster; start 'holdfast run' or 'holdfast mount' on this host`,
+    `${what} a mount of the cluster; ${startAdvice("start 'holdfast run' or 'holdfast mount' on this host")}`,
   );
 }
 
