@@ -5,7 +5,13 @@ import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { newPage, seriousFindings, startChromium, visit } from '../dashboard/browser.ts';
+import {
+  newPage,
+  seriousFindings,
+  signedInPage,
+  startChromium,
+  visit,
+} from '../dashboard/browser.ts';
 import {
   closeDialog,
   type DialogFields,
@@ -21,18 +27,10 @@ let west: Site;
 let browser: Browser;
 let page: Page;
 
-async function signIn(site: Site): Promise<Page> {
-  site.peer.startDashboard();
-  const opened = await newPage(browser);
-  await opened.goto(await site.peer.dashboardLink('--name=ana'));
-  await opened.getByRole('button', { name: 'Sign out' }).waitFor();
-  return opened;
-}
-
 beforeAll(async () => {
   [east, west, browser] = await Promise.all([Site.start(), Site.start(), startChromium()]);
   for (const name of ['db', 'uploads']) await east.cluster.volume(name);
-  page = await signIn(east);
+  page = await signedInPage(browser, east.peer);
 });
 afterEach(async ({ task }) => {
   if (task.result?.state !== 'fail') return;
@@ -290,7 +288,7 @@ describe('a group', () => {
 describe('a mirror', () => {
   let far: Page;
 
-  it('is made, changed and switched over', async () => {
+  it('is made, joined, changed, drilled and switched over', async () => {
     await write('db', 'east');
     await visit(page, '/backups');
     const dialog = await openDialog(page, 'Create mirror', {
@@ -300,7 +298,10 @@ describe('a mirror', () => {
     });
     expect.soft(await seriousFindings(page)).toEqual([]);
     await submit();
-    await run((await dialog.getByText(/^holdfast mirror join/).textContent()) ?? '', west);
+    const Token = (await dialog.getByText(/^holdfast mirror join/).textContent()) ?? '';
+    far = await signedInPage(browser, west.peer);
+    await visit(far, '/backups');
+    await byButton('Join mirror', { Token }, far);
     await closeDialog(page);
     await run(await printedBy(page, 'Change mirror shop', { 'Bytes a second': '50M' }));
     await byButton('Change mirror shop', { Interval: '1s' });
@@ -309,6 +310,10 @@ describe('a mirror', () => {
       bytesPerSecond: 50 * 2 ** 20,
     });
     await page.getByText(/ behind$/).waitFor();
+    await far.getByText(/ behind$/).waitFor();
+    await byButton('Drill shop', {}, far);
+    expect(await read('db-drill', west)).toBe('east');
+    await writeFile(west.path('db-drill', 'rows'), 'drilled');
     await byButton('Demote shop');
     await page.getByText('This cluster is the standby').waitFor();
     expect(await read('db', west)).toBe('east');
@@ -316,7 +321,6 @@ describe('a mirror', () => {
 
   it('is promoted by force, resynced on the other side, and removed', async () => {
     await west.untilSynced('shop');
-    far = await signIn(west);
     await visit(far, '/volumes/db');
     await byButton('Promote shop', { 'to confirm': 'shop' });
     await page.getByText('This cluster is the primary.').waitFor();

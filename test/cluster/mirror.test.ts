@@ -67,6 +67,12 @@ test('a drill writes to clones, while the copies go on', async () => {
   expect(await rows(west, 'db-drill')).toBe('two');
   await writeFile(west.path('db-drill', 'rows'), 'drilled');
   expect(await rows(west)).toBe('two');
+  const drill = (site: Site, ...words: string[]) =>
+    site.holdfast('mirror', 'drill', 'shop', ...words);
+  await expect(drill(east)).rejects.toThrow('not the standby');
+  await west.holdfast('volume', 'create', 'uploads-2');
+  await expect(drill(west, '--suffix=-2')).rejects.toThrow("a volume 'uploads-2' already");
+  expect(await policy(west, 'db-2')).toBeUndefined();
 });
 
 test('a demotion hands everything over, and turns the mirror round', async () => {

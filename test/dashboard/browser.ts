@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
+import type { LocalPeer } from '../demo/local-cluster.ts';
 
 /** Starts the chromium on the PATH. It is told to leave the network alone but for the pages. */
 export function startChromium(): Promise<Browser> {
@@ -30,6 +31,15 @@ export async function newPage(browser: Browser): Promise<Page> {
   });
   // Only what never comes is waited for so long: a busy machine is no failure.
   page.setDefaultTimeout(60_000);
+  return page;
+}
+
+/** Starts a peer's dashboard, and signs in there as the admin ana. */
+export async function signedInPage(browser: Browser, peer: LocalPeer): Promise<Page> {
+  peer.startDashboard();
+  const page = await newPage(browser);
+  await page.goto(await peer.dashboardLink('--name=ana'));
+  await page.getByRole('button', { name: 'Sign out' }).waitFor();
   return page;
 }
 

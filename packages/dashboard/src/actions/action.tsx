@@ -71,6 +71,17 @@ function Caption({ children }: { children: string }) {
   );
 }
 
+function Effect({ children }: { children: ReactNode }) {
+  return (
+    <div>
+      <Caption>What will happen</Caption>
+      <Text size="sm" className="text">
+        {children}
+      </Text>
+    </div>
+  );
+}
+
 /** The content of an {@link Action}'s dialog. */
 export function ActionForm(props: ActionFormProps) {
   const { effect, command, commandNote, verb, canStop, obstacle, isHarmful, confirmWith } = props;
@@ -92,12 +103,7 @@ export function ActionForm(props: ActionFormProps) {
     >
       <Stack>
         {props.children}
-        <div>
-          <Caption>What will happen</Caption>
-          <Text size="sm" className="text">
-            {effect}
-          </Text>
-        </div>
+        <Effect>{effect}</Effect>
         {isReady && (
           <div>
             <Caption>The same as a command</Caption>
@@ -120,22 +126,24 @@ export function ActionForm(props: ActionFormProps) {
           <Text id={reasonId} size="sm" c="dimmed" flex="1 1 10rem">
             {isRunning ? 'Waiting for the cluster…' : !obstacle && missing}
           </Text>
-          <Button
-            variant="default"
-            disabled={isRunning && !canStop}
-            onClick={isRunning ? run.stop : run.close}
-          >
-            {isRunning && canStop ? 'Stop' : doubt ? 'Leave' : 'Cancel'}
-          </Button>
-          <Button
-            type="submit"
-            color={isHarmful ? 'red' : undefined}
-            disabled={!mayRun}
-            aria-describedby={reasonId}
-            loading={isRunning}
-          >
-            {verb}
-          </Button>
+          <Group gap="xs" wrap="nowrap">
+            <Button
+              variant="default"
+              disabled={isRunning && !canStop}
+              onClick={isRunning ? run.stop : run.close}
+            >
+              {isRunning && canStop ? 'Stop' : doubt ? 'Leave' : 'Cancel'}
+            </Button>
+            <Button
+              type="submit"
+              color={isHarmful ? 'red' : undefined}
+              disabled={!mayRun}
+              aria-describedby={reasonId}
+              loading={isRunning}
+            >
+              {verb}
+            </Button>
+          </Group>
         </Group>
       </Stack>
     </form>
@@ -168,6 +176,7 @@ export function Field({ set, ...rest }: FieldProps) {
 
 interface ChoiceProps<Value> {
   label: string;
+  description?: string;
   data: readonly (Value | { value: Value; label: string })[];
   value: Value;
   set: (value: Value) => void;

@@ -2,9 +2,10 @@
 import { Camera } from 'lucide-react';
 import { useState } from 'react';
 import { api, ask, type Shapes, sinceGeneration } from '../api/client.ts';
-import type { GroupSnapshot, ShownGroup } from '../api/groups.ts';
+import { type GroupSnapshot, type ShownGroup, useStrays } from '../api/groups.ts';
+import { useLive } from '../api/live.ts';
 import { holdfast, momentText } from '../parts/texts.ts';
-import { Action, ActionForm, Field } from './action.tsx';
+import { Action, ActionForm, Choice, Field } from './action.tsx';
 import { findKept, findTaken, useRollBack } from './snapshot-actions.tsx';
 
 type Volumes = readonly Shapes['Volume'][];
@@ -78,7 +79,39 @@ export function GroupSnapshotActions(props: OfSnapshot) {
   );
 }
 
-function RollBackForm({ group, snapshot: { name, createdAt, volumes } }: OfSnapshot) {
+/** Has the user decide about volumes that may be the project's, as the command does by asking for their names. */
+function useStrayChoice({ group, snapshot }: OfSnapshot) {
+  const { data: numbers, error } = useStrays(group, snapshot);
+  const all = useLive('/v1/volumes').data?.volumes ?? [];
+  const strays = all.filter(({ number }) => numbers?.includes(number));
+  const [choice, set] = useState<'' | 'with' | 'without'>('');
+  return {
+    chosen: choice === 'with' ? strays : [],
+    obstacle: error?.message,
+    missing:
+      numbers === undefined
+        ? 'Looking for other volumes with this snapshot…'
+        : strays.length > 0 && choice === '' && `Choose what becomes of ${namesOf(strays)}.`,
+    field: strays.length > 0 && (
+      <Choice
+        label={`What becomes of ${namesOf(strays)}`}
+        description={`The snapshot was taken together with ${namesOf(strays)}, but the project is not known to use ${strays.length === 1 ? 'that volume' : 'those volumes'}.`}
+        data={[
+          { value: '', label: 'Choose…' },
+          { value: 'with', label: 'Roll back too' },
+          { value: 'without', label: 'Do not roll back' },
+        ]}
+        value={choice}
+        set={set}
+      />
+    ),
+  };
+}
+
+function RollBackForm({ group, snapshot }: OfSnapshot) {
+  const { name, createdAt } = snapshot;
+  const strays = useStrayChoice({ group, snapshot });
+  const volumes = [...snapshot.volumes, ...strays.chosen];
   const { force, form, field } = useRollBack(volumes);
   const others = group.volumes.filter(({ number }) =>
     volumes.every((one) => one.number !== number),
@@ -92,7 +125,9 @@ function RollBackForm({ group, snapshot: { name, createdAt, volumes } }: OfSnaps
   return (
     <ActionForm
       {...form}
-      effect={`All files of ${namesOf(volumes)} become what they were on ${momentText(createdAt)}. The present state is kept as a new snapshot, so you can undo this.${leftOut}`}
+      obstacle={form.obstacle ?? strays.obstacle}
+      missing={strays.missing || form.missing}
+      effect={`All files of ${namesOf(volumes)} become what they were on ${momentText(createdAt)}. The present state is kept for a week as a new snapshot, so you can undo this.${leftOut}`}
       command={holdfast(
         'snapshot',
         'rollback',
@@ -112,6 +147,7 @@ function RollBackForm({ group, snapshot: { name, createdAt, volumes } }: OfSnaps
         return done(snapshots[0]?.name);
       }}
     >
+      {strays.field}
       {field}
     </ActionForm>
   );

@@ -12,6 +12,7 @@ import { holdfast } from '../parts/texts.ts';
 import { Action, ActionForm, Field } from './action.tsx';
 import { useEdits } from './edits.ts';
 import { RoleActions } from './mirror-roles.tsx';
+import { DrillMirror } from './standby-actions.tsx';
 import { bytesOf, SIZE_HINT, sizeText } from './volume-shape.tsx';
 
 type Mirror = Shapes['Mirror'];
@@ -32,6 +33,7 @@ export function MirrorActions({ mirror }: { mirror: Mirror }) {
   const { name, role, isSplitBrain } = mirror;
   return (
     <>
+      {role === 'standby' && <DrillMirror mirror={mirror} />}
       <RoleActions mirror={mirror} />
       {role === 'primary' && !isSplitBrain && (
         <>
@@ -172,7 +174,8 @@ function PairForm({ before }: { before?: Mirror }) {
         return (
           <>
             <Text size="sm">
-              Within 24 hours, run this on a peer of the standby. The token is shown only this once.
+              Within 24 hours, paste this into <b>Join mirror</b> in the standby's dashboard, or run
+              it on one of its peers. The token is shown only this once.
             </Text>
             <CommandLine>
               {holdfast('mirror', 'join', token, '--peer', addresses.join())}

@@ -10,6 +10,7 @@ import { useMirrorCopies } from '../api/live.ts';
 import { snapshotsNow } from '../api/looks.ts';
 import { holdfast, momentText } from '../parts/texts.ts';
 import { Action, ActionForm, Field, Tick } from './action.tsx';
+import { useInUse } from './in-use.ts';
 import { making } from './make-volume.ts';
 import { useNewName } from './new-name.ts';
 
@@ -172,15 +173,12 @@ function CloneForm({ volume, snapshot }: OfSnapshot) {
 export function useRollBack(volumes: readonly Shapes['Volume'][]) {
   const [isTicked, setTicked] = useState(false);
   const hosts = [...new Set(volumes.flatMap(({ attachedTo }) => attachedTo))].join(', ');
-  const mounted = volumes.find(
-    ({ policy, attachedTo }) => policy.type === 'block' && attachedTo.length > 0,
-  );
+  const mounted = useInUse(volumes.filter(({ policy }) => policy.type === 'block'));
   const copies = useMirrorCopies();
   const copy = volumes.find(({ name }) => copies.includes(name));
   const obstacle = copy
-    ? `${copy.name} is a mirror's read-only copy; clone the snapshot, or roll back on the primary`
-    : mounted &&
-      `a block volume cannot be rolled back while it is mounted; first stop what uses ${mounted.name} on ${mounted.attachedTo.join(', ')}`;
+    ? `volume '${copy.name}' is a mirror's read-only copy; clone the snapshot, or roll back on the primary`
+    : mounted && `a block volume cannot be rolled back while it is mounted, and ${mounted}`;
   const isInUse = hosts !== '';
   return {
     force: isTicked && isInUse,

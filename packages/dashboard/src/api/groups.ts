@@ -1,9 +1,9 @@
 /** The volumes that are one application, and the snapshots that they have in common. */
-import { groupsAmong, type VolumeGroup } from '@holdfast/protocol/projects';
+import { groupsAmong, straysOf, type VolumeGroup } from '@holdfast/protocol/projects';
 import { useQuery } from '@tanstack/react-query';
 import type { Shapes } from './client.ts';
 import { useLive } from './live.ts';
-import { snapshotsNow } from './looks.ts';
+import { snapshotsNow, volumesNow } from './looks.ts';
 
 /** A group as the page has it. */
 export type ShownGroup = VolumeGroup<Shapes['Volume']>;
@@ -50,5 +50,24 @@ export function useGroupSnapshots({ volumes }: ShownGroup) {
       );
     },
     refetchInterval: 10_000,
+  });
+}
+
+/** The volumes outside a project that may belong to it, by its snapshot. A group that the option `group` has made has none. */
+export function useStrays(group: ShownGroup, { name, createdAt }: GroupSnapshot) {
+  const members = group.volumes.map(({ number }) => number);
+  const timeOf = async (volume: string) =>
+    (await snapshotsNow(volume)).find((one) => one.name === name)?.createdAt;
+  return useQuery({
+    queryKey: ['strays', members, name, createdAt],
+    queryFn: async () => {
+      if (group.volumes.every(({ policy }) => policy.group !== undefined)) return [];
+      const others = (await volumesNow()).filter(
+        ({ state, number }) => state === 'ready' && !members.includes(number),
+      );
+      return (await straysOf(others, createdAt, timeOf)).map(({ number }) => number);
+    },
+    staleTime: 'static',
+    gcTime: 0,
   });
 }

@@ -1,5 +1,5 @@
 /** Follows the server's stream of events, and knows how old its state is. */
-import { type AnswerOf, api, ask } from './client.ts';
+import { type AnswerOf, api, ask, type Shapes } from './client.ts';
 import { clusterNow } from './clock.ts';
 import { documentOf, type StreamRows, withChanges } from './rows.ts';
 import { useWatched, Watched } from './watched.ts';
@@ -53,6 +53,12 @@ export function useMirrorCopies(): readonly string[] {
   return mirrors.flatMap(({ role, volumes }) =>
     role === 'primary' ? [] : volumes.map(({ volume }) => volume),
   );
+}
+
+/** Those of a mirror's volumes that this cluster has. */
+export function useVolumesOf({ volumes }: Shapes['Mirror']): Shapes['Volume'][] {
+  const all = useLive('/v1/volumes').data?.volumes ?? [];
+  return all.filter(({ name }) => volumes.some(({ volume }) => volume === name));
 }
 
 /** Whether what the page shows may be out of date. */

@@ -1,11 +1,16 @@
 /** Asks the cluster itself, where the stream may be some seconds behind. */
 import { api, ask, type Shapes } from './client.ts';
 
-/** The volume of this name, if there is one. Throws unless a quorum confirms the answer. */
-export async function volumeNow(name: string): Promise<Shapes['Volume'] | undefined> {
+/** All volumes. Throws unless a quorum confirms the answer. */
+export async function volumesNow(): Promise<readonly Shapes['Volume'][]> {
   const { volumes, isCurrent } = await ask(api.GET('/v1/volumes'));
   if (!isCurrent) throw new Error('no quorum confirms which volumes there are');
-  return volumes.find((one) => one.name === name);
+  return volumes;
+}
+
+/** The volume of this name, if there is one. Throws likewise. */
+export async function volumeNow(name: string): Promise<Shapes['Volume'] | undefined> {
+  return (await volumesNow()).find((one) => one.name === name);
 }
 
 /** The mirror of this name, if there is one. */

@@ -9,6 +9,7 @@ import { BackupActions } from '../actions/backup-actions.tsx';
 import { CreateMirror } from '../actions/mirror-actions.tsx';
 import { AddRepository, RepositoryActions } from '../actions/repository-actions.tsx';
 import { RestoreBackup } from '../actions/restore-actions.tsx';
+import { JoinMirror } from '../actions/standby-actions.tsx';
 import { backupsIn, useRepositories } from '../api/backups.ts';
 import type { Shapes } from '../api/client.ts';
 import { useLive } from '../api/live.ts';
@@ -80,6 +81,7 @@ export function BackupsPage() {
             What is at risk if the site is lost?
           </Button>
           <CreateMirror />
+          <JoinMirror />
           <AddRepository />
         </>
       }

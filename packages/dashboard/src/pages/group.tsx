@@ -1,4 +1,5 @@
 /** One group: its volumes, and the snapshots that they got at one instant. */
+import { Box } from '@mantine/core';
 import { History, SearchX } from 'lucide-react';
 import { GroupSnapshotActions, SnapshotGroup } from '../actions/group-actions.tsx';
 import { type GroupSnapshot, groupsOf, type ShownGroup, useGroupSnapshots } from '../api/groups.ts';
@@ -45,7 +46,11 @@ function columnsOf(group: ShownGroup): TableColumn<GroupSnapshot>[] {
     {
       title: 'Name',
       sortBy: ({ name }) => name,
-      cell: ({ name }) => <span className="text">{name}</span>,
+      cell: ({ name }) => (
+        <Box className="text" miw="5rem">
+          {name}
+        </Box>
+      ),
     },
     {
       title: 'Time',

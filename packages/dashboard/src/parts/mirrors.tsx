@@ -1,9 +1,12 @@
 /** The mirrors of this cluster, with their lag. */
+
+import { MIRROR_SNAPSHOTS } from '@holdfast/protocol/snapshot-names';
 import { bytesText, durationText } from '@holdfast/protocol/texts';
-import { Group, Stack } from '@mantine/core';
+import { Group, Loader, Stack } from '@mantine/core';
 import { MirrorActions } from '../actions/mirror-actions.tsx';
 import type { Shapes } from '../api/client.ts';
-import { useLive } from '../api/live.ts';
+import { useLive, useVolumesOf } from '../api/live.ts';
+import { Members } from './groups.tsx';
 import { Panel } from './layout.tsx';
 import { Muted, Pill, Sentence, useNow, VolumeLink } from './marks.tsx';
 import { momentText } from './texts.ts';
@@ -54,6 +57,46 @@ function Lag({ mirror }: { mirror: Mirror }) {
   );
 }
 
+/** What the clusters are busy with. It comes from their state, so it is the same after a reload and on every host. */
+function Progress({ mirror }: { mirror: Mirror }) {
+  const { role, partner, lagMs, isSplitBrain } = mirror;
+  const bytes = useVolumesOf(mirror).reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0);
+  const isCopying = lagMs === undefined && partner !== undefined;
+  const texts: Record<Mirror['role'], string | false> = {
+    primary: isCopying && `The standby is fetching a whole copy of ${bytesText(bytes)}.`,
+    demoted: 'The volumes are read-only. Waiting until the standby has the rest.',
+    standby:
+      partner?.role === 'demoted'
+        ? 'The primary is handing over. Fetching the rest.'
+        : isCopying && `Fetching a whole copy: ${bytesText(bytes)} so far.`,
+    promoting: 'Bringing the volumes to the last whole round.',
+  };
+  const text = !isSplitBrain && texts[role];
+  return (
+    text && (
+      <Group gap="xs" wrap="nowrap">
+        <Loader size={14} flex="none" />
+        <Muted>{text}</Muted>
+      </Group>
+    )
+  );
+}
+
+/** The clones of its rounds, which somebody has to remove after a drill. */
+function Drills({ mirror }: { mirror: Mirror }) {
+  const copies = useVolumesOf(mirror).map(({ number }) => number);
+  const clones = (useLive('/v1/volumes').data?.volumes ?? []).filter(
+    ({ from }) => from?.snapshot.startsWith(MIRROR_SNAPSHOTS) && copies.includes(from.volume),
+  );
+  if (clones.length === 0) return null;
+  return (
+    <Group gap="2px 16px">
+      <Muted>Clones for a drill:</Muted>
+      <Members volumes={clones} />
+    </Group>
+  );
+}
+
 function MirrorRow({ mirror }: { mirror: Mirror }) {
   const { name, role, intervalMs, bytesPerSecond, volumes, problem } = mirror;
   const limit = bytesPerSecond === 0 ? '' : `, at up to ${bytesText(bytesPerSecond)}/s`;
@@ -75,6 +118,8 @@ function MirrorRow({ mirror }: { mirror: Mirror }) {
           <VolumeLink key={volume} name={volume} />
         ))}
       </Group>
+      <Progress mirror={mirror} />
+      <Drills mirror={mirror} />
       {volumes.flatMap(({ volume, unmetOptions = [] }) =>
         unmetOptions.map((unmet) => (
           <Muted key={`${volume} ${unmet}`}>

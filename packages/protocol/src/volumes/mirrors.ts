@@ -1,9 +1,6 @@
 /** Mirrors: groups of volumes that a second cluster keeps a copy of. See docs/decisions/0054-mirrors.md. Since feature level 3. */
 import type { VolumePolicy } from './volume-policy.ts';
 
-/** The name prefix of the snapshots that mirrors take and remove. */
-export const MIRROR_SNAPSHOTS = 'holdfast-mirror-';
-
 /**
  * What a cluster is to a mirror. Only on a `primary` can the volumes be written. A `demoted` one waits for its partner to fetch
  * the last changes, and a `promoting` one is putting its copies back to the last whole round.

@@ -1,8 +1,8 @@
 /** The names that Holdfast gives its own snapshots. It removes snapshots, or rolls back to them, by these names alone. */
 import { HoldfastError } from '../errors/errors.ts';
-import { MIRROR_SNAPSHOTS } from './mirrors.ts';
 import {
   BACKUP_SNAPSHOTS,
+  MIRROR_SNAPSHOTS,
   OUTAGE_SNAPSHOTS,
   RECEIVE_SNAPSHOTS,
   ROLLBACK_SNAPSHOTS,

@@ -32,6 +32,9 @@ export const BACKUP_SNAPSHOTS = 'holdfast-backup-';
 /** The name prefix of the snapshot to which a volume is rolled back after an unfinished receive. */
 export const RECEIVE_SNAPSHOTS = 'holdfast-receive-';
 
+/** The name prefix of the snapshots that mirrors take and remove. */
+export const MIRROR_SNAPSHOTS = 'holdfast-mirror-';
+
 /** The name prefix of a volume's last state with two copies. ClusterMap.singleSince follows it. */
 export const OUTAGE_SNAPSHOTS = 'holdfast-outage-';
 

@@ -36,9 +36,8 @@ function inMirrorWords(cause: unknown): never {
   if (!(cause instanceof HoldfastError)) throw cause;
   const message = cause.message.includes('--name')
     ? "this token is in use already; see 'holdfast mirror ls'. For a new one, run 'holdfast mirror create --replace' on the primary"
-    : cause.message.replace(
-        "'holdfast token create'",
-        "'holdfast mirror create --replace' on the primary",
-      );
+    : cause.message
+        .replace('this cluster does not know', 'the primary does not know')
+        .replace("'holdfast token create'", "'holdfast mirror create --replace' on the primary");
   throw new HoldfastError(cause.code, message, { cause });
 }
