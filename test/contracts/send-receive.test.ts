@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DirectorySource, VolumeSink } from '@holdfast/file-tree';
+import { copyTree, DirectorySource, VolumeSink } from '@holdfast/file-tree';
 import type { HoldfastError, NodeReference } from '@holdfast/protocol';
 import {
   applyStream,
@@ -28,7 +28,7 @@ import {
   sendChange,
   sendWhole,
 } from '../trees/sent-volumes.ts';
-import { copyTree, seeTree } from '../trees/whole-tree.ts';
+import { seeTree } from '../trees/whole-tree.ts';
 
 const MIB = 2 ** 20;
 describe('a sent snapshot', () => {
@@ -45,7 +45,7 @@ describe('a sent snapshot', () => {
     makeSampleTree(scratch);
     const [sender, receiver] = [new Sender(), new Receiver()];
     const sink = new VolumeSink(sender.world.fileSystem, ROOT, { onAttributeProblem: fail });
-    await copyTree(new DirectorySource(scratch), sink);
+    await copyTree(sink, { source: new DirectorySource(scratch) });
     sender.take('there');
     await sendWhole(sender, 'there', receiver);
     await same(sender, 'there', receiver);
@@ -94,7 +94,7 @@ describe('a stream that was cut off', () => {
       makeSampleTree(scratch);
       const sender = new Sender();
       const sink = new VolumeSink(sender.world.fileSystem, ROOT, { onAttributeProblem: fail });
-      await copyTree(new DirectorySource(scratch), sink);
+      await copyTree(sink, { source: new DirectorySource(scratch) });
       await sender.world.file('large', randomBytes((5 * MIB) / 2));
       const sparse = await sender.world.file('sparse', randomBytes(3 * MIB));
       const hole = { mode: 'punch', keepSize: true, offset: MIB / 2, length: 2 * MIB } as const;

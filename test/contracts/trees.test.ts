@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, readFile, rename, rm, stat, symlink, writeFile } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
+  copyTree,
   DirectorySink,
   DirectorySource,
   type SinkEntry,
@@ -14,7 +15,7 @@ import type { FileSystem, NodeReference, VolumeNumber } from '@holdfast/protocol
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MemoryFileSystem } from '../posix/support/memory-file-system.ts';
 import { makeSampleTree } from '../trees/sample-tree.ts';
-import { copyTree, seeTree } from '../trees/whole-tree.ts';
+import { seeTree } from '../trees/whole-tree.ts';
 
 const ROOT: NodeReference = { volume: 1 as VolumeNumber, ino: 1 as NodeReference['ino'] };
 
@@ -77,7 +78,7 @@ describe.each(Object.keys(PLACES))('a tree in a %s', (name) => {
     await mkdir(original);
     makeSampleTree(original);
     const source = new DirectorySource(original);
-    await copyTree(source, place.sink);
+    await copyTree(place.sink, { source });
     expect(await seeTree(place.source())).toEqual(await seeTree(source));
   });
 

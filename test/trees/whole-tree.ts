@@ -1,11 +1,5 @@
-/** Whole trees in memory, for tests: to compare them, and to carry them from a source to a sink. */
-import type {
-  SinkDirectory,
-  SinkEntry,
-  SourceEntry,
-  TreeSink,
-  TreeSource,
-} from '@holdfast/file-tree';
+/** Whole trees in memory, for tests that compare them. */
+import type { SourceEntry, TreeSource } from '@holdfast/file-tree';
 
 /** What a comparison shows of one entry. Identities of hard links are the first path of the file. */
 export interface Seen {
@@ -66,47 +60,4 @@ export async function seeTree(source: TreeSource): Promise<Map<string, Seen>> {
   };
   await visit('', await source.root());
   return seen;
-}
-
-/** Copies a tree entry by entry, holes as holes. */
-export async function copyTree(source: TreeSource, sink: TreeSink): Promise<void> {
-  const first = new Map<string, string>();
-  const fill = async (path: string, entry: SourceEntry, into: SinkDirectory): Promise<void> => {
-    for await (const child of source.list(path, entry)) {
-      const below = path === '' ? child.name : `${path}/${child.name}`;
-      const made: SinkEntry = { ...child, xattrs: await source.xattrs(below, child) };
-      const identity = `${child.deviceId}:${child.inode}`;
-      const known = first.get(identity);
-      first.set(identity, below);
-      if (child.kind === 'directory') {
-        const directory = await into.directory(made);
-        await fill(below, child, directory);
-        await directory.finish(made);
-      } else if (known !== undefined) await into.link(made, known.split('/'));
-      else if (child.kind === 'file') await copyFile(source, below, { child, made, into });
-      else await into.special(made);
-    }
-  };
-  const root = await source.root();
-  const top = await sink.root();
-  await fill('', root, top);
-  await top.finish({ ...root, xattrs: await source.xattrs('', root) });
-}
-
-async function copyFile(
-  source: TreeSource,
-  path: string,
-  { child, made, into }: { child: SourceEntry; made: SinkEntry; into: SinkDirectory },
-): Promise<void> {
-  const file = await source.open(path, child);
-  const copy = await into.file(made, { fresh: true });
-  for (const { offset, length } of (await file.dataRanges()) ?? [
-    { offset: 0, length: file.size },
-  ]) {
-    const bytes = Buffer.alloc(length);
-    await file.read(bytes, offset);
-    await copy?.write(bytes, offset);
-  }
-  await copy?.finish();
-  await file.close();
 }
