@@ -113,6 +113,17 @@ describe('a volume that goes to another cluster', () => {
     await same('all');
   });
 
+  it('arrives whole in a volume whose size is too small, with a warning', async () => {
+    await run(here, 'volume', 'create', 'tight');
+    fs.writeFileSync(at(here, 'tight', 'f'), Buffer.alloc(2 ** 21, 1));
+    await send('tight', 'tight.1');
+    const words = ['volume', 'receive', 'tight', '-i', file('tight.1'), '--size', '1M'];
+    const { status, stderr } = await attempt(there, ...words);
+    expect(status, stderr).toBe(0);
+    expect(stderr).toMatch(/warning: volume 'tight' holds 2\S* MiB.*volume set tight size=/);
+    await same('tight');
+  });
+
   it('is refused where it does not belong, or is not whole, and nothing is changed', async () => {
     await run(here, 'volume', 'create', 'v');
     fs.writeFileSync(at(here, 'v', 'f'), 'first');

@@ -176,6 +176,7 @@ async function streaming<T>(
     return await run(client, {
       signal: stopReason((signal) => `stopped by ${signal}`),
       onWarning: (path, text) => warnings.add(path, text),
+      onNotice: (text) => warnings.say(text),
       onExpected: (expected) => line.expect(expected),
       onDone: (done) => line.update(done),
     });

@@ -27,6 +27,7 @@ import {
 import { attributeWarning } from '../attribute-warning.ts';
 import { presentName } from '../present-name.ts';
 import { withFillAdvice, withQuotaAdvice } from '../quota-advice.ts';
+import { overQuotaText } from '../restore/beyond-quota.ts';
 import { identityOf, type StreamReport } from '../send-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { policyElsewhere } from '../volume-record.ts';
@@ -44,6 +45,8 @@ import { goesOnFrom, noteReceived, RECEIVE_STAGE, receivedSoFar } from './progre
 /** What a receive tells while it goes on. */
 export interface ReceiveReport extends StreamReport {
   readonly onWarning: (path: string, text: string) => void;
+  /** Told of what is about no entry. */
+  readonly onNotice?: (text: string) => void;
 }
 
 /** What is received, and into what. */
@@ -167,6 +170,10 @@ async function receiveFrom(
         ? receiveWhole(receiving, hold)
         : receiveChange(receiving, hold, header.base);
     });
+    // What was received stays, whether or not this is known.
+    const now = await client.volumes.getAgain(volume).catch(() => undefined);
+    const over = now && overQuotaText(now, header);
+    if (over !== undefined) report.onNotice?.(over);
     return { ...received, volume: await presentName(client, volume) };
   } catch (error) {
     // Refused when somebody has put something into it meanwhile: then it is not ours any more.

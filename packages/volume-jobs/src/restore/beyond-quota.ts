@@ -20,7 +20,7 @@ export async function exemptFromQuota(
   return { [Symbol.asyncDispose]: unlock };
 }
 
-/** For people: that a restored volume takes no more, and what to do. Undefined if its quota has room for what the backup `held`. */
+/** For people: that a restored or received volume takes no more, and what to do. Undefined if its quota has room for what the original `held`. */
 export function overQuotaText(
   { name, policy: { type, quotaBytes, quotaInodes } }: VolumeRecord,
   held: { readonly usedBytes?: number; readonly usedInodes?: number } = {},
