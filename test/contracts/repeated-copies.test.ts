@@ -3,9 +3,12 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import {
+  compareTrees,
   copyTree,
   DirectorySink,
   DirectorySource,
+  StampList,
+  stampOf,
   type TreeSink,
   type TreeSource,
   VolumeSink,
@@ -50,12 +53,29 @@ function write(path: string, bytes: Uint8Array, offset: number): void {
 
 const PATH = fc.constantFrom('a', 'b', 'd', 'd/a', 'd/b', 'd/d', 'd/d/a');
 const CHANGE = fc.record({
-  kind: fc.constantFrom('write', 'write', 'rewrite', 'link', 'symlink', 'directory', 'remove'),
+  kind: fc.constantFrom(
+    'write',
+    'write',
+    'rewrite',
+    'link',
+    'symlink',
+    'directory',
+    'remove',
+    'rename',
+  ),
   path: PATH,
   other: PATH,
   offset: fc.constantFrom(0, 5, 70_000, 140_000),
   length: fc.constantFrom(0, 1, 70_000),
 });
+
+function renameIfPossible(from: string, to: string): void {
+  try {
+    fs.renameSync(from, to);
+  } catch {
+    // there is nothing to rename, or it does not fit there
+  }
+}
 
 function apply(root: string, change: typeof CHANGE extends fc.Arbitrary<infer T> ? T : never) {
   const [path, other] = [join(root, change.path), join(root, change.other)];
@@ -65,6 +85,7 @@ function apply(root: string, change: typeof CHANGE extends fc.Arbitrary<infer T>
   } catch {
     return; // something else has the name of a directory on the way
   }
+  if (change.kind === 'rename') return renameIfPossible(other, path);
   if (change.kind !== 'write' || !isFile(path)) fs.rmSync(path, { recursive: true, force: true });
   if (change.kind === 'directory') fs.mkdirSync(path);
   else if (change.kind === 'symlink') fs.symlinkSync('nowhere', path);
@@ -88,6 +109,75 @@ describe.each(Object.keys(TARGETS))('a directory that is copied into a %s again'
       }
     });
     await fc.assert(property, { numRuns: 25 });
+  });
+
+  it('is the same there after the changes that a comparison has found, and the next finds none', async () => {
+    const rounds = fc.array(fc.array(CHANGE, { maxLength: 6 }), { minLength: 2, maxLength: 5 });
+    const property = fc.asyncProperty(rounds, async (all) => {
+      const [root, { sink, copy }] = [scratch(), target()];
+      const source = new DirectorySource(root);
+      let known = new StampList();
+      const trees = { source, copy, isCopied: (stamp: bigint) => known.has(stamp) };
+      for (const changes of all) {
+        for (const change of changes) apply(root, change);
+        const found = await compareTrees(trees);
+        known = found.same;
+        await found.changes.apply(sink, {
+          source,
+          onCopied: (...call) => known.add(stampOf(...call)),
+        });
+        expect(await seeTree(copy)).toEqual(await seeTree(source));
+        const again = await compareTrees(trees);
+        expect([again.differences, again.changes.isEmpty]).toEqual([[], true]);
+      }
+    });
+    await fc.assert(property, { numRuns: 40 });
+  });
+
+  it('is found to differ in the same ways, whether or not the copy is listed again', async () => {
+    const changes = fc.array(CHANGE, { maxLength: 6 });
+    const property = fc.asyncProperty(
+      changes,
+      changes,
+      changes,
+      async (first, second, meanwhile) => {
+        const [root, { sink, copy }] = [scratch(), target()];
+        const [source, known] = [new DirectorySource(root), new StampList()];
+        const trees = { source, copy, isCopied: (stamp: bigint) => known.has(stamp) };
+        const pass = async (some: typeof first) => {
+          for (const change of some) apply(root, change);
+          const found = await compareTrees(trees);
+          await found.changes.apply(sink, {
+            source,
+            onCopied: (...call) => known.add(stampOf(...call)),
+          });
+          return found;
+        };
+        await pass(first);
+        const earlier = await pass(second);
+        for (const change of meanwhile) apply(root, change);
+        const [quick, whole] = [
+          await compareTrees({ ...trees, earlier }),
+          await compareTrees(trees),
+        ];
+        expect(new Set(quick.differences)).toEqual(new Set(whole.differences));
+      },
+    );
+    await fc.assert(property, { numRuns: 40 });
+  });
+
+  it('gets the holes of a file whose file system cannot tell where they are', async () => {
+    const [root, { sink, copy }] = [scratch(), target()];
+    const source = new DirectorySource(root);
+    write(join(root, 'sparse'), Buffer.from('end'), 3 * MIB);
+    // As NFS version 3 answers.
+    const open = source.open.bind(source);
+    vi.spyOn(source, 'open').mockImplementation(async (...call) =>
+      Object.assign(await open(...call), { dataRanges: async () => undefined }),
+    );
+    const counts = await copyTree(sink, { source });
+    expect(counts.bytesWritten).toBe(3);
+    expect(await seeTree(copy)).toEqual(await seeTree(source));
   });
 
   it('has only its changed files read, and only their changed parts written', async () => {

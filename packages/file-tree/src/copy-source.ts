@@ -21,6 +21,8 @@ export interface CopySource<Entry extends CopiedEntry> {
   attributesOf(entry: Entry): Promise<SinkEntry>;
   /** Gives `file` the first `entry.size` bytes of the entry. Unless it is new, only what differs is written, and holes are punched. */
   fill(file: SinkFile, entry: Entry, onFilled: OnFilled): Promise<void>;
+  /** Told of an entry that is complete in the sink; of a directory, when all below it was tried. */
+  copied?(entry: Entry): void;
   /** Whether to copy all of an entry, only something inside this directory, or nothing. Default: all. `path` counts from the sink's root. */
   choose?(entry: Entry, path: readonly string[]): Promise<'whole' | 'inside' | 'none'>;
 }

@@ -138,7 +138,8 @@ class Attributes {
     entry: SinkEntry,
     chmod?: (mode: number) => Promise<void>,
   ): Promise<void> {
-    const { name, uid, gid, mode, xattrs, atimeNs, mtimeNs } = entry;
+    const { uid, gid, mode, xattrs, atimeNs, mtimeNs } = entry;
+    const name = entry.shownAs ?? entry.name;
     await this.#attempt(name, 'owner', () => lchown(bytesOf(path), uid, gid));
     if (chmod !== undefined) await this.#attempt(name, 'mode', () => chmod(mode));
     for (const xattr of xattrs) this.#xattr(path, name, xattr);

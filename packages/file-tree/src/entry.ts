@@ -35,3 +35,8 @@ export interface TreeEntry {
 export function isSafeName(name: string): boolean {
   return name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name);
 }
+
+/** The path of a name in the directory at `path`, which is '' for the root. */
+export function pathBelow(path: string, name: string): string {
+  return path === '' ? name : `${path}/${name}`;
+}

@@ -5,14 +5,22 @@ export type { CopySource, OnFilled } from './copy-source.ts';
 export { copyEntry, copyTree } from './copy-tree.ts';
 export { DirectoryCopyPlace } from './directory-copy-place.ts';
 export { DirectorySink } from './directory-sink.ts';
-export { DirectorySource, isPathGone } from './directory-source.ts';
+export { type CacheTrust, DirectorySource, isPathGone } from './directory-source.ts';
 export { DrySink } from './dry-sink.ts';
-export { type ByteRange, isSafeName, type TreeEntry, type Xattr } from './entry.ts';
+export { type ByteRange, isSafeName, pathBelow, type TreeEntry, type Xattr } from './entry.ts';
 export { Ext4Change } from './ext4/ext4-change.ts';
 export { Ext4Image } from './ext4/ext4-image.ts';
 export { Ext4Source } from './ext4/ext4-source.ts';
 export { isWithin, mountOf, ownMounts } from './mount-points.ts';
 export { bytesOf, withDirectory } from './open-directory.ts';
+export type { ChangeList } from './passes/change-list.ts';
+export {
+  type ComparedTrees,
+  compareTrees,
+  type TreeComparison,
+  type TreeDifference,
+} from './passes/compare-trees.ts';
+export { StampList, stampOf } from './passes/stamps.ts';
 export type {
   AttributeProblem,
   Present,

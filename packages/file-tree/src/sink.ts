@@ -5,6 +5,8 @@ import type { ByteRange, TreeEntry, Xattr } from './entry.ts';
 /** An entry that is to be made. */
 export interface SinkEntry extends TreeEntry {
   readonly xattrs: readonly Xattr[];
+  /** What an {@link AttributeProblem} calls it, if not by its name. */
+  readonly shownAs?: string;
 }
 
 /** A regular file that is being written. */

@@ -23,6 +23,8 @@ export interface SourceEntry extends TreeEntry {
 export interface SourceFile {
   /** Bytes when it was opened. */
   readonly size: number;
+  /** It takes less space than its size. So it has holes, even if {@link dataRanges} cannot tell where. */
+  readonly isSparse?: boolean;
   /** Fills `into` from `offset`; the bytes read, fewer only at the end of file. */
   read(into: Uint8Array, offset: number): Promise<number>;
   /**

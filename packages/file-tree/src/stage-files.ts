@@ -8,6 +8,7 @@ import {
   type RequestContext,
   type VolumeNumber,
 } from '@holdfast/protocol';
+import { isStageName } from './stage-names.ts';
 
 /** Names that are removed or moved at a time. */
 const STEPS_MAX = 16;
@@ -86,7 +87,22 @@ export class StageFiles {
     await this.fileSystem.setXattr(stage, TIMES, times, { mode: 'set' }, this.context());
   }
 
-  /** Moves all that a stage holds up into the root, and removes it. The root's times stay as they were kept. */
+  /** Gives entries the same names in another directory. EEXIST. */
+  move(
+    entries: readonly { readonly name: string }[],
+    { from, to }: Readonly<Record<'from' | 'to', NodeReference>>,
+  ): Promise<void> {
+    return inParallel(entries, ({ name }) =>
+      this.fileSystem.rename(
+        { parent: from, name },
+        { parent: to, name },
+        'noreplace',
+        this.context(),
+      ),
+    );
+  }
+
+  /** Moves the content of a stage up into the root, and removes the stage with the notes in it. The root's times stay as they were kept. */
   async moveUp({
     name,
     node,
@@ -94,14 +110,11 @@ export class StageFiles {
     readonly name: string;
     readonly node: NodeReference;
   }): Promise<void> {
-    await inParallel(await this.list(node), (entry) =>
-      this.fileSystem.rename(
-        { parent: node, name: entry.name },
-        { parent: this.root, name: entry.name },
-        'noreplace',
-        this.context(),
-      ),
-    );
+    const all = await this.list(node);
+    const content = all.filter((entry) => !isStageName(entry.name));
+    await this.move(content, { from: node, to: this.root });
+    for (const note of all.filter((entry) => isStageName(entry.name)))
+      await this.fileSystem.unlink(node, note.name, this.context());
     const kept = Buffer.from(await this.fileSystem.getXattr(node, TIMES, this.context()));
     await this.fileSystem.removeDirectory(this.root, name, this.context());
     const times = { atime: kept.readBigInt64LE(0), mtime: kept.readBigInt64LE(8) };

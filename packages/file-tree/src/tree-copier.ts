@@ -57,6 +57,8 @@ export interface TreeCopyOptions {
   readonly canBeUndone?: boolean;
   /** Programs may be reading the sink, so a file that changes is written under another name, and renamed when it is whole. */
   readonly isInUse?: boolean;
+  /** Nobody reads the sink before a later copy has completed it, so a file that fails may stay half written. */
+  readonly isHidden?: boolean;
   /** The sink's root is new, so no directory below it has an owner and a mode that must stay. */
   readonly isNewRoot?: boolean;
   /** With a sink that writes nothing: counts what would be written, and reads no content. */
@@ -192,9 +194,9 @@ export class TreeCopier<Entry extends CopiedEntry> {
     const first = identity === undefined ? undefined : this.#links.get(identity);
     const permit = this.#gate.acquire();
     const complete = permit.then(async () => {
-      if (first === undefined) return this.#make(into, entry);
-      await first.complete;
-      return this.#link(into, entry, first.path);
+      if (first === undefined) await this.#make(into, entry);
+      else await first.complete.then(() => this.#link(into, entry, first.path));
+      this.#source.copied?.(entry);
     });
     if (identity !== undefined && first === undefined)
       this.#links.set(identity, { path, complete });
@@ -240,7 +242,9 @@ export class TreeCopier<Entry extends CopiedEntry> {
     const directory = there ?? (await into.directory(made));
     if (there === undefined) this.counts.directories++;
     const attributes = there === undefined ? made : undefined;
-    const filled = this.#fillDirectory(directory, { attributes, entries, path });
+    const filled = this.#fillDirectory(directory, { attributes, entries, path }).then(() =>
+      this.#source.copied?.(entry),
+    );
     // A few directories are filled beside the walk, so that small ones do not wait for each other.
     // Beyond that the walk itself waits, which no other walk can be waiting for.
     if (this.#walks >= COPY_LIMITS.walksMax) return filled.then(() => undefined);
@@ -270,7 +274,8 @@ export class TreeCopier<Entry extends CopiedEntry> {
     const { overwrite, isInUse = false, isDryRun, onProblem, onProgress } = this.#options;
     const compare = overwrite === 'always';
     // What is there must stay whole if the file is left out.
-    const isAtRisk = onProblem !== undefined && (await into.look(entry.name)) !== undefined;
+    const mayBeLeftOut = onProblem !== undefined && this.#options.isHidden !== true;
+    const isAtRisk = mayBeLeftOut && (await into.look(entry.name)) !== undefined;
     const isAside = isInUse && (compare || !isAlike(await into.look(entry.name), entry));
     const fresh = this.#mayKeep || isAside;
     const partName = fresh || isAtRisk || isInUse ? partNameOf(entry) : undefined;

@@ -255,7 +255,7 @@ class VolumeDirectory implements SinkDirectory {
       name === SNAPSHOTS_NAME ? 'where a volume shows its snapshots' : 'of work under way';
     throw new HoldfastError(
       'CONFLICT',
-      `'${nameText(name)}' in the root of a volume is ${meaning}: leave it out of what is brought in (of a backup with --exclude /${nameText(name)})`,
+      `'${nameText(name)}' in the root of a volume is ${meaning}: leave it out of what is brought in (of a backup or a directory with --exclude /${nameText(name)})`,
     );
   }
 

@@ -4,12 +4,15 @@
  * the stage. When it is killed while it moves, the next one goes on moving.
  */
 import {
+  codeOf,
   type FileSystem,
   HoldfastError,
+  isMoveStage,
   type ListedEntry,
   type NodeReference,
   STAGE_COMPLETE,
   STAGE_PREFIX,
+  stageAdvice,
 } from '@holdfast/protocol';
 import { StageFiles, type StageSessions } from './stage-files.ts';
 import { isStageName } from './stage-names.ts';
@@ -86,6 +89,36 @@ export class VolumeStage {
     const resumed = new VolumeStage(files, stage, sink);
     await resumed.#checkAlone();
     return resumed;
+  }
+
+  /**
+   * Takes back a {@link publish} that was interrupted, if there was one, so that the stage can be resumed. `namesOfContent` gives the
+   * names in the root that it may have moved up; others stay there. CONFLICT while somebody who lives has the stage.
+   */
+  static async reopen(
+    fileSystem: FileSystem,
+    root: NodeReference,
+    { id, sessions }: StageOptions,
+    namesOfContent: () => Promise<ReadonlySet<string>>,
+  ): Promise<void> {
+    const files = new StageFiles(fileSystem, root, sessions);
+    const name = `${STAGE_PREFIX}${id}`;
+    const complete = `${name}${STAGE_COMPLETE}`;
+    const stage = await fileSystem
+      .lookup(root, complete, files.context())
+      .catch((error: unknown) => {
+        if (codeOf(error) !== 'ENOENT') throw error;
+      });
+    if (stage === undefined) return;
+    if (!(await files.lock(stage.node))) throw beingFilled();
+    const names = await namesOfContent();
+    const moved = (await files.list(root)).filter((entry) => names.has(entry.name));
+    await files.move(moved, { from: root, to: stage.node });
+    const [from, to] = [
+      { parent: root, name: complete },
+      { parent: root, name },
+    ];
+    await fileSystem.rename(from, to, 'noreplace', files.context());
   }
 
   /** Whether a stage of this `id` was begun and is not in its place yet. */
@@ -174,10 +207,16 @@ export function isBeingFilled(error: unknown): boolean {
   return error instanceof HoldfastError && error.detail?.['isBeingFilled'] === true;
 }
 
-/** Removes or completes what dead stages left, but for the one of this name. */
+/** Removes or completes what dead stages left, but for the one of this name. CONFLICT for that of a move. */
 async function recover(files: StageFiles, own?: string): Promise<void> {
   for (const entry of await files.list(files.root)) {
     if (!isStageName(entry.name) || entry.name === own) continue;
+    // Between its passes, nobody holds it.
+    if (isMoveStage(entry.name))
+      throw new HoldfastError(
+        'CONFLICT',
+        `a directory is being moved into the volume; ${stageAdvice(entry.name)}`,
+      );
     if (!(await files.lock(entry.node))) throw beingFilled();
     if (entry.name.endsWith(STAGE_COMPLETE)) await files.moveUp(entry);
     else await files.remove(files.root, entry);

@@ -82,23 +82,20 @@ export class VolumeWriter {
     entry: SinkEntry,
     { size, isBare = true }: { readonly size?: number; readonly isBare?: boolean } = {},
   ): Promise<void> {
+    const shown = entry.shownAs ?? entry.name;
     if (!isBare) await this.#dropXattrs(node, entry);
     for (const { name, value } of entry.xattrs) {
       try {
         await this.fileSystem.setXattr(node, name, value, { mode: 'set' }, this.context());
       } catch (error) {
         if (!ATTRIBUTE_REFUSALS.has(codeOf(error) ?? '')) throw error;
-        this.problem(entry.name, `xattr ${nameText(name)}`, error);
+        this.problem(shown, `xattr ${nameText(name)}`, error);
       }
     }
     const { mode, uid, gid } = entry;
     const [atime, mtime] = [storableTime(entry.atimeNs), storableTime(entry.mtimeNs)];
     if (atime !== entry.atimeNs || mtime !== entry.mtimeNs)
-      this.problem(
-        entry.name,
-        'times',
-        new HoldfastError('ERANGE', 'times are kept from 1677 to 2262'),
-      );
+      this.problem(shown, 'times', new HoldfastError('ERANGE', 'times are kept from 1677 to 2262'));
     const change = { mode, uid, gid, atime, mtime, ...(size === undefined ? {} : { size }) };
     await this.fileSystem.setAttributes(node, change, this.context());
   }

@@ -2,7 +2,7 @@
 import type { FileHandle } from 'node:fs/promises';
 import { HoldfastError } from '@holdfast/protocol';
 import koffi from 'koffi';
-import { libc } from './libc.ts';
+import { inThread, libc } from './libc.ts';
 
 const fadvise = libc.func('int posix_fadvise(int fd, int64_t offset, int64_t length, int advice)');
 const preadv2 = libc.func('long preadv2(int fd, void *vector, int count, int64_t at, int flags)');
@@ -51,4 +51,9 @@ export async function dropCachedPages(file: FileHandle): Promise<void> {
   // The error is the result itself; errno is not set.
   const error = fadvise(file.fd, 0, 0, POSIX_FADV_DONTNEED) as number;
   if (error !== 0) throw new HoldfastError('DISK_FAILED', `posix_fadvise failed: errno ${error}`);
+}
+
+/** Drops the pages of a file that nobody has changed or mapped from the kernel's cache, without flushing it. */
+export async function forgetCachedPages(file: FileHandle): Promise<void> {
+  await inThread(fadvise, file.fd, 0, 0, POSIX_FADV_DONTNEED);
 }

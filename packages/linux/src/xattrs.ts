@@ -1,4 +1,5 @@
 /** Extended attributes: of a name itself, of a descriptor, and of a path that may make the caller wait. */
+import { constants } from 'node:os';
 import { cString, inThread, libc, orErrno, orThrow } from './libc.ts';
 
 const cListXattr = libc.func(
@@ -31,17 +32,35 @@ const XATTR_BYTES_MAX = 65_536;
 
 const scratch = Buffer.alloc(XATTR_BYTES_MAX);
 
-/** llistxattr(2): the names, or the negative errno. Here and in the next three, paths and names are latin1 text. */
+/** llistxattr(2): the names, or the negative errno. Here and in the next four, paths and names are latin1 text. */
 export function listXattrs(path: string): string[] | number {
   const length = orErrno(cListXattr(cString(path), scratch, scratch.length));
   if (length < 0) return length;
   return scratch.toString('latin1', 0, length).split('\0').slice(0, -1);
 }
 
-/** lgetxattr(2): the value, or the negative errno. */
-export function getXattr(path: string, name: string): Buffer | number {
-  const length = orErrno(cGetXattr(cString(path), cString(name), scratch, scratch.length));
-  return length < 0 ? length : Buffer.from(scratch.subarray(0, length));
+/** Like {@link listXattrs}, in a thread of the pool. */
+export async function listXattrsInThread(path: string): Promise<string[] | number> {
+  const list = await filledInThread(cListXattr, cString(path));
+  return typeof list === 'number' ? list : list.toString('latin1').split('\0').slice(0, -1);
+}
+
+/** lgetxattr(2) in a thread of the pool: the value, or the negative errno. */
+export function getXattrInThread(path: string, name: string): Promise<Buffer | number> {
+  return filledInThread(cGetXattr, cString(path), cString(name));
+}
+
+/** Tries a small buffer first: nearly all answers fit, and many calls are under way at a time. */
+async function filledInThread(
+  call: typeof cGetXattr,
+  ...args: readonly Buffer[]
+): Promise<Buffer | number> {
+  for (let bytes = 1_024; ; bytes = XATTR_BYTES_MAX) {
+    const into = Buffer.allocUnsafe(bytes);
+    const length = await inThread(call, ...args, into, bytes);
+    if (length >= 0) return Buffer.from(into.subarray(0, length));
+    if (length !== -constants.errno.ERANGE || bytes === XATTR_BYTES_MAX) return length;
+  }
 }
 
 /** lsetxattr(2): 0 or the negative errno. */

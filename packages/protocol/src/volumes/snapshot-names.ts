@@ -58,14 +58,29 @@ export const STAGE_PREFIX = '.holdfast-import-';
 /** The name suffix of a staging directory whose content is complete and is being moved up. */
 export const STAGE_COMPLETE = '-complete';
 
+/** Ends the name of the staging directory of `holdfast volume move-in`, which stays from one pass to the next. */
+export const MOVE_STAGE_ID = 'move';
+
+/** Whether a staging directory is that of a move, complete or not. */
+export function isMoveStage(stage: string): boolean {
+  return stage.startsWith(`${STAGE_PREFIX}${MOVE_STAGE_ID}`);
+}
+
 /**
  * The advice for a staging directory whose writer was killed. Removing a complete one would lose
  * part of the content.
  */
 export function stageAdvice(stage: string): string {
+  if (isMoveStage(stage))
+    return "stop the programs that use that directory, and run the same 'holdfast volume move-in' with --finish";
   return stage.endsWith(STAGE_COMPLETE)
     ? `do it again: '${stage}' has the rest of its content`
     : `do it again, or remove '${stage}' from the volume's root`;
+}
+
+/** Why a volume cannot be used that has the staging directory of a move. */
+export function movingInText(volume: string, stage: string): string {
+  return `a directory is being moved into volume '${volume}'; ${stageAdvice(stage)}`;
 }
 
 /** How many of a root's oldest entries are searched for a staging directory. */
