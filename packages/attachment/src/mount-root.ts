@@ -7,7 +7,9 @@ import { syncfs } from '@holdfast/linux/syncfs';
 import {
   HoldfastError,
   IMAGE_FILES,
+  isMoveStage,
   type MountEntry,
+  movingInText,
   parseMountinfo,
   RECEIVING_NAME,
   STAGE_AMONG,
@@ -209,6 +211,7 @@ async function refuseStage(volume: string, folder: string): Promise<void> {
     await directory.close();
   }
   if (stage === undefined) return;
+  if (isMoveStage(stage)) throw new HoldfastError('CONFLICT', movingInText(volume, stage));
   throw new HoldfastError(
     'CONFLICT',
     `volume '${volume}' is being filled by an import, a restore or a receive; try again when that has ended. If it was killed ${stageAdvice(stage)}`,

@@ -61,9 +61,12 @@ export function imagePath(mountPath: string, volume: VolumeNumber): string {
   return join(mountPath, imageDirectoryName(volume), IMAGE_NAME);
 }
 
-/** Makes an image with an empty file system, unless there is one. It gets its name only when it is complete and durable. */
-export async function makeImage(path: string, bytes: number): Promise<void> {
-  if (await isListed(path)) return;
+/**
+ * Makes an image with an empty file system, unless there is one, and resolves to whether it did. The image gets its name only when it
+ * is complete and durable.
+ */
+export async function makeImage(path: string, bytes: number): Promise<boolean> {
+  if (await isListed(path)) return false;
   const unfinished = `${path}.new`;
   // The mkfs of a killed process may still be writing into it.
   await rm(unfinished, { force: true });
@@ -74,6 +77,7 @@ export async function makeImage(path: string, bytes: number): Promise<void> {
   await image.sync();
   await rename(unfinished, path);
   await syncDirectory(dirname(path));
+  return true;
 }
 
 /** Replays the journal, and repairs what is safe to repair. Throws CORRUPT when more is wrong. */
@@ -109,23 +113,39 @@ export async function mountImage(
     await makeImage(path, policy.quotaBytes);
     await using device = await LoopDevice.open(path);
     onDevice(device.use);
-    if (await isListed(growthMark(path))) await repairGrowth(path, device.path);
-    await checkFileSystem(device.path, 'usual');
-    const geometry = await geometryOf(device.path);
-    const isToGrow = hasToGrow(geometry, policy.quotaBytes);
-    // A mounted file system grows through its journal, which is the safer way.
-    const growsNow = isToGrow && !(canGrowMounted() && hasRoomToGrow(geometry, policy.quotaBytes));
-    if (growsNow || betterJournal(geometry) !== undefined)
-      await growMarked(path, device.path, growsNow ? policy.quotaBytes : undefined, onNotGrown);
+    const growsLater = await checkAndGrow({ path, device: device.path }, policy, {
+      mayGrowMounted: canGrowMounted(),
+      onNotGrown,
+    });
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     await runProgram(['mount', '-t', 'ext4', '-o', MOUNT_OPTIONS, device.path, directory]);
     // If this fails, the watch tries again and tells why.
-    if (isToGrow && !growsNow)
+    if (growsLater)
       await growMounted({ image: path, device: device.path, directory }, policy.quotaBytes).catch(
         () => {},
       );
   }
   return makeFolder(directory, policy);
+}
+
+/**
+ * Checks an image that is not mounted, and gives it the size of its policy. Resolves to true if it has left the growth to the mounted
+ * file system. Throws as {@link checkFileSystem}.
+ */
+export async function checkAndGrow(
+  { path, device }: Readonly<Record<'path' | 'device', string>>,
+  { quotaBytes }: ImagePolicy,
+  how: { readonly mayGrowMounted: boolean; readonly onNotGrown: MountReport['onNotGrown'] },
+): Promise<boolean> {
+  if (await isListed(growthMark(path))) await repairGrowth(path, device);
+  await checkFileSystem(device, 'usual');
+  const geometry = await geometryOf(device);
+  const isToGrow = hasToGrow(geometry, quotaBytes);
+  // A mounted file system grows through its journal, which is the safer way.
+  const growsNow = isToGrow && !(how.mayGrowMounted && hasRoomToGrow(geometry, quotaBytes));
+  if (growsNow || betterJournal(geometry) !== undefined)
+    await growMarked(path, device, growsNow ? quotaBytes : undefined, how.onNotGrown);
+  return isToGrow && !growsNow;
 }
 
 /** An empty file beside an image, for as long as resize2fs or tune2fs may have left it half grown. */

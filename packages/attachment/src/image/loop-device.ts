@@ -2,6 +2,7 @@
 import { constants, readFileSync, readlinkSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { tryExclusiveLock } from '@holdfast/linux/locks';
 import {
   NoLoopDevice,
   openLoopControl,
@@ -27,9 +28,17 @@ export class LoopDevice {
     this.#handle = handle;
   }
 
-  /** Throws ENOTSUP where none can be made, and the errors of open(2). */
-  static async open(imagePath: string): Promise<LoopDevice> {
+  /**
+   * `isExclusive` takes a lock on the image that lasts as long as the device, and throws EBUSY if another has it. Throws ENOTSUP where
+   * no device can be made, and the errors of open(2).
+   */
+  static async open(imagePath: string, { isExclusive = false } = {}): Promise<LoopDevice> {
     await using image = await open(imagePath, constants.O_RDWR | constants.O_DIRECT);
+    if (isExclusive && !tryExclusiveLock(image.fd))
+      throw new HoldfastError(
+        'EBUSY',
+        "another process still has the volume's image mounted; try again when it has ended",
+      );
     // Direct, because the file system above has the pages already.
     const direct = { directBlockBytes: IMAGE_BLOCK_BYTES };
     const { path, device, handle } = await openLoopDevice(image.fd, direct).catch(unsupported);

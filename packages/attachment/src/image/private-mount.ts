@@ -3,7 +3,7 @@ import { close, closeSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { mountCall } from '@holdfast/linux/mounts';
 import { HoldfastError } from '@holdfast/protocol';
-import { type ImagePolicy, MOUNT_OPTIONS, makeFolder, makeImage } from './image.ts';
+import { checkAndGrow, type ImagePolicy, MOUNT_OPTIONS, makeFolder, makeImage } from './image.ts';
 import { LoopDevice } from './loop-device.ts';
 
 /** These have the same numbers on all architectures. */
@@ -20,12 +20,20 @@ export interface PrivateMount extends AsyncDisposable {
 }
 
 /**
- * Makes an image at a path that nobody else uses, and mounts it. The mount is in no namespace, so a killed process leaves neither it nor its
- * loop device. Throws as `mountImage`.
+ * Mounts an image that no volume uses yet, and makes it if it is missing. The mount is in no namespace, so a killed process leaves
+ * neither it nor its loop device. Throws EBUSY while another private mount has the image, on whichever host, and as `mountImage`.
  */
 export async function mountPrivately(path: string, policy: ImagePolicy): Promise<PrivateMount> {
-  await makeImage(path, policy.quotaBytes);
-  await using device = await LoopDevice.open(path);
+  const isNew = await makeImage(path, policy.quotaBytes);
+  await using device = await LoopDevice.open(path, { isExclusive: true });
+  const onNotGrown = (error: unknown): never => {
+    throw error;
+  };
+  if (!isNew)
+    await checkAndGrow({ path, device: device.path }, policy, {
+      mayGrowMounted: false,
+      onNotGrown,
+    });
   const context = await call(CALL.fsopen, 'ext4', CLOSE_ON_EXEC);
   const mount = await mountWith(context, device.path).finally(() => closeSync(context));
   const unmount = (): Promise<void> => promisify(close)(mount);
