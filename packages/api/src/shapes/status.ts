@@ -193,7 +193,16 @@ export const STATUS = z
       ),
     mirrors: z.array(MIRROR).readonly().optional().describe('absent if there are none'),
     leftVolumes: z
-      .array(z.object({ volume: z.string(), why: z.string() }))
+      .array(
+        z.object({
+          volume: z.string(),
+          why: z.string(),
+          isMove: z
+            .literal(true)
+            .optional()
+            .describe("it waits for the last pass of 'volume move-in'"),
+        }),
+      )
       .readonly()
       .describe('left incomplete by an import, a restore or a receive; at most 256 from each peer'),
     copyChanges: z

@@ -71,6 +71,7 @@ export const REASON_CODES = [
   'volume.hidden',
   'volume.incomplete',
   'volume.lost',
+  'volume.moving-in',
   'volume.not-grown',
   'volume.read-only',
   'volume.restore-failed',

@@ -9,6 +9,7 @@ import { refusedHost } from './peer-reasons.ts';
 import { refusedServers } from './refused-servers.ts';
 import { withLateMembers } from './shard-members.ts';
 import type { ClusterStatus, Health, StatusInput } from './status.ts';
+import { unfinishedMoves } from './volume-reasons.ts';
 import { runningWork } from './work.ts';
 
 /** Makes the answer. `nowMs`: since the epoch. */
@@ -20,7 +21,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
   // All else that a refused peer knows is of the past.
   const reasons =
     input.refusal === undefined
-      ? checkHealth({ ...input, leftVolumes }, moving)
+      ? checkHealth({ ...input, leftVolumes, ...withoutMoves(input) }, moving)
       : rated('error', [refusedHost(input.refusal)]);
   const { builds = [], levels: replicas = [] } = input;
   const level = levelStatus({ current: levelOf(map), peers: map.peers, builds, replicas });
@@ -36,6 +37,7 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
       ...missingBackups(input, nowMs),
       ...forgottenSnapshots(input.forgottenSnapshots ?? []),
       ...refusedServers(input.refusedServers ?? []),
+      ...unfinishedMoves(leftVolumes),
     ]),
     builds,
     level,
@@ -54,6 +56,13 @@ export function describeCluster(input: StatusInput, nowMs = Date.now()): Cluster
     copyChanges: input.copyChanges,
     ...(trash !== undefined && { trash }),
   };
+}
+
+/** A volume that is being moved in can have no snapshot and no backup yet, and its source still has the data. */
+function withoutMoves({ leftVolumes = [], schedules, backups }: StatusInput) {
+  const moving = new Set(leftVolumes.filter(({ isMove }) => isMove).map(({ volume }) => volume));
+  const isWhole = ({ volume }: { readonly volume: string }): boolean => !moving.has(volume);
+  return { schedules: schedules.filter(isWhole), backups: backups.filter(isWhole) };
 }
 
 function healthOf(reasons: readonly RatedReason[]): Health {

@@ -4,13 +4,15 @@ import { codeOf, ROOT_INODE, SYSTEM_SHARD, type VolumeRecord } from '@holdfast/p
 import { type OnFailure, type Rounds, type Workers, withDeadline } from '@holdfast/runtime';
 import type { QueryShard } from '@holdfast/shard/calls/shard-calls';
 import type { Registry } from '@holdfast/shard/system/registry';
-import { incompletenessOf } from '../volumes/incomplete.ts';
+import { type Incompleteness, incompletenessOf } from '../volumes/incomplete.ts';
 
 /** A volume whose import, restore or receive has ended before it was done. */
 export interface LeftVolume {
   readonly volume: string;
   /** For people: what happened, and what to do. */
   readonly why: string;
+  /** It waits for the last pass of a move, so nothing is wrong. */
+  readonly isMove?: true;
 }
 
 /** What {@link LeftVolumesWatch} works with. */
@@ -58,10 +60,12 @@ export class LeftVolumesWatch {
     );
     const told = [...marked, ...this.#found].slice(0, countMax).map(async (record) => {
       // The advice is to remove it: by now it may be whole, or its name another volume's.
-      const why = await whyLeft(this.#parts.queryStale, record);
-      if (why === undefined) return [];
+      const left = await whyLeft(this.#parts.queryStale, record);
+      if (left === undefined) return [];
       await this.#checkName(record);
-      return [{ volume: record.name, why }];
+      return [
+        { volume: record.name, why: left.message, ...(left.isMove && { isMove: true as const }) },
+      ];
     });
     return (await Promise.allSettled(told)).flatMap((one) =>
       one.status === 'fulfilled' ? one.value : [],
@@ -134,9 +138,12 @@ export class LeftVolumesWatch {
   }
 }
 
-async function whyLeft(query: QueryShard, record: VolumeRecord): Promise<string | undefined> {
+async function whyLeft(
+  query: QueryShard,
+  record: VolumeRecord,
+): Promise<Incompleteness | undefined> {
   const found = await withDeadline(`volume '${record.name}'`, LOOK_MS, () =>
     incompletenessOf(query, record),
   );
-  return found?.isUnderWay === false ? found.message : undefined;
+  return found?.isUnderWay === false || found?.isMove ? found : undefined;
 }

@@ -63,7 +63,12 @@ function lookAt({
   ...more
 }: Pick<
   Parameters<typeof describeCluster>[0],
-  'knownVolumes' | 'hiddenVolumes' | 'isDataUnchecked' | 'reportedWorkers' | 'conflicts'
+  | 'knownVolumes'
+  | 'leftVolumes'
+  | 'hiddenVolumes'
+  | 'isDataUnchecked'
+  | 'reportedWorkers'
+  | 'conflicts'
 > & {
   readonly shards?: ClusterStatus['shards'];
   readonly absentData?: readonly AbsentData[];
@@ -255,6 +260,16 @@ describe('the health of a cluster', () => {
     );
     expect(reasons.map(({ message }) => message)).toHaveLength(9);
     expect(reasons.at(-1)?.message).toBe('and 2 more volumes');
+  });
+
+  it('stays healthy, with a reminder, while a volume that is being moved in misses its snapshots', () => {
+    const schedules = [{ volume: 'db', schedule: '0 * * * *', keep: 'last=1', isLate: true }];
+    const status = lookAt({
+      schedules,
+      leftVolumes: [{ volume: 'db', why: 'moving', isMove: true }],
+    });
+    expect(status).toMatchObject({ health: 'ok', reasons: [] });
+    expect(status.reminders.map(({ code }) => code)).toContain('volume.moving-in');
   });
 
   it('is a warning while a backup is overdue, or the backups are damaged', () => {

@@ -121,12 +121,28 @@ export function failedRestores(restores: readonly RestoreStatus[]): readonly Sta
 /** Volumes whose import, restore or receive has ended before it was done. */
 export function incompleteVolumes(volumes: readonly LeftVolume[]): readonly StatusReason[] {
   const code = 'volume.incomplete' as const;
-  const reasons = volumes.map(({ volume, why }) => ({
-    code,
-    message: why,
-    subject: volumeNamed(volume),
-    fix: `as the message says, or remove the volume with all that is in it: 'holdfast volume rm --force ${volume}'`,
-  }));
+  const reasons = volumes
+    .filter(({ isMove }) => !isMove)
+    .map(({ volume, why }) => ({
+      code,
+      message: why,
+      subject: volumeNamed(volume),
+      fix: `as the message says, or remove the volume with all that is in it: 'holdfast volume rm --force ${volume}'`,
+    }));
+  return shortened(code, reasons);
+}
+
+/** Volumes that wait for the last pass of a move. */
+export function unfinishedMoves(volumes: readonly LeftVolume[]): readonly StatusReason[] {
+  const code = 'volume.moving-in' as const;
+  const reasons = volumes
+    .filter(({ isMove }) => isMove)
+    .map(({ volume, why }) => ({
+      code,
+      message: why,
+      subject: volumeNamed(volume),
+      fix: `as the message says, or give the move up: 'holdfast volume rm --force ${volume}'`,
+    }));
   return shortened(code, reasons);
 }
 

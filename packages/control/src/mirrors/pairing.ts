@@ -63,6 +63,7 @@ export class MirrorPairing {
     const missing = volumes.find((volume) => found.every((one) => one.name !== volume));
     if (missing !== undefined)
       throw new HoldfastError('NOT_FOUND', `there is no volume '${missing}'`);
+    await Promise.all(found.map((volume) => rounds.refuseMoving(volume)));
     const { intervalMs, bytesPerSecond } = { ...(known ?? DEFAULT_PACE), ...asked };
     const id = known?.id ?? randomBytes(4).toString('hex');
     const expiresAt = new Date(Date.now() + TOKEN_MS).toISOString();

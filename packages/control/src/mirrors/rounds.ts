@@ -7,6 +7,7 @@ import {
   MIRROR_SNAPSHOTS,
   type MirrorRecord,
   type MirrorRound,
+  type VolumeRecord,
 } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/runtime';
 import type { Registry } from '@holdfast/shard/system/registry';
@@ -77,6 +78,13 @@ export class MirrorRounds {
     const members = records.map(({ name: volume, number }) => ({ volume, number }));
     await this.#groups.create(members, snapshot, new AbortController().signal);
     return { snapshot, at, volumes };
+  }
+
+  /** Throws CONFLICT for a volume that a directory is being moved into: all others would wait for it, perhaps for days. */
+  async refuseMoving(volume: VolumeRecord): Promise<void> {
+    await this.#snapshots.refuseIncomplete(volume).catch((error: unknown) => {
+      if (error instanceof HoldfastError && error.detail['isMove'] === true) throw error;
+    });
   }
 
   /** The name of a volume of the round that does not have its snapshot here. */

@@ -6,7 +6,9 @@ import {
   backupSourceText,
   HoldfastError,
   type InodeNumber,
+  isMoveStage,
   type LockRequest,
+  movingInText,
   RECEIVES_AT,
   RECEIVING_NAME,
   RESTORES_AT,
@@ -27,11 +29,15 @@ export interface Incompleteness {
   readonly message: string;
   /** Whether who does it lives, or lately did. */
   readonly isUnderWay: boolean;
+  /** It is a move, which may rest for days between two passes. */
+  readonly isMove?: true;
 }
 
 /** CONFLICT, recognized by isIncompleteError. */
-export function incompleteError({ message }: Incompleteness): HoldfastError {
-  return new HoldfastError('CONFLICT', message, { detail: { incomplete: true } });
+export function incompleteError({ message, isMove }: Incompleteness): HoldfastError {
+  return new HoldfastError('CONFLICT', message, {
+    detail: { incomplete: true, ...(isMove && { isMove }) },
+  });
 }
 
 /** A volume that was made from a backup, and has not got all of it. */
@@ -108,6 +114,7 @@ function receiving({ name }: VolumeRecord, isUnderWay: boolean): Incompleteness 
 }
 
 function staged({ name }: VolumeRecord, stage: string, isUnderWay: boolean): Incompleteness {
+  if (isMoveStage(stage)) return { message: movingInText(name, stage), isUnderWay, isMove: true };
   const message = isUnderWay
     ? `volume '${name}' is being filled by an import, a restore or a receive; try again when that has ended`
     : `what filled volume '${name}' was killed; ${stageAdvice(stage)}`;
