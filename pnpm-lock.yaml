@@ -1307,6 +1307,9 @@ importers:
       '@holdfast/file-tree':
         specifier: workspace:*
         version: link:../file-tree
+      '@holdfast/linux':
+        specifier: workspace:*
+        version: link:../linux
       '@holdfast/object-store':
         specifier: workspace:*
         version: link:../object-store

@@ -56,3 +56,51 @@ export async function expectTakeOver(
   expect(doctor.stdout).toMatch(/local volume 'old' of Docker hides Holdfast's/);
   await holdfast('volume', 'rm', 'old', '--force');
 }
+
+/** The host's `holdfast` runs in Holdfast's container, which has neither of these two sources bound in. */
+export async function expectMoveIn(host: Host, base: string): Promise<void> {
+  const sh = (script: string): ReturnType<Host['exec']> =>
+    host.exec(['sh', '-ec', script], { check: false });
+  const moveIn = (words: string): ReturnType<Host['exec']> =>
+    sh(`/usr/local/bin/holdfast volume move-in ${words}`);
+  const read = (volume: string): ReturnType<Host['docker']> =>
+    host.docker(['run', '--rm', '-v', `${volume}:/data`, base, 'cat', '/data/plain'], {
+      check: false,
+    });
+  const succeeds = async (running: ReturnType<Host['exec']>): Promise<void> => {
+    const { status, stderr } = await running;
+    expect(status, stderr).toBe(0);
+  };
+  // Mounted after the container has started, and reached through an absolute link.
+  await succeeds(
+    sh('mkdir -p /srv/shop; mount -t tmpfs shop /srv/shop; ln -s /srv/shop /srv/link'),
+  );
+  await host.exec([process.execPath, TREES, 'make', '/srv/shop']);
+  await host.docker(['volume', 'create', 'busy']);
+  const binds = ['-v', '/srv/shop:/shop', '-v', 'busy:/data'];
+  await host.docker(['run', '-d', '--name', 'shop', ...binds, base, 'sleep', '600']);
+  await host.docker(['exec', 'shop', 'sh', '-c', 'printf early >/data/plain']);
+
+  await succeeds(moveIn('shop /srv/link'));
+  await succeeds(moveIn('moved busy --type block --size 64M'));
+  expect((await moveIn('shop srv/link')).stderr).toContain('give the absolute path');
+  for (const words of ['shop /srv/link', 'moved busy'])
+    expect((await moveIn(`${words} --finish`)).stderr).toContain("'docker stop shop'");
+  for (const volume of ['shop', 'moved'])
+    expect((await read(volume)).stderr).toContain('is being moved into');
+
+  await host.docker(['exec', 'shop', 'sh', '-c', 'printf later >/data/plain']);
+  await host.docker(['rm', '-f', 'shop']);
+  await succeeds(moveIn('shop /srv/link --finish'));
+  await succeeds(moveIn('moved busy --finish'));
+  expect((await read('moved')).stdout).toBe('later');
+  const seen = await host.exec([
+    process.execPath,
+    TREES,
+    'differ',
+    '/srv/shop',
+    '/mnt/cluster/shop',
+  ]);
+  expect(JSON.parse(seen.stdout)).toEqual({ entries: 27, differing: [] });
+  await succeeds(sh('umount /srv/shop'));
+}

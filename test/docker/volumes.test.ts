@@ -24,7 +24,7 @@ import {
   expectSecondRunRefused,
   expectUpdatesLoseNoRow,
 } from './second-server.ts';
-import { expectTakeOver } from './take-over.ts';
+import { expectMoveIn, expectTakeOver } from './take-over.ts';
 import { expectKilledUpgradeFinished, expectUpgradeInPlace } from './upgrade-in-place.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
@@ -247,6 +247,12 @@ describe('Docker volumes on three hosts', () => {
     expectTakeOver([host(2), host(3)], BASE, (...args) =>
       compose(host(2), ['exec', '-T', 'holdfast', 'holdfast', ...args]),
     ),
+  );
+
+  it(
+    "moves any directory and a running container's volume in, by the host's command",
+    { tags: 'long' },
+    () => expectMoveIn(host(2), BASE),
   );
 
   it('is not rolled back under a container, unless it is forced: then what it has open is stale', {

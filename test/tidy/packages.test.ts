@@ -140,6 +140,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'data-directory',
     'durable',
     'file-tree',
+    'linux',
     'object-store',
     'protocol',
     'runtime',

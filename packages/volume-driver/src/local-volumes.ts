@@ -30,6 +30,12 @@ const containersSchema = z.array(
 );
 type RunningContainer = z.infer<typeof containersSchema>[number];
 
+/** A directory of the host, with the name of the local volume that it is. */
+interface Place {
+  readonly name?: string;
+  readonly directory: string;
+}
+
 /** The local volumes of an engine. */
 export class LocalVolumes {
   readonly #engine: EngineApi;
@@ -46,6 +52,18 @@ export class LocalVolumes {
    * there is no such volume, or its directory cannot be seen from here. BAD_REQUEST when it is not on a disk of this host.
    */
   async directoryOf(name: string): Promise<string> {
+    const { directory, isChosen } = await this.placeOf(name);
+    await this.refuseWriters({ name, directory });
+    if (await this.#isSeen(directory, isChosen)) return directory;
+    const place = dirname(dirname(directory));
+    throw new HoldfastError(
+      'NOT_FOUND',
+      `${directory}, where volume '${name}' lies, is not seen here: when Holdfast runs in a container, give it that directory ('${place}:${place}:ro' among the volumes in docker/compose.yaml), and restart it`,
+    );
+  }
+
+  /** Where the host has a volume's content, and whether the user chose that directory. NOT_FOUND, BAD_REQUEST as {@link directoryOf}. */
+  async placeOf(name: string): Promise<{ readonly directory: string; readonly isChosen: boolean }> {
     const volume = await this.#volume(name);
     const { Driver: driver, Mountpoint: mountpoint } = volume;
     if (driver !== 'local')
@@ -57,19 +75,15 @@ export class LocalVolumes {
     if (device !== undefined && type !== 'none' && type !== '')
       throw new HoldfastError(
         'BAD_REQUEST',
-        `volume '${name}' is a mount of ${device} (${type}), which is not a directory of this host: mount it, and copy what is in it`,
+        `volume '${name}' is a mount of ${device} (${type}), which is not a directory of this host: mount it, and give that directory to 'holdfast volume move-in'`,
       );
-    const directory = device ?? mountpoint;
-    const writer = (await this.#running()).find((container) =>
-      mayWrite(container, { name, directory }),
-    );
-    if (writer !== undefined) throw inUse(name, writer);
-    if (await this.#isSeen(directory, device !== undefined)) return directory;
-    const place = dirname(dirname(directory));
-    throw new HoldfastError(
-      'NOT_FOUND',
-      `${directory}, where volume '${name}' lies, is not seen here: when Holdfast runs in a container, give it that directory ('${place}:${place}:ro' among the volumes in docker/compose.yaml), and restart it`,
-    );
+    return { directory: device ?? mountpoint, isChosen: device !== undefined };
+  }
+
+  /** CONFLICT while a running container may write to a volume, or to a directory of the host. Throws as {@link withUsers}. */
+  async refuseWriters(place: Place): Promise<void> {
+    const writer = (await this.#running()).find((container) => mayWrite(container, place));
+    if (writer !== undefined) throw inUse(place, writer);
   }
 
   /** Whether the engine has a local volume of this name, which containers get in place of the cluster's. False without an engine. */
@@ -128,13 +142,13 @@ export class LocalVolumes {
   }
 }
 
-function mayWrite(
-  { Mounts }: RunningContainer,
-  { name, directory }: { readonly name: string; readonly directory: string },
-): boolean {
+function mayWrite({ Mounts }: RunningContainer, { name, directory }: Place): boolean {
   return (Mounts ?? []).some(
     ({ Name, Source = '', RW = true }) =>
-      RW && (Name === name || Source === directory || Source.startsWith(`${directory}/`)),
+      RW &&
+      ((name !== undefined && Name === name) ||
+        Source === directory ||
+        Source.startsWith(`${directory}/`)),
   );
 }
 
@@ -142,14 +156,14 @@ function nameOf({ Id, Names }: RunningContainer): string {
   return Names?.[0]?.replace('/', '') ?? Id.slice(0, 12);
 }
 
-function inUse(volume: string, writer: RunningContainer): HoldfastError {
+function inUse({ name, directory }: Place, writer: RunningContainer): HoldfastError {
   const container = nameOf(writer);
   const service = writer.Labels?.['com.docker.swarm.service.name'];
   const stop =
     service === undefined ? `docker stop ${container}` : `docker service scale ${service}=0`;
   return new HoldfastError(
     'CONFLICT',
-    `container '${container}' runs and may write to volume '${volume}': stop it first ('${stop}')`,
+    `container '${container}' runs and may write to ${name === undefined ? directory : `volume '${name}'`}: stop it first ('${stop}')`,
     { detail: { container } },
   );
 }

@@ -23,6 +23,11 @@ function enclosure(): typeof CONTAINER | undefined {
   return { host: undefined, container: CONTAINER, pod: CONTAINER, plugin: PLUGIN }[installation()];
 }
 
+/** Where this process finds the host's root directory: '' on the host itself. The container and the plugin see the host's processes. */
+export function hostRoot(): string {
+  return installation() === 'host' ? '' : '/proc/1/root';
+}
+
 /** Ends a message about a path that was not found. Empty on the host itself. */
 export function unseenNote(): string {
   const { name } = enclosure() ?? {};

@@ -100,7 +100,7 @@ function forType(error: unknown, { name, policy }: VolumeRecord): unknown {
 }
 
 /** Makes the volume, or sees that the one that is there fits. */
-async function makeToFill(
+export async function makeToFill(
   client: ClusterClient,
   { name, policy, policyIfNew = {} }: FillRequest,
 ): Promise<{ readonly volume: VolumeRecord; readonly isMade: boolean }> {
@@ -124,13 +124,17 @@ function sinkOptions({ onWarning, signal }: FillReport): VolumeSinkOptions {
 }
 
 /** Waits for one who holds the volume's stage and may be dead, until his session would have ended. */
-async function whenFree<T>({ signal }: FillReport, step: () => Promise<T>): Promise<T> {
+export async function whenFree<T>(
+  { signal }: Pick<FillReport, 'signal'>,
+  step: () => Promise<T>,
+  isHeld = isBeingFilled,
+): Promise<T> {
   const deadlineMs = performance.now() + DEAD_WAIT_MS;
   for (;;) {
     try {
       return await step();
     } catch (error) {
-      if (!isBeingFilled(error) || performance.now() > deadlineMs) throw error;
+      if (!isHeld(error) || performance.now() > deadlineMs) throw error;
     }
     await sleep(STAGE_PAUSE_MS, undefined, { signal });
   }

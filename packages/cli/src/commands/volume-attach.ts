@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Attachments } from '@holdfast/attachment';
 import type { VolumeHere } from '@holdfast/host/mounts/stalled-volume';
 import { endSoon } from '@holdfast/host/stop-signal';
-import { HoldfastError, LIMITS, whyMarked } from '@holdfast/protocol';
+import { codeOf, HoldfastError, LIMITS, whyMarked } from '@holdfast/protocol';
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
@@ -104,6 +104,8 @@ async function withAttachments(
       throw new HoldfastError('NOT_FOUND', `there is no volume '${name}'`);
     const refusal = isNew && record !== undefined ? whyMarked(record) : undefined;
     if (refusal !== undefined) throw new HoldfastError('CONFLICT', refusal);
+    if (isNew && record?.policy.type !== 'block' && record?.attachedTo.length === 0)
+      await refuseStaged(name, mountPath);
     const host = client.cluster.identity.name;
     const elsewhere = record?.attachedTo.filter((one) => one !== host) ?? [];
     await work({ name, host, mountPath, attachments }, elsewhere);
@@ -111,6 +113,14 @@ async function withAttachments(
     await client.close();
     endSoon();
   }
+}
+
+/** Throws CONFLICT while a file volume is being filled. Attaching tells of all else that is wrong, and of that for a block volume. */
+async function refuseStaged(name: string, mountPath: string): Promise<void> {
+  const { refuseIncomplete } = await import('@holdfast/attachment/mount-root');
+  await refuseIncomplete(name, join(mountPath, name)).catch((error: unknown) => {
+    if (codeOf(error) === 'CONFLICT') throw error;
+  });
 }
 
 /** Waits for what ends by itself: the lease of a host that has died, a fence, a mount that is starting. */

@@ -45,6 +45,7 @@ import { addVolumeAccept } from './volume-accept.ts';
 import { addVolumeArchive } from './volume-archive.ts';
 import { addVolumeAttach } from './volume-attach.ts';
 import { addVolumeFill } from './volume-fill.ts';
+import { addVolumeMoveIn } from './volume-move-in.ts';
 import { addVolumeRelease } from './volume-release.ts';
 import { addVolumeRename } from './volume-rename.ts';
 import { addVolumeSet } from './volume-set.ts';
@@ -70,9 +71,12 @@ interface CreateOptions {
 export function addVolume(program: Command): void {
   const volume = program
     .command('volume')
-    .description('create, list, inspect, export, import, send, receive, rename and remove volumes');
+    .description(
+      'create, list, inspect, export, import, move in, send, receive, rename and remove volumes',
+    );
   addCreate(volume);
   addVolumeArchive(volume);
+  addVolumeMoveIn(volume);
   addVolumeStream(volume);
   addVolumeAttach(volume);
   addVolumeRelease(volume);

@@ -6734,6 +6734,11 @@ export interface components {
             readonly leftVolumes: {
                 volume: string;
                 why: string;
+                /**
+                 * @description it waits for the last pass of 'volume move-in'
+                 * @constant
+                 */
+                isMove?: true;
             }[];
             /** @description volumes that are to have another number of copies, and do not have it yet; at most 256 */
             readonly copyChanges: {
@@ -8006,6 +8011,11 @@ export interface components {
             readonly leftVolumes: {
                 volume: string;
                 why: string;
+                /**
+                 * @description it waits for the last pass of 'volume move-in'
+                 * @constant
+                 */
+                isMove?: true;
             }[];
             /** @description volumes that are to have another number of copies, and do not have it yet; at most 256 */
             readonly copyChanges: {

@@ -71,13 +71,9 @@ export async function writeStage<T>(
   const chooseSink = async (): Promise<TreeSink> => {
     const volume = await client.volumes.byNumber(number);
     if (volume.policy.type !== 'block') return stage.sink;
-    const { mountPath } = requireMount(volume, options);
-    const image = join(mountPath, imageDirectoryName(number), stage.name, IMAGE_NAME);
     // After a power cut, a file in an earlier attempt's image may look complete and lack its bytes.
-    await rm(image, { force: true });
-    const { mountPrivately } = await import('@holdfast/attachment/image/private-mount');
-    kept.use(await liftLimits(mountPath, number));
-    mounted = kept.use(await mountPrivately(image, volume.policy));
+    await rm(stagedImage(volume, stage, options), { force: true });
+    mounted = kept.use(await mountStaged(volume, stage, options));
     return new DirectorySink(mounted.folder, options.onAttributeProblem);
   };
   let chosen: Promise<TreeSink> | undefined;
@@ -86,8 +82,27 @@ export async function writeStage<T>(
     return (await chosen).root();
   };
   const result = await client.inBulk(number, () => write({ root }));
-  if (mounted !== undefined) await sync(mounted.folder);
+  if (mounted !== undefined) await syncFolder(mounted.folder);
   return result;
+}
+
+function stagedImage(volume: VolumeRecord, stage: VolumeStage, on: OnThisHost): string {
+  const { mountPath } = requireMount(volume, on);
+  return join(mountPath, imageDirectoryName(volume.number), stage.name, IMAGE_NAME);
+}
+
+/** Mounts the image in the stage of a block volume, without the volume's limits on speed. Throws as `mountPrivately`. */
+export async function mountStaged(
+  volume: VolumeRecord,
+  stage: VolumeStage,
+  on: OnThisHost,
+): Promise<PrivateMount> {
+  const { mountPrivately } = await import('@holdfast/attachment/image/private-mount');
+  await using held = new AsyncDisposableStack();
+  held.use(await liftLimits(requireMount(volume, on).mountPath, volume.number));
+  const { folder } = held.use(await mountPrivately(stagedImage(volume, stage, on), volume.policy));
+  const kept = held.move();
+  return { folder, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 /**
@@ -104,7 +119,7 @@ export async function withBlockFolder<T>(
   const inFolder = async (folder: string): Promise<T> => {
     await using _lifted = await liftLimits(mountPath, volume.number);
     const result = await work(folder);
-    await sync(folder);
+    await syncFolder(folder);
     return result;
   };
   try {
@@ -146,7 +161,8 @@ export async function makePlace(folder: string, names: readonly string[]): Promi
   return isNew;
 }
 
-async function sync(folder: string): Promise<void> {
+/** Makes all that was written to the file system of a folder durable. DISK_FAILED. */
+export async function syncFolder(folder: string): Promise<void> {
   await using directory = await open(folder);
   await syncFileSystem(directory.fd);
 }

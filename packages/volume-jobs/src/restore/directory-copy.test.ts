@@ -7,14 +7,14 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { lstat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DirectorySink } from '@holdfast/file-tree';
+import { cachedFacts, currentFacts } from '@holdfast/linux/directories';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { copyDirectory, directoryStamp } from './directory-copy.ts';
 
-vi.mock('node:fs/promises', { spy: true });
+vi.mock('@holdfast/linux/directories', { spy: true });
 
 it('copies a directory that nobody changes, and tells when somebody did', async () => {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
@@ -62,11 +62,20 @@ it.each([
   const root = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   make(join(root, name));
-  const ofRoot = await lstat(root, { bigint: true });
+  const { currentFacts: ask } = await vi.importActual<{ currentFacts: typeof currentFacts }>(
+    '@holdfast/linux/directories',
+  );
+  onTestFinished(() => void vi.resetAllMocks());
   const stampWith = (code: string): Promise<string> => {
-    vi.mocked(lstat).mockResolvedValueOnce(ofRoot).mockRejectedValueOnce({ code });
+    const fail = (): never => {
+      throw Object.assign(new Error(code), { code });
+    };
+    vi.mocked(cachedFacts).mockImplementation(fail);
+    vi.mocked(currentFacts).mockImplementation(async (fd, asked) =>
+      asked === name ? fail() : ask(fd, asked),
+    );
     return directoryStamp(root);
   };
   expect(await stampWith('ENOENT')).toHaveLength(64);
-  await expect(stampWith('EIO')).rejects.toMatchObject({ code: 'EIO' });
+  await expect(stampWith('EIO')).rejects.toMatchObject({ cause: { code: 'EIO' } });
 });

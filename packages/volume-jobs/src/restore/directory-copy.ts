@@ -1,57 +1,39 @@
 /** Copies a directory of this host into a volume, with all that it has. */
 import { hash } from 'node:crypto';
-import { lstat, readdir } from 'node:fs/promises';
-import {
-  bytesOf,
-  copyTree,
-  DirectorySource,
-  isPathGone,
-  type TreeSink,
-  withDirectory,
-} from '@holdfast/file-tree';
-import { HoldfastError, nameBytes, type RestoreProgress } from '@holdfast/protocol';
-
-/** Bytes of a block in st_blocks. */
-const BLOCK_BYTES = 512;
+import { copyTree, DirectorySource, pathBelow, type TreeSink } from '@holdfast/file-tree';
+import { codeOf, HoldfastError, type RestoreProgress } from '@holdfast/protocol';
 
 /** What a directory has below it. */
 interface Measure {
-  readonly files: number;
-  /** On the disk. */
-  readonly bytes: number;
+  files: number;
+  bytes: number;
   /** The sum of all st_ctime, which no program can set. Unlike the latest one, it also changes after the clock was set back. */
-  readonly changedNs: bigint;
+  changedNs: bigint;
 }
 
-/** Ignores what is removed meanwhile: that shows in the directory. Paths are latin1, since names need not be UTF-8. */
-async function measured(directory: string): Promise<Measure> {
-  let [files, bytes] = [0, 0];
-  const itself = bytesOf(`${directory}/.`);
-  let { ctimeNs: changedNs } = await lstat(itself, { bigint: true });
-  for (const entry of await readdir(itself, { withFileTypes: true, encoding: 'buffer' })) {
-    const name = entry.name.toString('latin1');
-    // By its descriptor: the whole path may be longer than the kernel takes.
-    const measuring = entry.isDirectory()
-      ? withDirectory(directory, name, measured)
-      : ofOne(bytesOf(`${directory}/${name}`));
-    const found = await measuring.catch((error: unknown) => {
-      if (isPathGone(error)) return NOTHING;
-      throw error;
+/** A local volume lies on a disk of this host. */
+function sourceAt(directory: string): DirectorySource {
+  const trust = { hasCurrentAttributes: true, hasCurrentPages: true };
+  return new DirectorySource(directory, { trustOf: () => trust });
+}
+
+/** Ignores what is removed meanwhile: that shows in the directory. */
+async function measured(source: DirectorySource): Promise<Measure> {
+  const measure = { files: 0, bytes: 0, changedNs: (await source.root()).ctimeNs };
+  const left = [''];
+  for (let path = left.pop(); path !== undefined; path = left.pop()) {
+    const entries = await Array.fromAsync(source.list(path)).catch((error: unknown) => {
+      if (codeOf(error) !== 'NOT_FOUND') throw error;
+      return [];
     });
-    files += found.files;
-    bytes += found.bytes;
-    changedNs += found.changedNs;
+    for (const { name, kind, size, ctimeNs } of entries) {
+      if (kind === 'directory') left.push(pathBelow(path, name));
+      if (kind === 'file') measure.files++;
+      measure.bytes += size;
+      measure.changedNs += ctimeNs;
+    }
   }
-  return { files, bytes, changedNs };
-}
-
-const NOTHING: Measure = { files: 0, bytes: 0, changedNs: 0n };
-
-async function ofOne(path: Buffer): Promise<Measure> {
-  const found = await lstat(path, { bigint: true });
-  const { size, blocks, ctimeNs: changedNs } = found;
-  if (!found.isFile()) return { ...NOTHING, changedNs };
-  return { files: 1, bytes: Math.min(Number(size), Number(blocks) * BLOCK_BYTES), changedNs };
+  return measure;
 }
 
 function stampOf({ changedNs }: Measure): string {
@@ -60,7 +42,7 @@ function stampOf({ changedNs }: Measure): string {
 
 /** 64 hexadecimal digits that stay the same until anything in the directory changes. Reads no file's content. */
 export async function directoryStamp(directory: string): Promise<string> {
-  return stampOf(await measured(nameBytes(directory)));
+  return stampOf(await measured(sourceAt(directory)));
 }
 
 /**
@@ -75,11 +57,12 @@ export async function copyDirectory(
     signal,
   }: { readonly onProgress: (progress: RestoreProgress) => void; readonly signal: AbortSignal },
 ): Promise<string> {
-  const expected = await measured(nameBytes(directory));
+  const source = sourceAt(directory);
+  const expected = await measured(source);
   await copyTree(sink, {
-    source: new DirectorySource(directory),
+    source,
     signal,
-    onProgress: ({ files, bytesWritten: bytes }) =>
+    onProgress: ({ files, bytesDone: bytes }) =>
       onProgress({ files, bytes, filesExpected: expected.files, bytesExpected: expected.bytes }),
   });
   const stamp = stampOf(expected);
