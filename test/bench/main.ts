@@ -21,6 +21,7 @@ import { CURVES } from './growth.ts';
 import { type Build, measureIdle, THIS_BUILD } from './idle.ts';
 import { simulate } from './many-peers/measure.ts';
 import { measureMemory } from './memory.ts';
+import { MOVED_TYPES, moveTable, type VolumeType } from './move-in.ts';
 import { chosen, WrongUsage } from './names.ts';
 import { SCALES } from './scale.ts';
 import { measureSecondHost } from './second-host.ts';
@@ -51,6 +52,7 @@ const { values: options } = parseArgs({
     memory: { type: 'boolean', default: false },
     idle: { type: 'boolean', default: false },
     fragmented: { type: 'boolean', default: false },
+    'move-in': { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
     beside: { type: 'string' },
     against: { type: 'string' },
@@ -87,6 +89,9 @@ if (options.help) {
     'pnpm bench --fragmented [--quick]: a block volume of which 10 GiB are overwritten at random; needs fio and 45 GiB',
   );
   console.log(
+    'pnpm bench --move-in [--files N] [--only file,block]: the stop of a shop that leaves GlusterFS with N uploads, beside that of rsync',
+  );
+  console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
   );
   console.log(
@@ -100,6 +105,7 @@ if (options.help) {
     else if (options.shards) await mainShards();
     else if (options.simulate) await mainSimulate();
     else if (options.fragmented) console.log(await measureFragmented(options.quick));
+    else if (options['move-in']) await mainMoveIn();
     else if (options.growth) await mainGrowth();
     else await (options.cpu ? mainCpu() : options.against === undefined ? main() : mainAgainst());
   } catch (error) {
@@ -107,6 +113,14 @@ if (options.help) {
     console.error(error.message);
     process.exitCode = 2;
   }
+}
+
+async function mainMoveIn(): Promise<void> {
+  const uploads = Number(options.files);
+  if (!Number.isInteger(uploads) || uploads < 1)
+    throw new WrongUsage(`--files must be 1 or more, not '${options.files}'`);
+  const types = chosen('type', options.only, MOVED_TYPES).map(([type]) => type as VolumeType);
+  console.log(await moveTable(uploads, types));
 }
 
 async function mainAgainst(): Promise<void> {

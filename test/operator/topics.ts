@@ -6,6 +6,7 @@ import { FILE_COMMANDS } from './commands/files.ts';
 import { FIRE_COMMANDS } from './commands/fire.ts';
 import { HOST_COMMANDS, KILL_COMMANDS, TIER_COMMANDS } from './commands/hosts.ts';
 import { MIRROR_COMMANDS } from './commands/mirrors.ts';
+import { MOVE_COMMANDS } from './commands/move-in.ts';
 import { SCHEDULE_COMMANDS } from './commands/schedules.ts';
 import { SNAPSHOT_COMMANDS } from './commands/snapshots.ts';
 import { TRASH_COMMANDS, VOLUME_COMMANDS } from './commands/volumes.ts';
@@ -28,6 +29,7 @@ export const TOPICS = {
   kills: { share: 0.5, commands: KILL_COMMANDS },
   hosts: { share: 0.25, commands: HOST_COMMANDS },
   tiers: { share: 0.2, commands: TIER_COMMANDS },
+  moves: { share: 0.3, commands: MOVE_COMMANDS },
 } satisfies Record<string, Topic>;
 
 /** The longer templates come first, so the first that fits a line is the most exact one. */

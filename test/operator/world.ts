@@ -74,6 +74,11 @@ export class World {
     return this.home.holdfast(real);
   }
 
+  /** A path on the host that goes with the run. */
+  scratch(name: string): string {
+    return join(this.#directory, name);
+  }
+
   expectRefusal(line: string, code: string): Promise<void> {
     return expectRefusal(this.holdfast(line), code);
   }
