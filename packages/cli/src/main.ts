@@ -26,8 +26,9 @@ watchCaller(() => process.kill(process.pid, 'SIGTERM'));
 
 try {
   program = await makeProgram(process.argv.slice(2));
-  program.hook('preSubcommand', (_, group) => {
-    if (MOVING.has(group.name())) collectSeldom();
+  program.hook('preAction', (_, command) => {
+    // The worker does not end with its work.
+    if (MOVING.has(groupOf(command).name()) && command.name() !== 'worker') collectSeldom();
   });
   // Node.js saves compiled modules only at an orderly exit, and it is after a kill or a power cut that a quick start matters.
   flushCompileCache();
@@ -42,6 +43,11 @@ try {
     console.error(json ? failureAsJson(known) : `holdfast: ${describeFailure(known)}`);
     process.exitCode = exitStatusOf(known);
   }
+}
+
+/** The command right below the program. */
+function groupOf(command: Command): Command {
+  return command.parent?.parent ? groupOf(command.parent) : command;
 }
 
 function isHelp({ code }: CommanderError): boolean {
