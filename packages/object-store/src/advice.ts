@@ -11,10 +11,15 @@ const OTHER_REGION = /^(301 .*|400 (AuthorizationHeaderMalformed)?)$/;
 const OFFLINE: readonly unknown[] = ['InvalidObjectState', 'BlobArchived'];
 
 /** The way out of a refusal by the store at a place, if one is known. */
-export function refusalAdvice({ detail }: HoldfastError, place: string): string | undefined {
+export function refusalAdvice(
+  { detail, message }: HoldfastError,
+  place: string,
+): string | undefined {
   const { status, reason } = detail;
   if (OFFLINE.includes(reason))
     return 'the object is in Glacier or another offline tier: restore it with the tools of the store, and remove the rule that moves objects there';
+  if (reason === 'InvalidRequest' && /missing Object ?Lock/i.test(message))
+    return "this is a copy of a locked repository, in a bucket without Object Lock: end its lock with 'holdfast backup repo add NAME --replace --lock-days 0'";
   if (status === 401 || status === 403)
     return 'check the credentials, and that they may list, read, write and delete there';
   if (place.startsWith('s3:') && OTHER_REGION.test(`${String(status)} ${String(reason)}`))

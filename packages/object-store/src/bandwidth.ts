@@ -33,7 +33,24 @@ export function limitBandwidth(
   const fetching = new RateLimiter(fetchBytesPerSecond);
   const toSend = passingThrough(new RateLimiter(sendBytesPerSecond), surroundings);
   const toFetch = passingThrough(fetching, surroundings);
+  const limited = async (
+    read: () => Promise<Uint8Array>,
+    range?: ObjectRange,
+    signal?: AbortSignal,
+  ) => {
+    await toFetch(range?.length ?? 0, signal);
+    const bytes = await read();
+    // Without a range the length is known only now: who comes next waits for it.
+    if (range === undefined) fetching.reserve(bytes.length, surroundings.nowMs());
+    return bytes;
+  };
+  const { versions } = store;
   return {
+    versions: versions && {
+      ...versions,
+      get: (version, range, signal) =>
+        limited(() => versions.get(version, range, signal), range, signal),
+    },
     get keepsVersions() {
       return store.keepsVersions === true;
     },
@@ -41,13 +58,8 @@ export function limitBandwidth(
       await toSend(bytes.length, options?.signal);
       return store.put(key, bytes, options);
     },
-    get: async (key: string, range?: ObjectRange, signal?: AbortSignal) => {
-      await toFetch(range?.length ?? 0, signal);
-      const bytes = await store.get(key, range, signal);
-      // Without a range the length is known only now: who comes next waits for it.
-      if (range === undefined) fetching.reserve(bytes.length, surroundings.nowMs());
-      return bytes;
-    },
+    get: (key: string, range?: ObjectRange, signal?: AbortSignal) =>
+      limited(() => store.get(key, range, signal), range, signal),
     size: (key: string, signal?: AbortSignal) => store.size(key, signal),
     list: (folder: string, signal?: AbortSignal): AsyncIterable<StoredObject> =>
       store.list(folder, signal),

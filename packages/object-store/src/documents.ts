@@ -1,7 +1,8 @@
 /** Reads the XML that object stores answer with. */
+import { unescape as unescapeQuery } from 'node:querystring';
 import { HoldfastError } from '@holdfast/protocol';
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
-import type { StoredObject } from './store.ts';
+import type { ObjectVersion, StoredObject } from './store.ts';
 
 /** A page of a listing: its objects and the token of the next page. */
 export interface ObjectPage {
@@ -49,10 +50,13 @@ function partOnly(): HoldfastError {
   return new HoldfastError('CORRUPT', 'the object store answered with only a part of a listing');
 }
 
+function malformed(): HoldfastError {
+  return new HoldfastError('CORRUPT', 'a listing of the object store is malformed');
+}
+
 function storedObject(key: string | undefined, size: string | undefined): StoredObject {
   const bytes = Number(size ?? Number.NaN);
-  if (key === undefined || !Number.isSafeInteger(bytes))
-    throw new HoldfastError('CORRUPT', 'a listing of the object store is malformed');
+  if (key === undefined || !Number.isSafeInteger(bytes)) throw malformed();
   return { key, bytes };
 }
 
@@ -66,6 +70,54 @@ export function parseBucketListing(xml: string): ObjectPage {
   const next = textOf(listing, 'NextContinuationToken');
   if (!next) throw partOnly();
   return { objects, next };
+}
+
+/** A page of versions, and the query that asks for the next. */
+export interface VersionPage {
+  readonly versions: readonly ObjectVersion[];
+  readonly next: Readonly<Record<string, string>> | undefined;
+}
+
+/** A page of S3's ListObjectVersions. CORRUPT when it is none. */
+export function parseVersionListing(xml: string): VersionPage {
+  const listing = listingIn(xml, 'ListVersionsResult');
+  const isEncoded = textOf(listing, 'EncodingType') === 'url';
+  const decoded = (key: string | undefined): string | undefined =>
+    isEncoded && key !== undefined ? unescapeQuery(key.replaceAll('+', ' ')) : key;
+  const versionOf = (entry: unknown, isMarker: boolean): ObjectVersion => {
+    const [id, atMs] = [
+      textOf(entry, 'VersionId'),
+      Date.parse(textOf(entry, 'LastModified') ?? ''),
+    ];
+    if (!id || Number.isNaN(atMs)) throw malformed();
+    const object = storedObject(
+      decoded(textOf(entry, 'Key')),
+      isMarker ? '0' : textOf(entry, 'Size'),
+    );
+    return { ...object, id, atMs, isMarker, isCurrent: textOf(entry, 'IsLatest') === 'true' };
+  };
+  const versions = [
+    ...childrenOf(listing, 'DeleteMarker').map((entry) => versionOf(entry, true)),
+    ...childrenOf(listing, 'Version').map((entry) => versionOf(entry, false)),
+  ];
+  if (textOf(listing, 'IsTruncated') !== 'true') return { versions, next: undefined };
+  const [key, id] = [
+    decoded(textOf(listing, 'NextKeyMarker')),
+    textOf(listing, 'NextVersionIdMarker'),
+  ];
+  if (!key) throw partOnly();
+  return { versions, next: { 'key-marker': key, ...(id && { 'version-id-marker': id }) } };
+}
+
+/** Whether the answer to S3's GetObjectLockConfiguration says that the bucket has Object Lock. */
+export function saysLocking(xml: string): boolean {
+  const [configuration] = childrenOf(parse(xml), 'ObjectLockConfiguration');
+  return textOf(configuration, 'ObjectLockEnabled') === 'Enabled';
+}
+
+/** Whether the answer to S3's CopyObject says that it is done. A copy that fails halfway has the status 200, too. */
+export function saysCopied(xml: string): boolean {
+  return childrenOf(parse(xml), 'CopyObjectResult').length > 0;
 }
 
 /**

@@ -17,4 +17,13 @@ export { DirectoryStore } from './directory.ts';
 export { bucketAdvice, type PlacedOptions, storeAt } from './place.ts';
 export { RETRY_POLICY, type RetryPolicy, type RetrySurroundings } from './retry.ts';
 export { regionIn, type S3Options, S3Store } from './s3.ts';
-export type { PutOptions, Store, StoredObject } from './store.ts';
+export type {
+  ObjectRange,
+  ObjectVersion,
+  PutOptions,
+  Store,
+  StoredObject,
+  VersionLock,
+  VersionName,
+  Versions,
+} from './store.ts';

@@ -4,18 +4,19 @@
  * carries their MD5, without which AWS refuses puts into a bucket with Object Lock.
  */
 
-import { createHash } from 'node:crypto';
 import { HoldfastError } from '@holdfast/protocol';
 import { AwsV4Signer } from 'aws4fetch';
 import { type CredentialSource, credentialChain, type Environment } from './credentials.ts';
 import { errorOf, parseBucketListing } from './documents.ts';
 import type { HttpAnswer, HttpRequest } from './http.ts';
 import { withSpaceAdvice } from './lack-of-space.ts';
-import type { ObjectRange, PutOptions, Store, StoredObject } from './store.ts';
+import { bucketVersions, lockHeaders } from './s3-versions.ts';
+import type { ObjectRange, PutOptions, Store, StoredObject, Versions } from './store.ts';
 import {
   type ConnectionOptions,
   checkPrefix,
   endpointUrl,
+  md5Of,
   type StoreCall,
   StoreClient,
   type StoreDialect,
@@ -115,6 +116,7 @@ class S3Dialect implements StoreDialect {
 
 /** A {@link Store} in a bucket. */
 export class S3Store implements Store {
+  readonly versions: Versions;
   readonly #client: StoreClient;
   readonly #prefix: string;
   /** Unset until the store refused `If-None-Match`, and took the put without it. */
@@ -124,6 +126,7 @@ export class S3Store implements Store {
   constructor(options: S3Options) {
     this.#client = new StoreClient(new S3Dialect(options), options);
     this.#prefix = checkPrefix(options.prefix ?? '');
+    this.versions = bucketVersions(this.#client, options.bucket, this.#prefix);
   }
 
   get keepsVersions(): boolean {
@@ -146,7 +149,7 @@ export class S3Store implements Store {
   }
 
   async #put(object: ObjectToPut, isConditional: boolean): Promise<'created' | 'exists'> {
-    const { key, bytes, sha256, signal } = object;
+    const { key, bytes, sha256, lockUntilMs, signal } = object;
     let attempts = 0;
     const call: StoreCall = {
       method: 'PUT',
@@ -155,7 +158,8 @@ export class S3Store implements Store {
       sha256,
       accept: [400, 412, 501],
       headers: {
-        'content-md5': createHash('md5').update(bytes).digest('base64'),
+        'content-md5': md5Of(bytes),
+        ...(lockUntilMs !== undefined && lockHeaders(lockUntilMs)),
         ...(isConditional && { 'if-none-match': '*' }),
       },
       ...(signal && { signal }),

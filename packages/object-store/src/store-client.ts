@@ -109,16 +109,24 @@ export class StoreClient {
       range,
       rangeHeader,
       signal,
+      query = {},
     }: {
       readonly range: ObjectRange | undefined;
       readonly rangeHeader: string;
       readonly signal: AbortSignal | undefined;
+      readonly query?: StoreCall['query'];
     },
   ): Promise<Uint8Array> {
     if (range?.length === 0) return new Uint8Array(0);
     const last = range === undefined ? 0 : range.offset + range.length - 1;
     const headers = range === undefined ? {} : { [rangeHeader]: `bytes=${range.offset}-${last}` };
-    const answer = await this.call({ method: 'GET', key, headers, ...(signal && { signal }) });
+    const answer = await this.call({
+      method: 'GET',
+      key,
+      query,
+      headers,
+      ...(signal && { signal }),
+    });
     return range === undefined ? answer.body : bytesOfRange(answer, range, key);
   }
 
@@ -136,6 +144,11 @@ export class StoreClient {
     if (status === 401 || status === 403) return new HoldfastError('FORBIDDEN', text, options);
     if (status === 416) return new HoldfastError('CORRUPT', text, options);
     return new HoldfastError('UNREACHABLE', text, options);
+  }
+
+  /** The time for which requests are signed, in milliseconds since the epoch. */
+  nowMs(): number {
+    return this.#options.surroundings.nowMs() + this.#skewMs;
   }
 
   /** Closes idle connections; the client may still be used. */
@@ -170,9 +183,8 @@ export class StoreClient {
 
   async #send(call: StoreCall): Promise<HttpAnswer> {
     const { body, signal } = call;
-    const nowMs = this.#options.surroundings.nowMs() + this.#skewMs;
     return this.#http.send({
-      ...(await this.#dialect.sign(call, nowMs)),
+      ...(await this.#dialect.sign(call, this.nowMs())),
       ...(body === undefined ? {} : { body }),
       ...(signal === undefined ? {} : { signal }),
     });
@@ -197,6 +209,11 @@ export class StoreClient {
 /** The SHA-256 of some bytes, in hex. */
 export function sha256Of(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
+}
+
+/** The MD5 of some bytes, as the header `Content-MD5` has it. */
+export function md5Of(bytes: Uint8Array): string {
+  return createHash('md5').update(bytes).digest('base64');
 }
 
 /** The base of a store's addresses: BAD_CONFIG when the endpoint is no URL. */
