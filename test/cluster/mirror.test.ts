@@ -94,7 +94,11 @@ test('a demotion hands everything over, and turns the mirror round', async () =>
 
 test('when both sides were written, each keeps its version', async () => {
   await east.holdfast('mirror', 'promote', 'shop', '--force');
-  expect(await policy(east, 'uploads')).toEqual(await policy(west, 'uploads'));
+  const own = { snapshotSchedule: '0 0 * * *' };
+  expect(await policy(east, 'uploads')).toMatchObject({
+    ...(await policy(west, 'uploads')),
+    ...own,
+  });
   await writeFile(east.path('db', 'rows'), 'east');
   await writeFile(west.path('db', 'rows'), 'west');
   await until('the split-brain', async () =>

@@ -36,11 +36,11 @@ export async function untilCopied(primary: Site): Promise<void> {
   });
 }
 
-/** A copy has its volume's files and options. The schedule of snapshots comes with a promotion, and backups need a repository. */
+/** A copy has its volume's files and options. Its schedules are its own, and until a promotion it can always go to the trash. */
 export async function expectCopies(standby: Site, model: Model, isPromoted = false): Promise<void> {
   for (const volume of mirrored(model)) {
-    const all = without(optionsOf(model, volume), 'backup-schedule');
-    const options = isPromoted ? all : without(all, 'snapshot-schedule');
+    const all = without(optionsOf(model, volume), 'backup-schedule', 'snapshot-schedule');
+    const options = isPromoted || all.trash !== 'none' ? all : without(all, 'trash');
     expectOptions(standby, await standby.volume(volume.name), options);
     await expectFiles(standby, { ...volume, isAttached: false });
   }

@@ -1,5 +1,5 @@
 /** Mirrors as the admin API shows them, and what their two clusters tell each other. */
-import { MIRROR_ROLES } from '@holdfast/protocol';
+import { MIRROR_ROLES, MIRROR_SNAPSHOTS } from '@holdfast/protocol';
 import { z } from 'zod';
 import { COUNT } from './fields.ts';
 import type { Received } from './received.ts';
@@ -95,8 +95,8 @@ export const MIRROR_NEWS = z.object({
   side: SIDE,
   synced: ROUND.optional(),
   ...PACE,
-  /** For a standby: the round to fetch, unless it has that one. */
-  round: ROUND.optional(),
+  /** For a standby: the round to fetch, unless it has that one. Under another name it could pass for the standby's own snapshot. */
+  round: ROUND.extend({ snapshot: NAME.startsWith(MIRROR_SNAPSHOTS) }).optional(),
 });
 
 /** What a cluster needs to join a mirror. */

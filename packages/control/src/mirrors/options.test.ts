@@ -1,6 +1,12 @@
 import { DEFAULT_POLICY, type VolumePolicy } from '@holdfast/protocol';
 import { expect, test } from 'vitest';
-import { changeToFollow, changeToTakeOver, optionOfPrimary, unmetOptions } from './options.ts';
+import {
+  changeToFollow,
+  changeToTakeOver,
+  laterOptions,
+  optionOfPrimary,
+  unmetOptions,
+} from './options.ts';
 
 const policy = (options: Partial<VolumePolicy> = {}) => ({ ...DEFAULT_POLICY, ...options });
 const BARE = { hasBucket: false, repositories: [] };
@@ -47,11 +53,34 @@ test('a promotion takes backups and the archive only where the cluster has the m
 test('a volume that comes home keeps what the other cluster could not honour', () => {
   const home = { policy: policy({ ...BACKUPS, ...SNAPSHOTS, archiveAfterMs: 1_000 }) };
   expect(changeToTakeOver(SNAPSHOTS, home, EQUIPPED)).toEqual({});
-  expect(changeToTakeOver({}, home, EQUIPPED)).toEqual({ snapshotSchedule: '' });
+  expect(changeToTakeOver({}, home, EQUIPPED)).toEqual({});
 });
 
-test("a copy keeps its cluster's default snapshots unless the volume has opted out", () => {
-  const copy = { policy: policy(SNAPSHOTS), scheduleOrigins: { snapshot: { pattern: '*' } } };
-  expect(changeToTakeOver({}, copy, BARE)).toEqual({});
-  expect(changeToTakeOver({ snapshotSchedule: '' }, copy, BARE)).toEqual({ snapshotSchedule: '' });
+test('a promotion changes no schedule that the copy has, and none that it has opted out of', () => {
+  const pruning = {
+    snapshotSchedule: '* * * * *',
+    snapshotKeep: 'last=1',
+    ...BACKUPS,
+    backupKeep: 'last=1',
+  };
+  const own = policy({ ...SNAPSHOTS, ...BACKUPS });
+  const off = { isOptedOut: true } as const;
+  for (const copy of [
+    { policy: own },
+    { policy: own, scheduleOrigins: { snapshot: { pattern: '*' } } },
+    { policy: policy(), scheduleOrigins: { snapshot: off, backup: off } },
+  ])
+    for (const later of [pruning, { snapshotSchedule: '' }])
+      expect(changeToTakeOver(later, copy, EQUIPPED)).toEqual({});
+});
+
+test('a copy stays in the trash for a week at least, until it is promoted', () => {
+  const week = 7 * 86_400_000;
+  const primary = policy({ trashMs: 0 });
+  expect(changeToFollow(primary, policy())).toEqual({});
+  expect(changeToFollow(primary, primary)).toEqual({ trashMs: week });
+  expect(changeToFollow(policy({ trashMs: 2 * week }), policy())).toEqual({ trashMs: 2 * week });
+  expect(changeToTakeOver(laterOptions(primary), { policy: policy() }, BARE)).toEqual({
+    trashMs: 0,
+  });
 });

@@ -1,12 +1,15 @@
 /**
  * Which options a copy takes from its primary. Most follow with each round. Schedules and the archive come only when the copy
- * becomes writable: they depend on what this cluster has, and a stolen primary must not prune the standby's snapshots or backups.
+ * becomes writable: they depend on what this cluster has.
+ * A stolen primary must not prune the standby's snapshots or backups, and it can cause a promotion. So it never changes a schedule.
  */
 import {
+  POLICY_FIELDS,
   POLICY_KEYS,
   type PolicyKey,
   policyField,
   SCHEDULE_FIELDS,
+  type ScheduleKind,
   type VolumePolicy,
   type VolumeRecord,
   valueText,
@@ -57,6 +60,8 @@ export function changeToFollow(primary: Options, policy: VolumePolicy): Options 
   // It may have grown here during a split-brain, and cannot shrink.
   if (policy.type === 'block')
     wanted.quotaBytes = Math.max(policy.quotaBytes, primary.quotaBytes ?? 0);
+  // The standby's snapshots go with the copy, which an operator may be told to remove.
+  wanted.trashMs = Math.max(wanted.trashMs ?? 0, POLICY_FIELDS.trashMs.absent);
   const keys = differing(wanted, policy);
   // A new number of copies alone would choose another number of durable ones.
   return picked(wanted, keys.includes('replicas') ? [...keys, 'minReplicas'] : keys);
@@ -64,7 +69,7 @@ export function changeToFollow(primary: Options, policy: VolumePolicy): Options 
 
 /** Those of a primary's options that wait until the copy becomes writable. */
 export function laterOptions(primary: Options): Options {
-  return picked(primary, LATER);
+  return picked(primary, [...LATER, 'trashMs']);
 }
 
 /** Those of them that this cluster cannot honour, each as half a sentence. */
@@ -82,18 +87,19 @@ export function unmetOptions(later: Options, means: ClusterMeans): string[] {
 }
 
 /**
- * The change for a copy that becomes writable. It never ends backups, and leaves `archive-after` unless the primary has chosen it:
- * the other cluster may only have lacked the means, and a volume that comes home is to have both again.
+ * The change for a copy that becomes writable. It gets a schedule only if it has none and has not opted out. It keeps `archive-after`
+ * unless the primary has chosen it: the other cluster may only have lacked the means, and a volume that comes home is to have it again.
  */
 export function changeToTakeOver(later: Options, copy: Copy, means: ClusterMeans): Options {
   const { archiveAfterMs, backupRepository = '' } = later;
-  const hasDefault = copy.scheduleOrigins?.snapshot?.pattern !== undefined;
-  // Each is taken whole or not at all, so that a volume goes on following a default which says the same.
+  const isOpen = (kind: ScheduleKind): boolean =>
+    !copy.policy[SCHEDULE_FIELDS[kind][0]] && copy.scheduleOrigins?.[kind]?.isOptedOut !== true;
   const parts: Options[] = [
-    { ...(!hasDefault && { snapshotSchedule: '' }), ...picked(later, SCHEDULE_FIELDS.snapshot) },
-    means.repositories.includes(backupRepository)
+    isOpen('snapshot') ? picked(later, SCHEDULE_FIELDS.snapshot) : {},
+    isOpen('backup') && means.repositories.includes(backupRepository)
       ? { backupKeep: '', ...picked(later, SCHEDULE_FIELDS.backup) }
       : {},
+    picked(later, ['trashMs']),
     { backupPeriodMs: later.backupPeriodMs ?? 0 },
     archiveAfterMs && !means.hasBucket ? {} : picked(later, ['archiveAfterMs']),
   ];
