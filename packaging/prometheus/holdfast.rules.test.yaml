@@ -167,8 +167,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, repository: nightly }
             exp_annotations:
-              summary: prune or verification of repository nightly fails again and again
-              description: holdfast backup repo schedule nightly says why; it is tried again by itself
+              summary: prune, verification or lock renewal of repository nightly fails again and again
+              description: holdfast backup repo inspect nightly says why; it is tried again by itself
       - { alertname: HoldfastSnapshotLate, eval_time: 6m, exp_alerts: [] }
       - alertname: HoldfastSnapshotLate
         eval_time: 10m

@@ -180,8 +180,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "prune or verification of repository {{ $labels.repository }} fails again and again"
-          description: holdfast backup repo schedule {{ $labels.repository }} says why; it is tried again by itself
+          summary: "prune, verification or lock renewal of repository {{ $labels.repository }} fails again and again"
+          description: holdfast backup repo inspect {{ $labels.repository }} says why; it is tried again by itself
       - alert: HoldfastRepositoryDamaged
         expr: max by (repository) (holdfast_backup_repository_problems) > 0
         labels: { severity: critical }

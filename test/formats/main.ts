@@ -186,6 +186,15 @@ async function noteFailures({
     volumes: [number],
     failure: 'why',
   });
+  const locked = { name: 'locked', place: 's3:store.invalid/bucket' };
+  await registry.execute({
+    op: 'put-repository',
+    repository: { ...locked, id: 'ab'.repeat(32), hosts: ['elsewhere'], lockDays: 30 },
+    secrets: { password: 'sample', credentials: {} },
+    replace: false,
+  });
+  await registry.execute({ op: 'note-lock', ...locked, lockedUntil: '2026-03-01T00:00:00.000Z' });
+  await registry.execute({ op: 'ask-job', job: { kind: 'renew', repository: locked.name } });
   const half = await volumes.create('half', {});
   await registry.execute({
     op: 'mark-incomplete',

@@ -12,6 +12,7 @@ import { LoopDisk } from '../cluster/loop-disk.ts';
 import { callAdmin } from '../demo/call-api.ts';
 import { LAUNCHER } from '../demo/launcher.ts';
 import { type LocalCluster, type LocalPeer, startLocalCluster } from '../demo/local-cluster.ts';
+import { LOCKED_BUCKET_KEYS } from '../object-stores/locked-bucket.ts';
 import { eventually, expectThat, Failure, Fault, PATIENCE_MS } from './fault.ts';
 import { existing } from './model.ts';
 import { PASSWORD } from './repository.ts';
@@ -69,7 +70,7 @@ export class Site {
       word.replaceAll("'", ''),
     );
     const args = ['--data', this.host.peer.dataDirectory, ...words];
-    const env = { ...process.env, HOLDFAST_BACKUP_PASSWORD: PASSWORD };
+    const env = { ...process.env, ...LOCKED_BUCKET_KEYS, HOLDFAST_BACKUP_PASSWORD: PASSWORD };
     const options = { env, timeout: PATIENCE_MS, killSignal: 'SIGABRT' } as const;
     return new Promise((resolve, reject) => {
       this.#command = execFile(LAUNCHER, args, options, (error, stdout, stderr) => {

@@ -7,6 +7,7 @@ import { FIRE_COMMANDS } from './commands/fire.ts';
 import { HOST_COMMANDS, KILL_COMMANDS, TIER_COMMANDS } from './commands/hosts.ts';
 import { MIRROR_COMMANDS } from './commands/mirrors.ts';
 import { MOVE_COMMANDS } from './commands/move-in.ts';
+import { OBJECT_LOCK_COMMANDS } from './commands/object-lock.ts';
 import { SCHEDULE_COMMANDS } from './commands/schedules.ts';
 import { SNAPSHOT_COMMANDS } from './commands/snapshots.ts';
 import { TRASH_COMMANDS, VOLUME_COMMANDS } from './commands/volumes.ts';
@@ -23,7 +24,7 @@ export const TOPICS = {
   volumes: { share: 1, commands: [...VOLUME_COMMANDS, ...FILE_COMMANDS] },
   snapshots: { share: 0.6, commands: SNAPSHOT_COMMANDS },
   trash: { share: 0.5, commands: TRASH_COMMANDS },
-  backups: { share: 0.6, commands: BACKUP_COMMANDS },
+  backups: { share: 0.6, commands: [...BACKUP_COMMANDS, ...OBJECT_LOCK_COMMANDS] },
   fires: { share: 0.5, commands: [...BACKUP_BASICS, ...SCHEDULE_COMMANDS, ...FIRE_COMMANDS] },
   mirrors: { share: 0.25, commands: MIRROR_COMMANDS },
   kills: { share: 0.5, commands: KILL_COMMANDS },

@@ -8,6 +8,7 @@ import { type StorageId, storageIdOf } from './format/ids.ts';
 import { type BackupSnapshot, type SnapshotFacts, snapshotDocument } from './format/snapshot.ts';
 import { encodeTree, type TreeNode } from './format/tree.ts';
 import { BACKUP_LIMITS } from './limits.ts';
+import { secureForBackup } from './object-lock/renewal.ts';
 import type { BlobIndex } from './repository/blob-index.ts';
 import { BlobReader } from './repository/blob-reader.ts';
 import { knownBlobs, type ReportDamage } from './repository/known-blobs.ts';
@@ -485,6 +486,7 @@ export async function backup(
       { index: known, parent: last, signal, onDamage: options.onDamage },
       (base) => writeBlobs(repository, options, base, { lock, signal }),
     );
+    await secureForBackup(repository, signal);
     await options.beforeSnapshot?.();
     await lock.confirm();
     const facts: SnapshotFacts = {

@@ -9,6 +9,18 @@ export {
 export { SCRYPT_COST, type ScryptCost } from './format/key-slot.ts';
 export type { BackupSnapshot } from './format/snapshot.ts';
 export type { TreeNode } from './format/tree.ts';
+export { pastStore } from './object-lock/past-store.ts';
+export { probeObjectLock } from './object-lock/probe.ts';
+export {
+  GO_BACK,
+  holdAllVersions,
+  mayBeIntrusion,
+  type ObjectLockWork,
+  renewObjectLocks,
+  setObjectLock,
+} from './object-lock/renewal.ts';
+export { type PastRepository, type RevertResult, revert } from './object-lock/revert.ts';
+export { sweepVersions } from './object-lock/sweep.ts';
 export {
   type ForgetOptions,
   type ForgottenBackup,

@@ -40,6 +40,8 @@ export const BACKUP_LIMITS = {
   windowCacheBytes: 64 * MIB,
   /** Objects outside packs that are read at once (indexes, snapshots, locks). */
   loadsMax: 8,
+  /** Calls about versions and their locks at once: all connections of a store. */
+  versionCallsMax: 16,
   /** Bytes of one tree: a directory of about ten million entries. */
   treeBytesMax: 4096 * MIB,
   /** Files with several names whose content is remembered until all names were seen. */

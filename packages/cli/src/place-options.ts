@@ -1,5 +1,6 @@
 /** Options that say where a backup repository or the bucket is. */
 import { type Command, Option } from 'commander';
+import { parsePastTime } from './past-time.ts';
 import { parseCount, parseSize } from './sizes.ts';
 
 /** Adds the options to a command. */
@@ -26,6 +27,15 @@ export function withPlace(command: Command): Command {
       parseCount('--retry-lock', 0, 86_400),
       0,
     );
+}
+
+/** The option that reads a repository under Object Lock as it was. Its value is in milliseconds since the epoch. */
+export function asOfOption(
+  description = 'read a repository under Object Lock as it was at this time, such as 2026-01-31T12:00; in UTC unless it says otherwise',
+): Option {
+  return new Option('--as-of <time>', description).argParser((text) =>
+    parsePastTime(text, Date.now()),
+  );
 }
 
 /** Adds the options that say how an object store is reached. */

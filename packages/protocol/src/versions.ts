@@ -29,6 +29,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Safety snapshots expire unless they are kept, removed repositories are noted, and a renamed volume notes its former names.
  *    Repacking moves the bytes of snapshots, too.
  *    A repository's saved settings have only its own secrets, unless it is named to hold all.
+ *    A repository can be under Object Lock, which a daily job renews.
  *    A volume notes its last backup in several repositories, and peers look whether those are still there.
  *    Mounts report how full block volumes are and write them back for snapshots, and drivers report refused database servers.
  *    Clones and rolled back volumes are flattened, share chunks, and borrow them from other shards. A clone's origin can be destroyed.

@@ -33,8 +33,7 @@ export function runsOf(
 
 function runsIn(records: RegistryRecords, job: JobName): JobRuns | undefined {
   if (job.kind === 'backup') return records.volumes.get(job.volume)?.record.backupRuns;
-  const repository = records.repositories.get(job.repository)?.repository;
-  return job.kind === 'prune' ? repository?.pruneRuns : repository?.verifyRuns;
+  return records.repositories.get(job.repository)?.repository[`${job.kind}Runs`];
 }
 
 function putRuns(records: RegistryRecords, job: JobName, runs: JobRuns): RegistryResult {
@@ -44,7 +43,7 @@ function putRuns(records: RegistryRecords, job: JobName, runs: JobRuns): Registr
       records.putVolume({ ...volume, record: { ...volume.record, backupRuns: runs } });
   } else {
     const access = records.repositories.get(job.repository);
-    const field = job.kind === 'prune' ? 'pruneRuns' : 'verifyRuns';
+    const field = `${job.kind}Runs` as const;
     if (access !== undefined)
       records.putRepository({ ...access, repository: { ...access.repository, [field]: runs } });
   }
@@ -125,6 +124,11 @@ export function askJob(
   time: string,
 ): RegistryResult {
   const runs = runsIn(records, job);
+  if (runs === undefined && job.kind === 'renew')
+    return refuse(
+      'NOT_FOUND',
+      `the cluster knows no repository '${job.repository}' under Object Lock; see --lock-days of 'holdfast backup repo add'`,
+    );
   if (runs === undefined)
     return refuse('NOT_FOUND', `there is no schedule of this ${job.kind}; set one first`);
   const { failedAt: _, ...rest } = runs;

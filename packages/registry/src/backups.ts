@@ -118,7 +118,7 @@ function checkVerification({ at, readShare, problems }: LastVerification): strin
 }
 
 /** Times are compared as texts. */
-function checkTime(text: string): string | undefined {
+export function checkTime(text: string): string | undefined {
   const time = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/;
   return time.test(text) ? undefined : 'a time is written as 2026-01-31T12:00:00.000Z';
 }

@@ -60,6 +60,7 @@ export type KnownRepository = Pick<
   | 'id'
   | 'hosts'
   | 'holdsAllSecrets'
+  | 'lockDays'
   | 'region'
   | 'ca'
   | 'pathStyle'
@@ -315,6 +316,13 @@ export type RegistryChange =
       readonly repository: KnownRepository;
       readonly secrets: RepositorySecrets;
       readonly replace: boolean;
+    }
+  /** The locks of the repository with that name and place were renewed. No change if the cluster has no such one under Object Lock. */
+  | {
+      readonly op: 'note-lock';
+      readonly name: string;
+      readonly place: string;
+      readonly lockedUntil: string;
     }
   /** When a repository is pruned and verified; '' as a schedule takes it away. What is absent stays. NOT_FOUND. */
   | { readonly op: 'set-upkeep'; readonly name: string; readonly upkeep: Upkeep }

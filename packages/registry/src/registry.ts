@@ -47,7 +47,7 @@ import {
 } from './records.ts';
 import { finishRecovery, loseVolume, recoverCluster } from './recovery.ts';
 import { whyNotReplaced } from './replacements.ts';
-import { putRepository, removeRepository, setUpkeep } from './repositories.ts';
+import { noteLock, putRepository, removeRepository, setUpkeep } from './repositories.ts';
 import { claimRestore, endRestore, noteRestore, noteRestored } from './restores.ts';
 import { changed, done, refuse, unchanged } from './results.ts';
 import { addShard, openShard } from './shard-growth.ts';
@@ -476,6 +476,8 @@ function changeBackups(
       return noteGroupRun(records, change, time);
     case 'set-webhook':
       return setWebhook(records, change);
+    case 'note-lock':
+      return noteLock(records, change);
     case 'put-repository':
       return putRepository(records, change, time);
     case 'set-upkeep':

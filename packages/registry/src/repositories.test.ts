@@ -32,6 +32,10 @@ class Bench {
     return this.#registry.try({ op: 'note-verification', repository: '/srv/r', verification });
   }
 
+  noteLock(place: string, lockedUntil: string): RegistryResult {
+    return this.#registry.try({ op: 'note-lock', name: 'r', place, lockedUntil });
+  }
+
   get state(): RegistryState {
     return this.#registry.state;
   }
@@ -128,5 +132,34 @@ describe('repositories known by name', () => {
     const result = new Bench().put({}, { secrets: { ...SECRETS, ...wrong } });
     expect(result).toMatchObject({ ok: false, code: 'BAD_REQUEST' });
     expect(JSON.stringify(result)).not.toContain('hidden');
+  });
+});
+
+describe('a repository under Object Lock', () => {
+  const place = 's3:store/bucket';
+  const lockedUntil = '2026-03-01T00:00:00.000Z';
+
+  it('is renewed at once, and forgets its locks when they are ended', () => {
+    const bench = new Bench();
+    bench.put({ place, lockDays: 30 });
+    bench.noteLock('s3:store/earlier', lockedUntil);
+    expect(bench.state.repositories[0]).not.toHaveProperty('lockedUntil');
+    bench.noteLock(place, lockedUntil);
+    expect(bench.state.repositories).toMatchObject([
+      { lockedUntil, renewRuns: { askedAt: expect.any(String) } },
+    ]);
+    bench.put({ place }, { replace: true });
+    bench.noteLock(place, lockedUntil);
+    for (const field of ['lockDays', 'lockedUntil', 'renewRuns'])
+      expect(bench.state.repositories[0]).not.toHaveProperty(field);
+  });
+
+  it.each([
+    { lockDays: 30 },
+    { place, lockDays: 0 },
+    { place, lockDays: 367 },
+    { place, lockDays: 1.5 },
+  ])('is refused as %j', (wrong) => {
+    expect(new Bench().put(wrong)).toMatchObject({ ok: false, code: 'BAD_REQUEST' });
   });
 });

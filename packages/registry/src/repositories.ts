@@ -1,11 +1,18 @@
 /** Repositories of backups that the registry knows by name, with what opens them. */
 import type { VolumePolicy } from '@holdfast/protocol';
-import { POLICY_TEXT_MAX, type RepositoryRecord, type RepositorySecrets } from '@holdfast/protocol';
-import { runsOf } from './backup-jobs.ts';
+import {
+  LOCK_DAYS_MAX,
+  ONLY_S3_LOCKS,
+  POLICY_TEXT_MAX,
+  type RepositoryRecord,
+  type RepositorySecrets,
+} from '@holdfast/protocol';
+import { runsAnew, runsOf } from './backup-jobs.ts';
+import { checkTime } from './backups.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { checkHostName, checkRepositoryName } from './names.ts';
 import type { RegistryRecords, StoredVolume } from './records.ts';
-import { changed, done, refuse } from './results.ts';
+import { changed, done, refuse, unchanged } from './results.ts';
 
 /** Characters of a place, a region, a password, a credential; of an authority's certificates. */
 const TEXT_MAX = 1_024;
@@ -51,11 +58,34 @@ export function putRepository(
     ...(pruneRuns !== undefined && { pruneRuns }),
     ...(verifyRuns !== undefined && { verifyRuns }),
     ...(isSame && lastVerification !== undefined && { lastVerification }),
+    ...(repository.lockDays !== undefined &&
+      renewalOf(isSame ? present?.repository : undefined, time)),
     credentialNames: Object.keys(secrets.credentials).sort(),
     createdAt: present?.repository.createdAt ?? time,
   };
   records.putRepository({ repository: record, secrets });
   return done({ repository: record });
+}
+
+/** The first renewal is due at once, so that the status soon knows until when the backups are safe. */
+function renewalOf(
+  before: RepositoryRecord | undefined,
+  time: string,
+): Pick<RepositoryRecord, 'renewRuns'> {
+  return { renewRuns: { ...runsAnew(before?.renewRuns, time), askedAt: time } };
+}
+
+export function noteLock(
+  records: RegistryRecords,
+  { name, place, lockedUntil }: ChangeOf<'note-lock'>,
+): RegistryResult {
+  const wrong = checkTime(lockedUntil);
+  if (wrong !== undefined) return refuse('BAD_REQUEST', wrong);
+  const access = records.repositories.get(name);
+  if (access?.repository.lockDays === undefined || access.repository.place !== place)
+    return unchanged();
+  records.putRepository({ ...access, repository: { ...access.repository, lockedUntil } });
+  return changed();
 }
 
 export function removeRepository(
@@ -166,13 +196,23 @@ function checkRepository(repository: ChangeOf<'put-repository'>['repository']): 
   if (!place.startsWith('/') && !/^[a-z0-9]+:/.test(place))
     return 'the place of a repository is an absolute directory, or has a scheme such as s3:';
   if (!/^[0-9a-f]{64}$/.test(id)) return 'the id of a repository has 64 hexadecimal digits';
-  const wrong = checkStoreOptions(repository);
+  const wrong = checkStoreOptions(repository) ?? checkLock(repository);
   if (wrong !== undefined) return wrong;
   if (hosts.length > REGISTRY_LIMITS.peersMax)
     return `at most ${REGISTRY_LIMITS.peersMax} hosts work with one repository`;
   if (!rates.every((rate) => Number.isSafeInteger(rate) && rate > 0))
     return 'a limit of bandwidth is a whole number of bytes a second, 1 or more';
   return checkRepositoryName(name) ?? hosts.map(checkHostName).find((text) => text !== undefined);
+}
+
+function checkLock({
+  place,
+  lockDays,
+}: Pick<RepositoryRecord, 'place' | 'lockDays'>): string | undefined {
+  if (lockDays === undefined) return undefined;
+  if (!place.startsWith('s3:')) return ONLY_S3_LOCKS;
+  const isInRange = Number.isInteger(lockDays) && lockDays >= 1 && lockDays <= LOCK_DAYS_MAX;
+  return isInRange ? undefined : `a repository is locked for 1 to ${LOCK_DAYS_MAX} days`;
 }
 
 /** What is wrong with the options of a store, if anything. */

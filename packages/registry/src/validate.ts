@@ -175,6 +175,7 @@ const repository = fieldsOf<KnownRepository>({
   sendBytesPerSecond: maybeNumber,
   fetchBytesPerSecond: maybeNumber,
   holdsAllSecrets: FIELD_CHECKS.since(4, maybeFlag),
+  lockDays: FIELD_CHECKS.since(4, maybeNumber),
 });
 const token = fieldsOf<ChangeOf<'create-token'>['token']>({
   id: text,
@@ -218,7 +219,10 @@ const mirror = fieldsOf<MirrorRecord>({
 });
 
 const backupJob = object({ kind: oneOf('backup'), volume: number });
-const upkeepJob = object({ kind: oneOf('prune', 'verify'), repository: text });
+const upkeepJob = object({
+  kind: FIELD_CHECKS.since(4, oneOf('prune', 'verify', 'renew'), oneOf('prune', 'verify')),
+  repository: text,
+});
 const job = described(
   (level) => [backupJob.form(level), upkeepJob.form(level)],
   (value, level) => (backupJob(value, level) === undefined ? undefined : upkeepJob(value, level)),
@@ -331,6 +335,7 @@ const CHANGES: {
     repository: text,
     verification: fieldsOf<LastVerification>({ at: text, readShare: number, problems: number }),
   },
+  'note-lock': { op: FIELD_CHECKS.since(4, any), name: text, place: text, lockedUntil: text },
   'put-repository': {
     repository,
     secrets: fieldsOf<RepositorySecrets>({ password: text, credentials: texts }),

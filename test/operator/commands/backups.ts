@@ -46,7 +46,7 @@ function backupsOfOne(model: Model, name: string): Backup[] {
   return own;
 }
 
-function restoreAs(model: Model, name: string, { id, volume }: Backup, asked = ''): void {
+export function restoreAs(model: Model, name: string, { id, volume }: Backup, asked = ''): void {
   const given = optionsIn(asked);
   const inGroup = name === volume.name ? volume.options : without(volume.options, 'group');
   const ofType = given.type === 'block' ? without(inGroup, 'access', 'inodes') : inGroup;

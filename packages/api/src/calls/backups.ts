@@ -7,7 +7,7 @@ import { NOTHING, VOLUME_NUMBER } from '../shapes/fields.ts';
 
 const JOB = z.union([
   z.strictObject({ kind: z.literal('backup'), volume: VOLUME_NUMBER }),
-  z.strictObject({ kind: z.enum(['prune', 'verify']), repository: z.string() }),
+  z.strictObject({ kind: z.enum(['prune', 'verify', 'renew']), repository: z.string() }),
 ]);
 const PROGRESS = z.strictObject({
   files: z.number(),
@@ -82,6 +82,13 @@ export const BACKUP_CALLS = {
       did: `verified the backups at ${repository}, and found ${countText(verification.problems, 'problem')}`,
     }),
     wire: { method: 'registry.verification-note', by: 'leader' },
+  }),
+  noteLock: call({
+    summary: 'Note until when all objects of a repository are locked',
+    request: { name: z.string(), place: z.string(), lockedUntil: z.string() },
+    answer: NOTHING,
+    roles: ADMINS,
+    wire: { method: 'registry.lock-note', by: 'leader' },
   }),
   noteGroupRun: call({
     summary: 'Note whether a scheduled run has backed a group up at one instant',

@@ -100,12 +100,12 @@ export const REPOSITORY_CALLS = {
   }),
   run: call({
     summary: 'Ask for a run of its schedule at once',
-    request: { name, kind: z.enum(['prune', 'verify']) },
+    request: { name, kind: z.enum(['prune', 'verify', 'renew']) },
     answer: NOTHING,
     roles: ADMINS,
     event: ({ request }) => ({
       kind: 'repository.asked',
-      did: `asked to ${request.kind} repository '${request.name}'`,
+      did: `asked to ${request.kind === 'renew' ? 'renew the locks of' : request.kind} repository '${request.name}'`,
     }),
     http: { route: 'POST /v1/repositories/{name}/{kind}' },
   }),

@@ -28,6 +28,12 @@ export const REPOSITORY_FIELDS = {
     .boolean()
     .exactOptional()
     .describe('its password opens all other repositories, the bucket and the webhook'),
+  lockDays: z
+    .int()
+    .exactOptional()
+    .describe(
+      'days for which Object Lock keeps each of its states; the repository itself must say so, too',
+    ),
 };
 
 /** A repository without what opens it. */
@@ -39,6 +45,8 @@ export const REPOSITORY = z
     verifyParts: COUNT.describe('each verification reads one of so many parts; 0: no data'),
     pruneRuns: JOB_RUNS.exactOptional(),
     verifyRuns: JOB_RUNS.exactOptional(),
+    renewRuns: JOB_RUNS.exactOptional().describe('the daily renewal of its Object Lock'),
+    lockedUntil: z.string().exactOptional().describe('ISO 8601: when the first of its locks ends'),
     lastVerification: LAST_VERIFICATION.exactOptional(),
     credentialNames: z
       .array(z.string())

@@ -171,6 +171,20 @@ export const STATUS = z
           prune: JOB.optional(),
           verify: JOB.optional(),
           verification: LAST_VERIFICATION.optional(),
+          lock: z
+            .object({
+              days: COUNT,
+              isLate: z.boolean().describe('a lock ends in fewer days, since renewals fail'),
+              until: z
+                .string()
+                .optional()
+                .describe(
+                  'ISO 8601: no intruder can destroy its backups before then; absent until the first renewal',
+                ),
+              renewal: JOB.optional(),
+            })
+            .optional()
+            .describe('its Object Lock'),
         }),
       )
       .readonly()

@@ -8,6 +8,7 @@ export const REASON_CODES = [
   'backup.damaged',
   'backup.failing',
   'backup.gone',
+  'backup.lock-ending',
   'backup.missing',
   'backup.overdue',
   'bucket.failing',

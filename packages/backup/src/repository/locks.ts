@@ -387,6 +387,7 @@ export async function withReadLock<T>(
   },
   task: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
+  if (repository.store.isPast) return task(signal);
   let lock: RepositoryLock;
   try {
     lock = await RepositoryLock.acquire(repository, { exclusive: false, waitMs, signal });

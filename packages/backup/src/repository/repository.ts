@@ -24,6 +24,7 @@ import {
 } from '../format/key-slot.ts';
 import { choosePolynomial } from '../format/polynomial.ts';
 import { timeText } from '../format/time.ts';
+import { lockingStore, readNote } from '../object-lock/note.ts';
 import { ownSurroundings, type Surroundings } from './surroundings.ts';
 
 /** Key slots that are tried with a password, as many as restic tries. */
@@ -50,13 +51,17 @@ export class Repository {
   readonly config: RepositoryConfig;
   readonly key: CipherKey;
   readonly surroundings: Surroundings;
+  /** Milliseconds for which Object Lock keeps each of its states; 0: it has none. */
+  readonly lockPeriodMs: number;
 
   constructor(options: {
     readonly store: Store;
     readonly config: RepositoryConfig;
     readonly key: CipherKey;
     readonly surroundings: Surroundings;
+    readonly lockPeriodMs?: number;
   }) {
+    this.lockPeriodMs = options.lockPeriodMs ?? 0;
     this.store = options.store;
     this.config = options.config;
     this.key = options.key;
@@ -181,6 +186,22 @@ export async function initRepository(
   throw new HoldfastError('EEXIST', 'another process made the repository at the same time');
 }
 
+/** Whoever opens a repository that is under Object Lock locks all that they write. */
+async function underItsLock(
+  opened: ConstructorParameters<typeof Repository>[0],
+  signal: AbortSignal | undefined,
+): Promise<Repository> {
+  const { store } = opened;
+  const { periodMs = 0 } = (await readNote(opened, signal)) ?? {};
+  // A copy in a directory has the note, too, and so has a past state.
+  const isLocking = periodMs > 0 && store.versions !== undefined;
+  return new Repository({
+    ...opened,
+    store: isLocking ? lockingStore(store, periodMs) : store,
+    lockPeriodMs: periodMs,
+  });
+}
+
 /** Opens what is there. NOT_FOUND without a repository, EACCES with a wrong password. */
 export async function openRepository(
   options: RepositoryOptions,
@@ -201,7 +222,7 @@ export async function openRepository(
       const config = decodeConfig(
         unseal(key, await getAtMost(store, 'config', SMALL_BYTES_MAX, signal)),
       );
-      return new Repository({ store, config, key, surroundings });
+      return await underItsLock({ store, config, key, surroundings }, signal);
     } catch (error) {
       if (key !== undefined && codeOf(error) === 'NOT_FOUND') await refuseLostConfig(store);
       // The next one may fit: an interrupted init leaves a key that opens nothing.

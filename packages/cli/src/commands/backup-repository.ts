@@ -5,6 +5,7 @@ import {
   countText,
   HoldfastError,
   type JobRuns,
+  RENEWAL_SCHEDULE,
   type RepositoryRecord,
 } from '@holdfast/protocol';
 import { initAt, openOrInit } from '@holdfast/volume-jobs/backup/new-repository';
@@ -28,6 +29,7 @@ import { withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
 import { suggestIfTaken } from '../taken-name.ts';
 import { Warnings, warningTo } from '../warnings.ts';
+import { addRevert, checkLockable, lockAsAsked, lockDaysOption } from './backup-object-lock.ts';
 import { addRepair } from './backup-repair.ts';
 import { runLines } from './backup-schedule.ts';
 import { damaged } from './backup-work.ts';
@@ -41,6 +43,7 @@ export function addRepository(backup: Command): void {
   addCheck(repository);
   addPassword(repository);
   addRepair(repository);
+  addRevert(repository);
   addAdd(repository);
   addKnown(repository);
   addUpkeep(repository);
@@ -109,6 +112,7 @@ interface AddOptions extends PlaceOptions {
   readonly credentialsFile?: string;
   readonly on?: string;
   readonly allSecrets?: boolean;
+  readonly lockDays?: number;
   readonly init?: boolean;
   readonly replace?: boolean;
 }
@@ -130,13 +134,17 @@ function addAdd(repository: Command): void {
       '--all-secrets',
       "also save the secrets of the other repositories, the bucket and the webhook there, so that 'cluster restore' needs only this one's password",
     )
+    .addOption(lockDaysOption())
     .option('--init', 'make the repository if there is none')
     .option('--replace', 'replace the repository that has this name')
     .action(async (name: string, options: AddOptions, command: Command) => {
       const { admin, dataDirectory, output } = contextOf(command);
       const credentials = await credentialsIn(options.credentialsFile);
       const at = { ...(await givenPlace(options)), credentials };
-      const { id, password } = await openOrInit(at, options.init === true, warningTo(output));
+      const asked = { name, at, days: options.lockDays, replace: options.replace === true };
+      await checkLockable(contextOf(command), asked);
+      const opened = await openOrInit(at, options.init === true, warningTo(output));
+      const { lockDays, lockedUntil } = await lockAsAsked(output, opened.repository, asked);
       const { ca, flaw: _flaw, earlier: _earlier, ...rest } = at;
       // The authorities that this host trusts by its environment are its own matter.
       const isNamed = ['s3Ca', 'azureCa'].some(
@@ -146,13 +154,21 @@ function addAdd(repository: Command): void {
         ...rest,
         ...(isNamed && ca !== undefined && { ca }),
         name,
-        id,
+        id: opened.id,
         hosts: await hostsOf(options, dataDirectory),
-        password,
+        password: opened.password,
+        ...(lockDays > 0 && { lockDays }),
         ...(options.allSecrets === true && { holdsAllSecrets: true }),
         replace: options.replace === true,
       }).catch(suggestIfTaken('--replace'));
-      output.result(known, () => [`repository '${name}' is known: ${known.place}`]);
+      output.result({ ...known, ...(lockedUntil && { lockedUntil }) }, () => [
+        `repository '${name}' is known: ${known.place}`,
+        ...(lockedUntil
+          ? [
+              `its backups are locked until ${lockedUntil}, and the cluster keeps them locked ${countText(lockDays, 'day')} ahead`,
+            ]
+          : []),
+      ]);
     });
 }
 
@@ -229,12 +245,12 @@ function addUpkeep(repository: Command): void {
       output.result(known, () => upkeepLines(known, Date.now()));
     });
   repository
-    .command('run <name> <prune|verify>')
-    .description('start a scheduled run now')
+    .command('run <name> <prune|verify|renew>')
+    .description('start a scheduled run now; renew is the daily renewal of its Object Lock')
     .action(async (name: string, kind: string, _options: unknown, command: Command) => {
       const { admin, output } = contextOf(command);
-      if (kind !== 'prune' && kind !== 'verify')
-        throw new HoldfastError('BAD_REQUEST', `say prune or verify, not '${kind}'`);
+      if (kind !== 'prune' && kind !== 'verify' && kind !== 'renew')
+        throw new HoldfastError('BAD_REQUEST', `say prune, verify or renew, not '${kind}'`);
       await admin('POST /v1/repositories/{name}/{kind}', { name, kind });
       output.result({ name, kind, asked: true }, () => [`${kind} of '${name}' is due now`]);
     });
@@ -254,6 +270,18 @@ function upkeepLines(known: RepositoryRecord, nowMs: number): string[] {
     ...(found === undefined
       ? []
       : [`  found:       ${countText(found.problems, 'problem')}, ${found.at}`]),
+  ];
+}
+
+function lockLines(
+  { lockDays, lockedUntil, renewRuns }: RepositoryRecord,
+  nowMs: number,
+): string[] {
+  if (lockDays === undefined || renewRuns === undefined) return ['object lock:  none'];
+  return [
+    `object lock:  ${countText(lockDays, 'day')}${lockedUntil ? `, safe until ${lockedUntil}` : ''}`,
+    'renew:',
+    ...runLines(RENEWAL_SCHEDULE, renewRuns, nowMs).map((line) => `  ${line}`),
   ];
 }
 
@@ -277,6 +305,7 @@ function describe(known: RepositoryRecord): string[] {
     `secrets:      ${known.holdsAllSecrets ? 'it holds all of the cluster' : 'it holds only its own'}`,
     `bandwidth:    ${rate(sendBytesPerSecond)} up, ${rate(fetchBytesPerSecond)} down`,
     `known since:  ${known.createdAt}`,
+    ...lockLines(known, Date.now()),
     ...upkeepLines(known, Date.now()),
   ];
 }

@@ -37,7 +37,7 @@ import { type Command, Option } from 'commander';
 import { contextOf } from '../context.ts';
 import { type ProjectOptions, selectionOf, withProject } from '../group-options.ts';
 import { ownCluster } from '../own-cluster.ts';
-import { withPlace } from '../place-options.ts';
+import { asOfOption, withPlace } from '../place-options.ts';
 import { policyAsked, policyOption } from '../policy-options.ts';
 import { filesText } from '../progress.ts';
 import { expiryLines, keptExpiry } from '../snapshots.ts';
@@ -87,6 +87,7 @@ export function addRestore(backup: Command): void {
       collected,
     )
     .option('--exclude <pattern>', 'leave out what matches; may be given several times', collected)
+    .addOption(asOfOption())
     .option('-n, --dry-run', 'only say what would be done')
     .addOption(
       new Option(

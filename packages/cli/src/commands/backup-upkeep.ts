@@ -19,7 +19,7 @@ import { openPlace, type PlaceOptions } from '@holdfast/volume-jobs/backup/repos
 import { connectToCluster } from '@holdfast/volume-jobs/this-host';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { withPlace } from '../place-options.ts';
+import { asOfOption, withPlace } from '../place-options.ts';
 import { parseCount } from '../sizes.ts';
 import { untold, warningTo } from '../warnings.ts';
 import { lockWait, working } from './backup-work.ts';
@@ -47,6 +47,7 @@ export function addVerify(backup: Command): void {
     )
     .option('--read-data', 'fetch, decrypt and check everything')
     .option('--read-data-subset <n/m>', 'the n-th of m parts: m runs read everything', parseSubset)
+    .addOption(asOfOption())
     .action(async (options: VerifyCommandOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const { repository, place } = await openPlace(options, dataDirectory, warningTo(output));
@@ -64,14 +65,20 @@ export function addVerify(backup: Command): void {
         packsRead === 0
           ? 'the contents of files were not read (--read-data reads them all)'
           : `${packsRead} of ${countText(packs, 'pack')} of data (${bytesText(bytesRead)}) read and checked for damage`;
-      await tellCluster(command, async (client) => {
-        await noteVerification(client, place, verificationOf(result, Date.now()));
-        await noteGone(client, place, repository);
-      });
+      if (options.asOf === undefined)
+        await tellCluster(command, async (client) => {
+          await noteVerification(client, place, verificationOf(result, Date.now()));
+          await noteGone(client, place, repository);
+        });
       output.result(result, () => [
         ...problems.slice(0, PROBLEMS_SHOWN),
         `${countText(snapshots, 'backup')} checked for missing parts; ${read}; ${countText(problems.length, 'problem')}`,
       ]);
+      if (problems.length > 0 && options.asOf !== undefined)
+        throw new HoldfastError(
+          'CORRUPT',
+          `the repository had ${countText(problems.length, 'problem')} at that time; try an earlier one`,
+        );
       if (problems.length > 0)
         throw new HoldfastError(
           'CORRUPT',
@@ -111,6 +118,11 @@ export async function pruneRepository(
   });
 }
 
+/** Words for when the space of a prune comes back, if not at once. */
+export function whenFreed({ lockPeriodMs, store }: Repository): string {
+  return lockPeriodMs > 0 && store.versions !== undefined ? ' when their locks have ended' : '';
+}
+
 /** `holdfast backup prune` */
 export function addPrune(backup: Command): void {
   withPlace(backup.command('prune'))
@@ -128,7 +140,7 @@ export function addPrune(backup: Command): void {
       const { packsRemoved, packsRewritten, bytesFreed, bytesUnused } = result;
       const how = options.dryRun === true ? 'would be given back' : 'given back';
       output.result(result, () => [
-        `${bytesText(bytesFreed)} ${how}: ${countText(packsRemoved, 'pack')} removed, ${packsRewritten} rewritten; ${bytesText(bytesUnused)} stay unused`,
+        `${bytesText(bytesFreed)} ${how}${whenFreed(repository)}: ${countText(packsRemoved, 'pack')} removed, ${packsRewritten} rewritten; ${bytesText(bytesUnused)} stay unused`,
       ]);
     });
 }

@@ -1,5 +1,5 @@
 /** What the commands that make and restore backups share. */
-import type { ReportDamaged, RestoreCounts } from '@holdfast/backup';
+import type { ObjectLockWork, ReportDamaged, RestoreCounts } from '@holdfast/backup';
 import { stopReason } from '@holdfast/host/stop-signal';
 import type { WorkReport } from '@holdfast/volume-jobs/backup/backup-volume';
 import { explained, type PlaceOptions } from '@holdfast/volume-jobs/backup/repository-place';
@@ -60,6 +60,24 @@ export async function working<T>(
     line.end();
     warnings.end();
   }
+}
+
+/** As {@link working}, for work on the locks and versions of a repository's objects. */
+export function onObjects<T>(
+  output: Output,
+  what: string,
+  place: Pick<PlaceOptions, 'repo'>,
+  run: (work: ObjectLockWork) => Promise<T>,
+): Promise<T> {
+  return working(output, what, place, ({ onExpected, onDone, signal }) =>
+    run({
+      signal,
+      onProgress: (done, expected) => {
+        onExpected({ files: expected });
+        onDone({ files: done, bytes: 0 });
+      },
+    }),
+  );
 }
 
 /** Files and bytes as progress shows them. */

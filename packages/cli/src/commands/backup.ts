@@ -29,7 +29,7 @@ import { type CommandContext, contextOf } from '../context.ts';
 import { type ProjectOptions, withProject } from '../group-options.ts';
 import { table } from '../output.ts';
 import { ownCluster } from '../own-cluster.ts';
-import { withPlace } from '../place-options.ts';
+import { asOfOption, withPlace } from '../place-options.ts';
 import { Warnings, warningTo } from '../warnings.ts';
 import { addCreate } from './backup-create.ts';
 import { addKeepOptions, type KeepOptions, retentionOf, tagsOf } from './backup-keep.ts';
@@ -37,7 +37,14 @@ import { addPeriod } from './backup-period.ts';
 import { addRepository } from './backup-repository.ts';
 import { addRestore } from './backup-restore.ts';
 import { addBackupSchedule } from './backup-schedule.ts';
-import { addPrune, addUnlock, addVerify, pruneRepository, tellCluster } from './backup-upkeep.ts';
+import {
+  addPrune,
+  addUnlock,
+  addVerify,
+  pruneRepository,
+  tellCluster,
+  whenFreed,
+} from './backup-upkeep.ts';
 import { damaged, ID_SHOWN, lockWait } from './backup-work.ts';
 import { addWorker } from './backup-worker.ts';
 
@@ -95,6 +102,7 @@ function addList(backup: Command): void {
   withProject(withPlace(backup.command('ls')))
     .description('list the backups of a repository, oldest first')
     .option('--volume <name>', 'only those of this volume')
+    .addOption(asOfOption())
     .action(async (options: ListOptions, command: Command) => {
       const { dataDirectory, output } = contextOf(command);
       const { volume, group, stack, project = stack } = options;
@@ -177,7 +185,9 @@ function addForget(backup: Command): void {
       output.result({ ...facts, ...(pruned === undefined ? {} : { pruned }) }, () => [
         ...(removed.length === 0 ? [] : table(COLUMNS, removed.map(removedRow))),
         `${removed.length} ${options.dryRun ? 'would be forgotten' : 'forgotten'}, ${kept.length} kept`,
-        ...(pruned === undefined ? [] : [`${bytesText(pruned.bytesFreed)} given back`]),
+        ...(pruned === undefined
+          ? []
+          : [`${bytesText(pruned.bytesFreed)} given back${whenFreed(repository)}`]),
       ]);
     });
 }

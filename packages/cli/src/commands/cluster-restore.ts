@@ -1,3 +1,4 @@
+import { revert } from '@holdfast/backup';
 import { hostMounts } from '@holdfast/host/mounts/host-mounts';
 import { stopReason } from '@holdfast/host/stop-signal';
 import { bytesText, countText, HoldfastError, type RestoreProgress } from '@holdfast/protocol';
@@ -18,7 +19,7 @@ import type { CommandContext } from '../context.ts';
 import { credentialsIn } from '../credentials-file.ts';
 import { table } from '../output.ts';
 import { warningTo } from '../warnings.ts';
-import { ID_SHOWN } from './backup-work.ts';
+import { ID_SHOWN, onObjects } from './backup-work.ts';
 
 /** Milliseconds between two lines of progress of one volume. */
 const PROGRESS_MS = 2_000;
@@ -43,13 +44,13 @@ export async function restoreCluster(
   const opening = warningTo(output);
   const { repository, password } = await unlockAt(
     { ...way, ...(await passwordsOf(options)) },
-    opening,
+    { ...opening, asOfMs: options.asOf },
   );
   // It waits for a peer that has only just been started, and refuses a host that may not set up the cluster.
   await startingAdmin('GET /v1/bucket');
   const client = await connectToCluster(dataDirectory, { triesAgain: true });
   try {
-    const given = { repository, at: { ...way, password } };
+    const given = { repository, at: { ...way, password }, asOfMs: options.asOf };
     const plan = await surveyRebuild(client, given, {
       cluster: options.cluster,
       isNewest: options.newest,
@@ -66,6 +67,7 @@ export async function restoreCluster(
     }
     if (output.json) for (const line of cautions(plan)) opening.warn(line);
     else output.result(undefined, () => [...planLines(plan), '']);
+    await revertAll(plan, client.cluster.map.clusterId, output);
     const failed = await rebuild(plan, {
       client,
       admin,
@@ -99,6 +101,18 @@ export async function restoreCluster(
   }
 }
 
+/** Each only once for this cluster: a second run must not hide the backups that it has made since the first. */
+async function revertAll(
+  { past }: RebuildPlan,
+  once: string,
+  output: CommandContext['output'],
+): Promise<void> {
+  for (const [name, one] of past)
+    await onObjects(output, `revert of ${name}`, { repo: name }, (work) =>
+      revert(one, { ...work, once }),
+    );
+}
+
 function progressTo(output: CommandContext['output']): Parameters<typeof rebuild>[1]['onProgress'] {
   let told = { name: '', atMs: 0 };
   return ({ name, position, count }, progress?: RestoreProgress) => {
@@ -119,6 +133,7 @@ function shownPlan({
   applications,
   unreachable,
   lacking,
+  past,
 }: RebuildPlan) {
   return {
     clusterId: settings.clusterId,
@@ -127,6 +142,7 @@ function shownPlan({
       name,
       place,
       failure: unreachable.get(name),
+      revertsTo: past.has(name) ? new Date(past.get(name)?.atMs ?? 0).toISOString() : undefined,
     })),
     lacking,
     defaultSchedules: settings.defaultSchedules,
@@ -157,8 +173,8 @@ function planLines(plan: RebuildPlan): string[] {
   return [
     `cluster ${clusterId.slice(0, 8)}, with its settings of ${savedAt}`,
     ...repositories.map(
-      ({ name, place, failure }) =>
-        `repository '${name}' at ${place}${failure ? ` cannot be opened: ${failure}` : ''}`,
+      ({ name, place, failure, revertsTo }) =>
+        `repository '${name}' at ${place}${failure ? ` cannot be opened: ${failure}` : ''}${revertsTo ? ` goes back to ${revertsTo}, which hides later backups` : ''}`,
     ),
     ...defaultSchedules.map(({ kind, pattern }) => `default ${kind} schedule of '${pattern}'`),
     ...(bucket === undefined ? [] : [`bucket at ${bucket}`]),

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
-import { withPlace } from '../place-options.ts';
+import { asOfOption, withPlace } from '../place-options.ts';
 import { addReplaceAuthority } from './cluster-authority.ts';
 import { addRecover } from './cluster-recover.ts';
 import type { ClusterRestoreOptions } from './cluster-restore.ts';
@@ -30,6 +30,11 @@ function addRestore(cluster: Command): void {
     .option(
       '--newest',
       "take each volume's newest backup, even if the volumes of a group then come from different instants",
+    )
+    .addOption(
+      asOfOption(
+        'after an attack on repositories under Object Lock: first revert them to this time, such as 2026-01-31T12:00; in UTC unless it says otherwise',
+      ),
     )
     .option('--yes', 'restore the cluster')
     .addHelpText(

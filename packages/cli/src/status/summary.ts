@@ -6,7 +6,7 @@ import { bytesText, countText, durationText } from '@holdfast/protocol';
 /** The status lists the backups of at most so many volumes. */
 const BACKUPS_LISTED = 256;
 
-/** The health with its reasons, and then a line each for space, backups, encryption and every mirror. */
+/** The health with its reasons, and then a line each for space, backups, every locked repository, encryption and every mirror. */
 export function summaryLines(status: ShownStatus, nowMs: number): string[] {
   const hosts = countText(status.nodes.length, 'peer');
   const volumes =
@@ -20,6 +20,7 @@ export function summaryLines(status: ShownStatus, nowMs: number): string[] {
     ...status.work.map(workLine),
     `space: ${spaceText(status)}`,
     `backups: ${backupsText(status, nowMs)}`,
+    ...status.repositories.flatMap(lockLines),
     ...encryptionLines(status),
     ...(status.mirrors ?? []).map(mirrorLine),
   ];
@@ -68,6 +69,15 @@ function backupsText({ backups, shards, volumes }: ShownStatus, nowMs: number): 
     ...(waiting > 0 ? [`none yet of ${waiting} more`] : []),
     ...(backups.length >= BACKUPS_LISTED ? ["'holdfast volume ls' has the other volumes"] : []),
   ].join('; ');
+}
+
+/** Nothing for a repository without Object Lock. */
+function lockLines({ name, lock }: ShownStatus['repositories'][number]): string[] {
+  if (lock === undefined) return [];
+  const until = lock.until?.slice(0, 16).replace('T', ' ');
+  return [
+    `  '${name}' is locked${until ? ` until ${until} UTC` : '; its first renewal tells until when'}`,
+  ];
 }
 
 /** Nothing where no host is encrypted. */

@@ -38,6 +38,10 @@ export function backupHandlers({ registry, jobs, expiry }: BackupCallParts): Han
       await registry.execute({ op: 'note-verification', repository, verification: notAhead(told) });
       return {};
     },
+    noteLock: async (told) => {
+      await registry.execute({ op: 'note-lock', ...told });
+      return {};
+    },
     noteGroupRun: async (run) => {
       await registry.execute({ op: 'note-group-run', kind: 'backup', ...present(run) });
       return {};

@@ -36,6 +36,7 @@ import type { Health, StatusInput } from './status.ts';
 import { impossibleCopies, missingClasses, withoutSpace } from './unmet-policies.ts';
 import {
   blockedVolumes,
+  endingLocks,
   failedRestores,
   failingBackups,
   incompleteVolumes,
@@ -115,6 +116,7 @@ const WARNINGS: readonly Check[] = [
   goneBackups,
   ({ backups, repositories }) => overdueBackups(backups, repositories),
   ({ backups, repositories }) => failingBackups(backups, repositories),
+  ({ repositories }) => endingLocks(repositories),
   ({ restores }) => failedRestores(restores),
   ({ mirrors = [] }) => troubledMirrors(mirrors),
   ({ leftVolumes = [] }) => incompleteVolumes(leftVolumes),

@@ -73,19 +73,25 @@ export function failingBackups(
 ): readonly StatusReason[] {
   const code = 'backup.failing' as const;
   const jobs = [
-    ...backups.map(({ volume, job }) => ({ what: 'backup', subject: volumeNamed(volume), job })),
-    ...repositories.flatMap(({ name, prune, verify }) => [
-      { what: 'prune', subject: repositoryNamed(name), job: prune },
-      { what: 'verification', subject: repositoryNamed(name), job: verify },
+    ...backups.map(({ volume, job }) => ({
+      kind: 'backup',
+      what: 'backup',
+      subject: volumeNamed(volume),
+      job,
+    })),
+    ...repositories.flatMap(({ name, prune, verify, lock }) => [
+      { kind: 'prune', what: 'prune', subject: repositoryNamed(name), job: prune },
+      { kind: 'verify', what: 'verification', subject: repositoryNamed(name), job: verify },
+      { kind: 'renew', what: 'lock renewal', subject: repositoryNamed(name), job: lock?.renewal },
     ]),
   ];
-  const reasons = jobs.flatMap(({ what, subject, job }) => {
+  const reasons = jobs.flatMap(({ kind, what, subject, job }) => {
     if (job === undefined || job.failures < FAILURES_TOLD) return [];
     const message = `the ${what} of ${subject.kind} '${subject.name}' failed ${job.failures} times, the last time: ${job.failure ?? 'no reason is known'}`;
     const command =
-      what === 'backup'
+      kind === 'backup'
         ? `holdfast backup schedule run ${subject.name}`
-        : `holdfast backup repo run ${subject.name} ${what === 'prune' ? what : 'verify'}`;
+        : `holdfast backup repo run ${subject.name} ${kind}`;
     const fix = 'as the reason says; it is tried again by itself';
     return [{ code, message, subject, command, fix }];
   });
@@ -102,6 +108,26 @@ export function failingBackups(
         ],
   );
   return [...shortened(code, reasons), ...shortened('backup.damaged', damaged)];
+}
+
+/** Repositories whose locks end sooner than their period promises. */
+export function endingLocks(repositories: readonly RepositoryStatus[]): readonly StatusReason[] {
+  const code = 'backup.lock-ending' as const;
+  const reasons = repositories.flatMap(({ name, lock }) => {
+    if (lock?.isLate !== true) return [];
+    const state =
+      lock.until === undefined
+        ? 'have never been renewed'
+        : `are not renewed, and protect its backups only until ${lock.until}`;
+    return {
+      code,
+      message: `the locks of repository '${name}' ${state}`,
+      subject: repositoryNamed(name),
+      command: `holdfast backup repo run ${name} renew`,
+      fix: `'holdfast backup repo inspect ${name}' says why a renewal has failed`,
+    };
+  });
+  return shortened(code, reasons);
 }
 
 /** Volumes that could not be filled from a backup. */

@@ -111,16 +111,21 @@ function observeRepositories(
     ({ verify }) => (verify === undefined ? undefined : secondsOf(verify.doneAt)),
   );
   ofRepositories(
+    'locked_until_timestamp_seconds',
+    'Until when Object Lock keeps the backups of a repository, 0: not known yet',
+    ({ lock }) => lock && secondsOf(lock.until),
+  );
+  ofRepositories(
     'problems',
     'Problems that the last verification by schedule found',
     ({ verification }) => verification?.problems,
   );
   ofRepositories(
     'failures',
-    'Times that the scheduled prune or verification of a repository has failed since it last succeeded',
-    ({ prune, verify }) =>
-      prune === undefined && verify === undefined
-        ? undefined
-        : (prune?.failures ?? 0) + (verify?.failures ?? 0),
+    'Times that the scheduled prune, verification or lock renewal of a repository has failed since it last succeeded',
+    ({ prune, verify, lock }) => {
+      const jobs = [prune, verify, lock?.renewal].filter((job) => job !== undefined);
+      return jobs.length === 0 ? undefined : jobs.reduce((sum, { failures }) => sum + failures, 0);
+    },
   );
 }

@@ -1,4 +1,4 @@
-/** Hands out scheduled backups, prunes and verifications to workers, on the leader of the system shard. */
+/** Hands out scheduled backups, prunes, verifications and renewals of locks to workers, on the leader of the system shard. */
 
 import {
   type GroupOrder,
@@ -10,6 +10,7 @@ import {
   type JobRuns,
   jobKey,
   levelOf,
+  RENEWAL_SCHEDULE,
   type RepositoryRecord,
   type RunEnd,
   type RunProgress,
@@ -34,7 +35,7 @@ import type { Registry } from '@holdfast/shard/system/registry';
 import type { Registry as MetricsRegistry } from 'prom-client';
 import type { VolumeSnapshots } from '../volumes/snapshots.ts';
 import { BackupJobMetrics } from './backup-job-metrics.ts';
-import type { JobStatus, RepositoryStatus } from './job-status.ts';
+import { isRenewalLate, type JobStatus, type RepositoryStatus } from './job-status.ts';
 import { oncePerScrape } from './once-per-scrape.ts';
 import { QuietSpell } from './quiet-spell.ts';
 import { backupGroups } from './scheduled-groups.ts';
@@ -322,8 +323,23 @@ export class BackupJobs {
         ...(prune !== undefined && { prune }),
         ...(verify !== undefined && { verify }),
         ...(verification !== undefined && { verification }),
+        ...this.#lockOf(known),
       };
     });
+  }
+
+  #lockOf(known: RepositoryRecord): Pick<RepositoryStatus, 'lock'> {
+    const { name, lockDays: days, lockedUntil: until, renewRuns } = known;
+    if (days === undefined) return {};
+    const isLate = isRenewalLate(known, this.#options.now());
+    const renewal = this.#statusOf(
+      { kind: 'renew', repository: name },
+      RENEWAL_SCHEDULE,
+      renewRuns,
+    );
+    return {
+      lock: { days, isLate, ...(until && { until }), ...(renewal && { renewal }) },
+    };
   }
 
   #shownVolumes(): readonly { readonly volume: string; readonly status: JobStatus }[] {
@@ -422,10 +438,12 @@ export class BackupJobs {
       return this.#jobOf({ name, repository, text: backupSchedule, runs: backupRuns }, nowMs);
     });
     const upkeep = [...known.values()].flatMap((repository) => {
-      const { name, pruneSchedule, pruneRuns, verifySchedule, verifyRuns } = repository;
+      const { name, pruneSchedule, pruneRuns, verifySchedule, verifyRuns, renewRuns } = repository;
       const prune = { kind: 'prune', repository: name } as const;
       const verify = { kind: 'verify', repository: name } as const;
+      const renew = { kind: 'renew', repository: name } as const;
       return [
+        ...this.#jobOf({ name: renew, repository, text: RENEWAL_SCHEDULE, runs: renewRuns }, nowMs),
         ...this.#jobOf({ name: prune, repository, text: pruneSchedule, runs: pruneRuns }, nowMs),
         ...this.#jobOf({ name: verify, repository, text: verifySchedule, runs: verifyRuns }, nowMs),
       ];

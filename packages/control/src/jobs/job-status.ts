@@ -33,4 +33,32 @@ export interface RepositoryStatus {
   readonly prune?: JobStatus;
   readonly verify?: JobStatus;
   readonly verification?: RepositoryRecord['lastVerification'];
+  readonly lock?: ObjectLockStatus;
+}
+
+/** The Object Lock of a repository. Times are ISO 8601. */
+export interface ObjectLockStatus {
+  readonly days: number;
+  /** See {@link isRenewalLate}. */
+  readonly isLate: boolean;
+  /** When the first lock ends. Absent until the first renewal. */
+  readonly until?: string;
+  readonly renewal?: JobStatus;
+}
+
+const DAY_MS = 86_400_000;
+/** Milliseconds for the first renewal. Each one leaves the locks at least that much beyond their period. */
+const FIRST_RENEWAL_MS = 2 * DAY_MS;
+
+/** Whether a lock ends in fewer than its days, so that no renewal has succeeded for two days or more. */
+export function isRenewalLate(
+  {
+    lockDays = 0,
+    lockedUntil,
+    renewRuns,
+  }: Pick<RepositoryRecord, 'lockDays' | 'lockedUntil' | 'renewRuns'>,
+  nowMs: number,
+): boolean {
+  if (lockedUntil !== undefined) return Date.parse(lockedUntil) < nowMs + lockDays * DAY_MS;
+  return renewRuns !== undefined && Date.parse(renewRuns.since) + FIRST_RENEWAL_MS < nowMs;
 }

@@ -3169,6 +3169,8 @@ export interface paths {
                         fetchBytesPerSecond?: number;
                         /** @description its password opens all other repositories, the bucket and the webhook */
                         holdsAllSecrets?: boolean;
+                        /** @description days for which Object Lock keeps each of its states; the repository itself must say so, too */
+                        lockDays?: number;
                         /** @description never answered again */
                         password: string;
                         /**
@@ -3391,7 +3393,7 @@ export interface paths {
                 header?: never;
                 path: {
                     name: string;
-                    kind: "prune" | "verify";
+                    kind: "prune" | "verify" | "renew";
                 };
                 cookie?: never;
             };
@@ -6321,6 +6323,8 @@ export interface components {
             fetchBytesPerSecond?: number;
             /** @description its password opens all other repositories, the bucket and the webhook */
             holdsAllSecrets?: boolean;
+            /** @description days for which Object Lock keeps each of its states; the repository itself must say so, too */
+            lockDays?: number;
             /** @description five fields of cron in UTC */
             pruneSchedule?: string;
             verifySchedule?: string;
@@ -6328,6 +6332,10 @@ export interface components {
             verifyParts: number;
             pruneRuns?: components["schemas"]["JobRunsInput"];
             verifyRuns?: components["schemas"]["JobRunsInput"];
+            /** @description the daily renewal of its Object Lock */
+            renewRuns?: components["schemas"]["JobRunsInput"];
+            /** @description ISO 8601: when the first of its locks ends */
+            lockedUntil?: string;
             /** @description of the repository that has the last backup */
             lastVerification?: {
                 at: string;
@@ -6714,6 +6722,15 @@ export interface components {
                     /** @description share of the data that was read and checked, 0 to 1 */
                     readShare: number;
                     problems: number;
+                };
+                /** @description its Object Lock */
+                lock?: {
+                    days: number;
+                    /** @description a lock ends in fewer days, since renewals fail */
+                    isLate: boolean;
+                    /** @description ISO 8601: no intruder can destroy its backups before then; absent until the first renewal */
+                    until?: string;
+                    renewal?: components["schemas"]["JobInput"];
                 };
             }[];
             /** @description volumes that are being filled from a backup, failed ones first, at most 256; empty while nobody leads */
@@ -7598,6 +7615,8 @@ export interface components {
             fetchBytesPerSecond?: number;
             /** @description its password opens all other repositories, the bucket and the webhook */
             holdsAllSecrets?: boolean;
+            /** @description days for which Object Lock keeps each of its states; the repository itself must say so, too */
+            lockDays?: number;
             /** @description five fields of cron in UTC */
             pruneSchedule?: string;
             verifySchedule?: string;
@@ -7605,6 +7624,10 @@ export interface components {
             verifyParts: number;
             pruneRuns?: components["schemas"]["JobRuns"];
             verifyRuns?: components["schemas"]["JobRuns"];
+            /** @description the daily renewal of its Object Lock */
+            renewRuns?: components["schemas"]["JobRuns"];
+            /** @description ISO 8601: when the first of its locks ends */
+            lockedUntil?: string;
             /** @description of the repository that has the last backup */
             lastVerification?: {
                 at: string;
@@ -7991,6 +8014,15 @@ export interface components {
                     /** @description share of the data that was read and checked, 0 to 1 */
                     readShare: number;
                     problems: number;
+                };
+                /** @description its Object Lock */
+                lock?: {
+                    days: number;
+                    /** @description a lock ends in fewer days, since renewals fail */
+                    isLate: boolean;
+                    /** @description ISO 8601: no intruder can destroy its backups before then; absent until the first renewal */
+                    until?: string;
+                    renewal?: components["schemas"]["Job"];
                 };
             }[];
             /** @description volumes that are being filled from a backup, failed ones first, at most 256; empty while nobody leads */

@@ -222,6 +222,9 @@ function Repository({ repository }: { repository: Shapes['Repository'] }) {
           <Ago at={verified.at} />, {countText(verified.problems, 'problem')}
         </>
       ),
+    ...(repository.lockedUntil !== undefined && {
+      'Object Lock': `safe until ${repository.lockedUntil.slice(0, 10)}`,
+    }),
     'Next verification': <JobState job={jobs?.verify} />,
     'Next prune': <JobState job={jobs?.prune} />,
   };

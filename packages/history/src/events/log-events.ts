@@ -130,7 +130,7 @@ const OF_PEERS: Readonly<Record<string, Wording>> = {
 
 function jobText({ volume, kind, repository }: Words): string {
   if (repository === undefined) return `the backup of volume '${volume}'`;
-  return `the ${kind === 'prune' ? 'prune' : 'verification'} of repository '${repository}'`;
+  return `the ${kind === 'prune' ? kind : kind === 'renew' ? 'lock renewal' : 'verification'} of repository '${repository}'`;
 }
 
 /** Whether a mount or a volume driver may report events of this kind. */

@@ -6,7 +6,7 @@ import type { RepositoryAccess } from './repositories.ts';
 /** Identifies a job: the backup of a volume, or maintenance of a repository. */
 export type JobName =
   | { readonly kind: 'backup'; readonly volume: VolumeNumber }
-  | { readonly kind: 'prune' | 'verify'; readonly repository: string };
+  | { readonly kind: 'prune' | 'verify' | 'renew'; readonly repository: string };
 
 /** A job's unique key: `backup/7`, `prune/nightly`. */
 export function jobKey(job: JobName): string {

@@ -5,6 +5,14 @@ import type { JobRuns } from './job-runs.ts';
 /** The maximum length of a repository's name, which is used as a metric label. */
 export const REPOSITORY_NAME_MAX = 64;
 
+/** Nobody can shorten a lock, so a mistyped number must not last for ages. Backups that are kept longer have theirs renewed. */
+export const LOCK_DAYS_MAX = 366;
+/** Why a place cannot be locked, for people. */
+export const ONLY_S3_LOCKS =
+  'only a repository in a bucket of S3 can have Object Lock, not one in a directory or in Azure';
+/** When the locks of a repository are renewed, in cron's form. */
+export const RENEWAL_SCHEDULE = '0 0 * * *';
+
 /** Whether a word may name a repository: letters, digits, '_', '.' and '-', a letter or digit first. */
 export function isRepositoryName(text: string): boolean {
   return text.length <= REPOSITORY_NAME_MAX && /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/.test(text);
@@ -32,6 +40,12 @@ export interface RepositoryRecord {
   readonly fetchBytesPerSecond?: number;
   /** The settings that are saved there have all secrets of the cluster, and not only its own. Since feature level 4. */
   readonly holdsAllSecrets?: boolean;
+  /** Days for which Object Lock keeps each state of the repository, 1 to {@link LOCK_DAYS_MAX}. Since feature level 4, like the next two. */
+  readonly lockDays?: number;
+  /** The daily renewal of those locks. */
+  readonly renewRuns?: JobRuns;
+  /** ISO 8601: when the first lock ends, as of the last renewal. */
+  readonly lockedUntil?: string;
   /** Schedules for pruning and verifying: five cron fields, in UTC. Absent: not scheduled. */
   readonly pruneSchedule?: string;
   readonly verifySchedule?: string;

@@ -14,19 +14,17 @@ export async function initAt(at: RepositoryPlace): Promise<Repository> {
 }
 
 /**
- * The id of the repository at a place, and the password that opens it. It is opened before the cluster gets to know it, or a
+ * The repository at a place, and the password that opens it. It is opened before the cluster gets to know it, or a
  * wrong password would come to light at night. `mayMake`: one is made if there is none. Throws like {@link unlockAt}.
  */
 export async function openOrInit(
   at: RepositoryPlace,
   mayMake: boolean,
   opening: Parameters<typeof unlockAt>[1],
-): Promise<{ readonly id: string; readonly password: string }> {
-  try {
-    const { repository, password } = await unlockAt(at, opening);
-    return { id: repository.config.id, password };
-  } catch (error) {
+): Promise<{ readonly repository: Repository; readonly id: string; readonly password: string }> {
+  const { repository, password } = await unlockAt(at, opening).catch(async (error: unknown) => {
     if (codeOf(error) !== 'NOT_FOUND' || !mayMake) throw error;
-    return { id: (await initAt(at)).config.id, password: at.password };
-  }
+    return { repository: await initAt(at), password: at.password };
+  });
+  return { repository, id: repository.config.id, password };
 }

@@ -2,7 +2,13 @@
 
 import { createReadStream, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { openRepository, ownSurroundings, type Repository } from '@holdfast/backup';
+import {
+  mayBeIntrusion,
+  openRepository,
+  ownSurroundings,
+  pastStore,
+  type Repository,
+} from '@holdfast/backup';
 import { isMember } from '@holdfast/data-directory/names';
 import { directoryOf, insideClusterText, isInsideCluster } from '@holdfast/durable/inside-cluster';
 import {
@@ -44,6 +50,8 @@ export interface PlaceOptions {
   readonly limitUpload?: number;
   readonly limitDownload?: number;
   readonly retryLock: number;
+  /** See {@link Opening.asOfMs}. Only commands that read have it. */
+  readonly asOf?: number;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -167,7 +175,9 @@ export function storeOf(at: Omit<RepositoryPlace, 'password'>, warn?: Opening['w
 }
 
 /** How a repository is opened. */
-interface Opening {
+export interface Opening {
+  /** A repository under Object Lock is opened as it was then, for reading. Milliseconds since the epoch. */
+  readonly asOfMs?: number | undefined;
   /** See Surroundings. */
   readonly waitsForHoldfast?: boolean;
   readonly signal?: AbortSignal;
@@ -186,6 +196,14 @@ export async function openKnown(
   opening: Opening,
   env: Environment = process.env,
 ): Promise<Repository> {
+  return openAt(await knownPlaceHere(access, env), opening);
+}
+
+/** As {@link knownPlace}, with what this host's environment says of the store. Throws BAD_CONFIG. */
+export async function knownPlaceHere(
+  access: RepositoryAccess,
+  env: Environment = process.env,
+): Promise<RepositoryPlace> {
   const { AWS_REGION: s3Region, AWS_CA_BUNDLE: s3Ca } = env;
   const own = await storeOptionsOf({
     repo: access.repository.place,
@@ -193,7 +211,7 @@ export async function openKnown(
     ...(s3Region ? { s3Region } : {}),
     ...(s3Ca ? { s3Ca } : {}),
   });
-  return openAt({ ...own, ...knownPlace(access) }, opening);
+  return { ...own, ...knownPlace(access) };
 }
 
 /** A repository that the cluster knows by name, as a place. */
@@ -263,7 +281,10 @@ export async function openPlace(
 ): Promise<OpenPlace> {
   const at = await findPlace(options, dataDirectory);
   const waitsForHoldfast = options.retryLock === 0;
-  return { repository: await openAt(at, { ...opening, waitsForHoldfast }), place: at.place };
+  return {
+    repository: await openAt(at, { ...opening, waitsForHoldfast, asOfMs: options.asOf }),
+    place: at.place,
+  };
 }
 
 /** Opens the repository at a place. NOT_FOUND, EACCES (a wrong password), UNREACHABLE. */
@@ -276,12 +297,14 @@ export async function unlockAt(
   at: RepositoryPlace,
   opening: Opening = {},
 ): Promise<{ readonly repository: Repository; readonly password: string }> {
-  const { signal, warn, isForBackup = false, waitsForHoldfast = false } = opening;
+  const { signal, warn, asOfMs, isForBackup = false, waitsForHoldfast = false } = opening;
   if (isForBackup) await checkLasting(at.place);
-  const store = storeOf(at, warn);
+  const store = await storeAsOf(at, opening);
   const surroundings = { ...ownSurroundings(), warn, waitsForHoldfast };
   const openWith = async ({ password, flaw }: Passwords) => {
     const repository = await openRepository({ store, password, surroundings }, signal);
+    if (asOfMs !== undefined && repository.lockPeriodMs === 0)
+      throw new HoldfastError('NOT_FOUND', 'it had no Object Lock then');
     if (flaw !== undefined)
       warn?.(`plain restic cannot open this repository in the same way: ${flaw}; ${ADD_PASSWORD}`);
     if (at.isPasswordKept) await doubtKept(repository, password, opening);
@@ -297,11 +320,42 @@ export async function unlockAt(
       });
     });
   } catch (error) {
+    if (asOfMs !== undefined && mayBeIntrusion(error)) throw noPast(at.place, asOfMs, error);
     const told = explained(error, { repo: at.place });
     if (at.isKnown && codeOf(told) === 'NOT_FOUND') throw missingRepository(at.place, error);
+    if (codeOf(told) === 'CORRUPT' && pastHint(at.place) !== '')
+      throw new HoldfastError('CORRUPT', `${describeFailure(told)}${pastHint(at.place)}`, {
+        cause: error,
+      });
     if (codeOf(told) !== 'EACCES' || at.flaw === undefined) throw told;
     throw new HoldfastError('EACCES', `${describeFailure(told)}; ${at.flaw}`, { cause: error });
   }
+}
+
+async function storeAsOf(at: RepositoryPlace, { asOfMs, signal, warn }: Opening): Promise<Store> {
+  const store = storeOf(at, warn);
+  if (asOfMs === undefined) return store;
+  return pastStore(store, asOfMs, signal).catch((error: unknown) => {
+    throw explained(error, { repo: at.place });
+  });
+}
+
+function noPast(place: string, asOfMs: number, cause: unknown): HoldfastError {
+  const code = cause instanceof HoldfastError ? cause.code : 'NOT_FOUND';
+  const why =
+    code === 'NOT_FOUND' ? 'no repository under Object Lock was there' : describeFailure(cause);
+  return new HoldfastError(
+    code,
+    `${place} cannot be read as of ${new Date(asOfMs).toISOString()}: ${why.replace(/;.*/s, '')}; choose a time before the attack, and within the days of its lock`,
+    { cause },
+  );
+}
+
+/** For a repository of S3 that is gone, or cannot be opened. */
+function pastHint(place: string): string {
+  return place.startsWith('s3:')
+    ? "; if it was under Object Lock, 'holdfast backup repo revert --as-of TIME' brings it back (docs/how-to/ransomware.md)"
+    : '';
 }
 
 /** A new repository in its place would hide that the backups are gone. */
@@ -310,7 +364,7 @@ function missingRepository(place: string, cause: unknown): HoldfastError {
     directoryOf(place) === undefined ? ['check its bucket', ''] : ['mount its disk', unseenNote()];
   return new HoldfastError(
     'NOT_FOUND',
-    `the repository at ${place} is missing, with all its backups: ${where}, or bring its files back; only if it is lost for good, replace it with a new one${note}`,
+    `the repository at ${place} is missing, with all its backups: ${where}, or bring its files back; only if it is lost for good, replace it with a new one${note}${pastHint(place)}`,
     { cause },
   );
 }
@@ -349,7 +403,7 @@ export function explained(
   if (code === 'NOT_FOUND') {
     const note = directoryOf(repo) === undefined ? '' : unseenNote();
     return said(
-      `there is no repository at ${repo}; check the address, or make one with 'holdfast backup repo init --repo ${repo}'${note}`,
+      `there is no repository at ${repo}; check the address, or make one with 'holdfast backup repo init --repo ${repo}'${note}${pastHint(repo)}`,
     );
   }
   if (code === 'EACCES')

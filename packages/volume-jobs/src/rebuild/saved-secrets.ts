@@ -18,6 +18,7 @@ const REPOSITORY = z.object({
   verifySchedule: text,
   verifyParts: z.number(),
   holdsAllSecrets: z.boolean().exactOptional(),
+  lockDays: count,
 });
 
 /** The part of a cluster's saved settings that has secrets. */

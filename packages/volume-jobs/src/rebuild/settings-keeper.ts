@@ -31,11 +31,14 @@ export async function keepSettings(
       );
       volumes = { names, dueMs: performance.now() + VOLUMES_MS };
     }
-    const secrets = repositories.map(({ repository: { id, holdsAllSecrets }, secrets: own }) => [
-      id,
-      holdsAllSecrets,
-      own,
-    ]);
+    const secrets = repositories.map(
+      ({ repository: { id, holdsAllSecrets, lockDays }, secrets: own }) => [
+        id,
+        holdsAllSecrets,
+        lockDays,
+        own,
+      ],
+    );
     const digest = createHash('sha256')
       .update(JSON.stringify([secrets, bucket, webhook, volumes.names]))
       .digest('hex');

@@ -3,12 +3,14 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   type BackupSnapshot,
   listSnapshots,
+  type PastRepository,
   type Repository,
   SnapshotContent,
 } from '@holdfast/backup';
 import type { ClusterClient } from '@holdfast/client';
 import { codeOf, describeFailure, HoldfastError } from '@holdfast/protocol';
-import { openAt, type RepositoryPlace } from '../backup/repository-place.ts';
+import { lockDaysOf } from '../backup/lock-days.ts';
+import { openAt, type RepositoryPlace, storeOf } from '../backup/repository-place.ts';
 import { decodeRecord, RECORD_BYTES_MAX, RECORD_PATH } from '../volume-record.ts';
 import { askForSecrets } from './lacking-secrets.ts';
 import { backupsSince, type LaterBackup, lostVolumes } from './lost-volumes.ts';
@@ -25,6 +27,8 @@ import {
 export interface GivenRepository {
   readonly repository: Repository;
   readonly at: Omit<RepositoryPlace, 'flaw' | 'earlier' | 'isPasswordKept'>;
+  /** It was opened as it was then, and so are the others. Milliseconds since the epoch. */
+  readonly asOfMs?: number | undefined;
 }
 
 /** What a rebuild will do. */
@@ -33,6 +37,8 @@ export interface RebuildPlan extends DatedSettings, VolumesPlan {
   readonly unreachable: ReadonlyMap<string, string>;
   /** The secrets that neither the repositories nor this cluster have, each with the command that gives it. */
   readonly lacking: readonly string[];
+  /** By name, those that were read as of a time. They must be reverted before the rebuild. */
+  readonly past: ReadonlyMap<string, PastRepository>;
 }
 
 /**
@@ -58,7 +64,7 @@ export async function surveyRebuild(
     const { savedAt } = dated;
     const saved = await withSecretsAtHand(client, dated.settings, given);
     const settings = { ...saved, repositories: await asReachedNow(client, saved, given) };
-    const { backups, opened, unreachable, allSettings } = await readRepositories(
+    const { backups, opened, unreachable, allSettings, past } = await readRepositories(
       settings,
       given,
       warn,
@@ -84,6 +90,7 @@ export async function surveyRebuild(
         settings: lost,
         ...plan,
         unreachable,
+        past,
         lacking: withheld ? askForSecrets(withheld) : [],
       };
     }
@@ -125,6 +132,10 @@ async function withSecretsAtHand(
   );
 }
 
+/** Its settings and backups may be forged, with any time in them. */
+const NO_PAST =
+  'it has no Object Lock, so an intruder may have changed it; if you trust it, run the command once more without --as-of';
+
 async function readRepositories(
   { repositories }: SavedSettings,
   given: GivenRepository,
@@ -134,10 +145,16 @@ async function readRepositories(
   const opened: OpenedBackup[] = [];
   const unreachable = new Map<string, string>();
   const allSettings: DatedSettings[] = [];
+  const past = new Map<string, PastRepository>();
+  const { asOfMs } = given;
   for (const one of repositories) {
     try {
       const isGiven = one.id === given.repository.config.id;
-      const repository = isGiven ? given.repository : await openAt(one, { warn });
+      if (!isGiven && asOfMs !== undefined && one.lockDays === undefined)
+        throw new HoldfastError('ENOTSUP', NO_PAST);
+      const repository = isGiven ? given.repository : await openAt(one, { warn, asOfMs });
+      if (asOfMs !== undefined)
+        past.set(one.name, { repository, store: storeOf(one, warn), atMs: asOfMs });
       if (!isGiven) allSettings.push(...(await loadSettings(repository, warn)));
       const listed = await listSnapshots(repository, undefined, (_, text) => warn(text));
       backups.set(one.name, listed);
@@ -146,7 +163,7 @@ async function readRepositories(
       unreachable.set(one.name, describeFailure(error));
     }
   }
-  return { backups, opened, unreachable, allSettings };
+  return { backups, opened, unreachable, allSettings, past };
 }
 
 type OpenedBackup = BackupSnapshot & { readonly repository: Repository };
@@ -201,12 +218,16 @@ type SavedRepository = SavedSettings['repositories'][number];
 /** The repository may have been moved or copied since, and its password or credentials changed. */
 function asGiven(saved: SavedRepository, { repository, at }: GivenRepository): SavedRepository {
   if (saved.id !== repository.config.id) return saved;
-  const { region: _region, ca: _ca, pathStyle: _style, endpoint: _endpoint, ...own } = saved;
+  const { lockDays: _days, ...unlocked } = saved;
+  const { region: _region, ca: _ca, pathStyle: _style, endpoint: _endpoint, ...own } = unlocked;
+  // The repository itself knows best: the settings may be older than its lock, and a copy of it may lie in a directory.
+  const lockDays = lockDaysOf(repository, at.place);
   const isSamePlace = saved.place === at.place;
   const { credentials = {}, ...way } = at;
   const hasCredentials = Object.keys(credentials).length > 0;
   return {
-    ...(isSamePlace ? saved : own),
+    ...(isSamePlace ? unlocked : own),
+    ...(lockDays > 0 && { lockDays }),
     ...way,
     ...((hasCredentials || !isSamePlace) && { credentials }),
   };

@@ -1,4 +1,4 @@
-/** Does one scheduled run: a backup, a prune or a verification. */
+/** Does one scheduled run: a backup, a prune, a verification or a renewal of locks. */
 
 import { forgetChosen, listSnapshots, prune, type Repository, verify } from '@holdfast/backup';
 import {
@@ -16,6 +16,7 @@ import { backupHost } from '../backup/lineage.ts';
 import { openKnown } from '../backup/repository-place.ts';
 import { saveSettings } from '../rebuild/saved-settings.ts';
 import { BackupRun, damagedIn, LOCK_WAIT_MS, membersOf, type RunParts } from './backup-run.ts';
+import { renewLocks } from './renewal-run.ts';
 
 /** Milliseconds to wait to have the repository alone. Few: no backup is handed out there while a prune waits. */
 const ALONE_WAIT_MS = 5_000;
@@ -30,12 +31,14 @@ export async function doRun(order: JobOrder, parts: RunParts): Promise<VolumeFai
   const { place } = order.repository;
   const warn = (text: string): void => parts.report('backup.warning', { place, text });
   const isForBackup = order.job.kind === 'backup';
-  const repository = await withDeadline(place, OPEN_MS, (late) =>
-    openKnown(order, { signal: AbortSignal.any([parts.signal, late]), warn, isForBackup }),
-  );
-  if (order.job.kind === 'backup') return backUp(order, repository, parts);
-  if (order.job.kind === 'prune') await pruneAll(order, repository, parts);
-  else await verifyPart(order, repository, parts);
+  const open = (): Promise<Repository> =>
+    withDeadline(place, OPEN_MS, (late) =>
+      openKnown(order, { signal: AbortSignal.any([parts.signal, late]), warn, isForBackup }),
+    );
+  if (order.job.kind === 'backup') return backUp(order, await open(), parts);
+  if (order.job.kind === 'renew') await renewLocks(order, open, parts);
+  else if (order.job.kind === 'prune') await pruneAll(order, await open(), parts);
+  else await verifyPart(order, await open(), parts);
   return new Map();
 }
 

@@ -118,6 +118,10 @@ const HOOK_RUN = { id: TOKEN, volume: VOLUME, state: 'done', failure: 'f' };
 const OF_DRIVERS: readonly Sample[] = [
   { method: 'registry.kubernetes-claim', header: { volume: 1, name: 'a/b', boundAs: 'pvc-1' } },
   { method: 'registry.projects-note', header: { name: 'v', projects: ['shop'] } },
+  {
+    method: 'registry.lock-note',
+    header: { name: 'r', place: 's3:store/bucket', lockedUntil: AT },
+  },
   { method: 'registry.group-run-note', header: { volumes: [1], failure: 'why' } },
   { method: 'registry.hooks-ask', header: { id: TOKEN, volume: 1, step: 'hold' } },
   { method: 'registry.hooks-poll', header: { host: 'h1', driver: TOKEN, runs: [HOOK_RUN] } },
