@@ -48,6 +48,15 @@ describe(`volumes on Docker Engine ${major}`, { tags: 'long' }, () => {
     expect(await shell('cat /mnt/cluster/kept/f')).toBe('alive\n');
   });
 
+  it('gives panels what docs/how-to/panels.md says: the driver in its list, and a volume by name alone', async () => {
+    await shell('holdfast volume create panel size=1G');
+    await docker('run', '--rm', '-v', 'panel:/data', 'alpine', 'touch', '/data/f');
+    const mount = 'type=volume,volume-driver=holdfast,source=panel,target=/data';
+    expect(await docker('run', '--rm', '--mount', mount, 'alpine', 'ls', '/data')).toBe('f\n');
+    expect(await shell('ls /mnt/cluster/panel')).toBe('f\n');
+    expect(await docker('info', '-f', '{{.Plugins.Volume}}')).toContain('holdfast');
+  });
+
   it('loses no volume to a prune, which removes an unused local one', async () => {
     await docker('volume', 'create', '-d', 'holdfast', 'idle');
     await docker('volume', 'create', 'local');

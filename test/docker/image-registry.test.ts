@@ -4,22 +4,20 @@ import { expect, it } from 'vitest';
 import { condaPrograms, lacksConda } from '../../scripts/conda-programs.ts';
 import { until } from '../demo/local-cluster.ts';
 import { follow } from '../guides/follow.ts';
+import { standInImage } from '../guides/prepare.ts';
 import { onFreshHosts, pathOf } from '../guides/ways.ts';
-import type { Host } from '../lab/host.ts';
+import type { Lab } from '../lab/lab.ts';
 import { run } from '../lab/processes.ts';
-import { packRootfs } from '../lab/rootfs.ts';
 import { MINIO } from '../object-stores/real-stores.ts';
 
 const SETTINGS =
   '{version: 0.1, http: {addr: ":5000"}, storage: {filesystem: {rootdirectory: /var/lib/registry}}}';
 
 /** Makes the image `registry:2`, of the registry that this machine has. */
-async function registryImage(host: Host, tar: string): Promise<void> {
+async function registryImage(lab: Lab): Promise<void> {
   const program = (await run(['sh', '-c', 'command -v docker-registry'])).stdout.trim();
-  await packRootfs(tar, { programs: [program] });
-  await host.docker(['import', tar, 'registry:files']);
-  const input = `FROM registry:files\nRUN echo '${SETTINGS}' >/config.yml\nCMD ["${program}", "serve", "/config.yml"]\n`;
-  await host.docker(['build', '-t', 'registry:2', '-'], { input });
+  const lines = `RUN echo '${SETTINGS}' >/config.yml\nCMD ["${program}", "serve", "/config.yml"]\n`;
+  await standInImage(lab, 'registry:2', { programs: [program] }, lines);
 }
 
 it('the guide to an image registry works, and an archived image needs the bucket', {
@@ -41,7 +39,7 @@ it('the guide to an image registry works, and an archived image needs the bucket
     const eventually = (command: string) => until(command, () => works(command));
     const startStore = () => host.spawn(line, join(lab.root, 'store.txt'), env);
     startStore();
-    await registryImage(host, join(lab.root, 'registry.tar'));
+    await registryImage(lab);
     await eventually('docker run --rm -v /run/docker.sock:/run/docker.sock holdfast install');
     await eventually('holdfast init');
     await eventually(`${keys} holdfast bucket set s3:http://127.0.0.1:9000/holdfast`);

@@ -13,6 +13,9 @@ const ROOT = new URL('../..', import.meta.url).pathname;
 /** What the lab does by itself before: no registry has the image, and nothing can be cloned. */
 const PREPARED = /^(git clone|npm run|docker build)\b/;
 
+/** Where a test serves the bucket that a page calls s3.example.com/backups. */
+export const BUCKET_ADDRESS = '10.77.0.1:9000';
+
 /** Called with each command before it runs. */
 export type Tell = (command: GuideCommand) => void;
 
@@ -35,6 +38,7 @@ export async function follow(
     const text = command.text
       .replaceAll(/\bhost(\d)\b/g, 'h$1')
       .replaceAll(/\b10\.0\.0\.(\d)\b/g, '10.77.0.$1')
+      .replaceAll('s3:https://s3.example.com/backups', `s3:http://${BUCKET_ADDRESS}/holdfast`)
       .replaceAll('HFTKN-1-…', token);
     const hosts = command.at.replace('build', 'host1').replaceAll('host', 'h').split(',');
     for (const result of await Promise.all(hosts.map((host) => runLine(lab, host, text)))) {

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { postgresBinaries } from '../applications/postgres.ts';
 import type { Lab } from '../lab/lab.ts';
 import { run } from '../lab/processes.ts';
-import { packRootfs } from '../lab/rootfs.ts';
+import { packRootfs, type RootfsOptions } from '../lab/rootfs.ts';
 import { changedArchive, changedImage, STAMPED } from '../upgrade/variants.ts';
 
 /** This tree, and what `npm run package` makes in it. */
@@ -72,42 +72,43 @@ export async function nextRelease(lab: Lab, kind: 'archive' | 'image'): Promise<
   for (const host of lab.hosts) await host.exec(['cp', archive, '/opt']);
 }
 
+/** Makes a stand-in for an image on all hosts: busybox, these files of this machine, and more lines of a Dockerfile. */
+export async function standInImage(
+  lab: Lab,
+  name: string,
+  files: RootfsOptions,
+  lines: string,
+): Promise<void> {
+  const [tar, first] = [join(lab.root, 'stand-in.tar'), lab.host(1)];
+  await packRootfs(tar, files);
+  await first.docker(['import', tar, 'stand-in:files'], { timeoutMs: 300_000 });
+  const input = `FROM stand-in:files\n${lines}`;
+  await first.docker(['build', '-t', name, '-'], { input, timeoutMs: 100_000 });
+  if (lab.hosts.length > 1) await lab.share(name, first);
+}
+
 /** What a container of PostgreSQL does before it starts the server, as `$as postgres`. For a shell. */
 export const PREPARE_DATABASE =
-  "mkdir -p $PGDATA; chown 999:999 $PGDATA; chmod 700 $PGDATA; as='/usr/bin/setpriv --reuid 999 --regid 999 --clear-groups'; [ -e $PGDATA/PG_VERSION ] || $as initdb -U postgres -A trust --locale C -E UTF8";
+  "mkdir -p $PGDATA; chown 999:999 $PGDATA; chmod 700 $PGDATA; as='/usr/bin/setpriv --reuid 999 --regid 999 --clear-groups'; [ -e $PGDATA/PG_VERSION ] || $as initdb -U postgres -A trust --locale C -E UTF8 $(test -z $POSTGRES_PASSWORD_FILE || echo --pwfile $POSTGRES_PASSWORD_FILE)";
 
 /** What the official image of PostgreSQL 18 does, as far as guides need it. */
-const databaseFile = (): string => `FROM holdfast-postgres:files
-RUN echo postgres:x:999:999::/:/bin/sh >>/etc/passwd && echo postgres:x:999: >>/etc/group && mkdir -p /var/run/postgresql && chown 999:999 /var/run/postgresql
-ENV PATH=${postgresBinaries()}:/bin:/usr/bin PGDATA=/var/lib/postgresql/18/docker
-CMD ["sh", "-ec", "${PREPARE_DATABASE}; exec $as postgres"]
+const databaseFile = (
+  binaries: string,
+): string => `RUN echo postgres:x:999:999::/:/bin/sh >>/etc/passwd && echo postgres:x:999: >>/etc/group && mkdir -p /var/run/postgresql && chown 999:999 /var/run/postgresql
+RUN mkdir -p -m 1777 /var/lib/postgresql && chown 999:999 /var/lib/postgresql
+VOLUME /var/lib/postgresql
+ENV PATH=${binaries}:/bin:/usr/bin PGDATA=/var/lib/postgresql/18/docker
+CMD ["sh", "-ec", "${PREPARE_DATABASE}; echo host all all all scram-sha-256 >>$PGDATA/pg_hba.conf; exec $as postgres -h 0.0.0.0"]
 `;
 
-/** Makes a stand-in for the image `postgres:18` on all hosts, of the PostgreSQL of `postgresBinaries`, which may be older. */
-export async function databaseImage(lab: Lab): Promise<void> {
-  const tar = join(tmpdir(), `holdfast-postgres-${process.pid}.tar`);
-  const pathOf = (name: string): string => join(postgresBinaries(), name);
-  const names = ['postgres', 'initdb', 'psql', 'pg_isready'].map(pathOf);
-  try {
-    await packRootfs(tar, { programs: [...names, '/usr/bin/setpriv'] });
-    const { stdout: folders } = await run([pathOf('pg_config'), '--pkglibdir', '--sharedir']);
-    const more = [...folders.trim().split('\n'), '/usr/share/zoneinfo/Etc'];
-    const append = [
-      '--exclude=*.bc',
-      '--exclude=llvmjit*',
-      '-rf',
-      tar,
-      ...more.map((path) => path.slice(1)),
-    ];
-    await run(['tar', '-C', '/', ...append]);
-    const first = lab.host(1);
-    await first.docker(['import', tar, 'holdfast-postgres:files'], { timeoutMs: 300_000 });
-    await first.docker(['build', '-t', 'postgres:18', '-'], {
-      input: databaseFile(),
-      timeoutMs: 100_000,
-    });
-    await lab.share('postgres:18', first);
-  } finally {
-    rmSync(tar, { force: true });
-  }
+/** Makes a stand-in for the image `postgres:18` on all hosts, of the PostgreSQL in `binaries`, which may be older. */
+export async function databaseImage(lab: Lab, binaries = postgresBinaries()): Promise<void> {
+  const pathOf = (name: string): string => join(binaries, name);
+  const programs = [
+    ...['postgres', 'initdb', 'psql', 'pg_isready'].map(pathOf),
+    '/usr/bin/setpriv',
+  ];
+  const { stdout } = await run([pathOf('pg_config'), '--pkglibdir', '--sharedir']);
+  const folders = [...stdout.trim().split('\n'), '/usr/share/zoneinfo/Etc'];
+  await standInImage(lab, 'postgres:18', { programs, folders }, databaseFile(binaries));
 }

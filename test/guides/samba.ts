@@ -1,8 +1,7 @@
 /** The image that the guide to Samba builds from Debian's packages. */
 import { globSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Lab } from '../lab/lab.ts';
-import { packRootfs } from '../lab/rootfs.ts';
+import { standInImage } from './prepare.ts';
 
 const PROGRAMS = [
   '/usr/sbin/smbd',
@@ -15,15 +14,11 @@ const PROGRAMS = [
 const MODULES = '/usr/lib/*/samba/vfs/{fruit,streams_xattr}.so';
 
 /** What installing the packages leaves, as far as the guide needs it. */
-const SAMBA = `FROM samba:files
-RUN echo nobody:x:65534:65534::/:/bin/false >>/etc/passwd && echo nogroup:x:65534: >>/etc/group
+const SAMBA = `RUN echo nobody:x:65534:65534::/:/bin/false >>/etc/passwd && echo nogroup:x:65534: >>/etc/group
 RUN mkdir -p /etc/samba /run/samba /var/lib/samba/private /var/cache/samba /var/log/samba
 `;
 
-/** Makes the image `samba` on the first host, of the Samba that this machine has. */
-export async function sambaImage(lab: Lab): Promise<void> {
-  const tar = join(lab.root, 'samba.tar');
-  await packRootfs(tar, { programs: [...PROGRAMS, ...globSync(MODULES)] });
-  await lab.host(1).docker(['import', tar, 'samba:files']);
-  await lab.host(1).docker(['build', '-t', 'samba', '-'], { input: SAMBA });
+/** Makes the image `samba` on all hosts, of the Samba that this machine has. */
+export function sambaImage(lab: Lab): Promise<void> {
+  return standInImage(lab, 'samba', { programs: [...PROGRAMS, ...globSync(MODULES)] }, SAMBA);
 }

@@ -15,7 +15,7 @@ export const WAYS = {
 /** A way to install. */
 export type Way = keyof typeof WAYS;
 
-const TUTORIALS: readonly string[] = [WAYS.container, WAYS.stack];
+const TUTORIALS: readonly string[] = [WAYS.container, WAYS.stack, 'first-stack'];
 
 /** The absolute path of a guide, by its name without `.md`. */
 export function pathOf(page: string): string {

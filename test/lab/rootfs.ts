@@ -1,6 +1,7 @@
 import {
   chmodSync,
   copyFileSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -20,6 +21,8 @@ export interface RootfsOptions {
   readonly node?: 'program' | 'libraries';
   /** Absolute paths of more programs of this machine. */
   readonly programs?: readonly string[];
+  /** Absolute paths of folders of this machine. What only compilers read is left out of them. */
+  readonly folders?: readonly string[];
 }
 
 /**
@@ -32,6 +35,7 @@ export async function packRootfs(tar: string, options: RootfsOptions = {}): Prom
   try {
     makeSkeleton(root);
     await addBusybox(root);
+    for (const folder of options.folders ?? []) addFolder(root, folder);
     for (const program of options.programs ?? []) await addProgram(root, program, program);
     if (options.node === 'libraries') await addLibraries(root, process.execPath, 'libatomic');
     if (options.node === 'program') await addProgram(root, process.execPath, '/usr/local/bin/node');
@@ -62,6 +66,11 @@ async function addBusybox(root: string): Promise<void> {
   for (const applet of stdout.trim().split('\n')) {
     if (applet !== 'busybox') symlinkSync('busybox', join(root, 'bin', applet));
   }
+}
+
+function addFolder(root: string, folder: string): void {
+  const filter = (path: string): boolean => !/\.(a|bc)$|\/llvmjit/.test(path);
+  cpSync(folder, join(root, folder), { recursive: true, verbatimSymlinks: true, filter });
 }
 
 /** Copies a program to `target` and its libraries to where the loader looks for them. */
