@@ -350,7 +350,7 @@ export function hasWitness(peers: readonly Pick<PeerRecord, 'isWitness' | 'isDra
 }
 
 /**
- * The peer whose copy of a new chunk is enough by itself, which is the exception to P1 (decision 0048). There is one if the
+ * The peer whose copy of a new chunk is enough by itself, which is the exception to P1 (decision 55). There is one if the
  * cluster has a witness, and all other peers that keep data have failed. Volumes that ask for more than two copies get no exception.
  */
 export function lonePeer(peers: readonly PeerRecord[], minReplicas = 2): PeerRecord | undefined {
