@@ -21,13 +21,13 @@ it('the guide to an S3 endpoint works, also for an upload in parts, and not with
   await onFreshHosts('container', 3, async (lab) => {
     const printed = async (script: string): Promise<string> =>
       (await lab.host(3).exec(['sh', '-ec', script], { timeoutMs: 200_000 })).stdout;
-    await install(lab, 'container');
     await standInImage(
       lab,
       'rclone/rclone:1.76',
       { programs: [rclone] },
       `ENTRYPOINT ["${rclone}"]\n`,
     );
+    await install(lab, 'container');
 
     await follow(lab, pathOf('s3-endpoint'));
 
