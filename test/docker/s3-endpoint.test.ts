@@ -21,10 +21,11 @@ it('the guide to an S3 endpoint works, also for an upload in parts, and not with
   await onFreshHosts('container', 3, async (lab) => {
     const printed = async (script: string): Promise<string> =>
       (await lab.host(3).exec(['sh', '-ec', script], { timeoutMs: 200_000 })).stdout;
+    // rclone needs the loader, of which ldd does not tell. Any other program brings that.
     await standInImage(
       lab,
       'rclone/rclone:1.76',
-      { programs: [rclone] },
+      { programs: [rclone, '/usr/bin/env'] },
       `ENTRYPOINT ["${rclone}"]\n`,
     );
     await install(lab, 'container');
