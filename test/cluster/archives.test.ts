@@ -69,7 +69,7 @@ describe('volumes as archives', () => {
     const judged = await runProgram('tar', diff);
     expect(judged.status, judged.stderr + judged.stdout).toBe(0);
     expect(await done('volume', 'import', 'copy', file)).toMatch(
-      /volume copy imported: 27 entries/,
+      /volume copy imported: 22 files and directories/,
     );
     expect(await seeTree(new DirectorySource(mounted('copy')))).toEqual(
       await seeTree(new DirectorySource(mounted('original'))),
@@ -116,7 +116,7 @@ describe('volumes as archives', () => {
     const file = join(scratch, 'original.zip');
     await done('volume', 'export', 'original', '-o', file);
     expect((await runProgram('unzip', ['-tq', file])).stdout).toMatch(/No errors detected/);
-    expect(await done('volume', 'import', 'unzipped', file)).toMatch(/24 files and directories/);
+    expect(await done('volume', 'import', 'unzipped', file)).toMatch(/23 files and directories/);
   });
 
   it('come in without their top directory, and with names that began with a slash', async () => {
