@@ -78,7 +78,9 @@ export async function moveIn(
   if (request.isLast) await request.refuseUsers?.(path);
   if (request.policy.type === 'block') requireMount(request, request);
   const { volume } = await makeToFill(client, request);
-  await refuseUsed(client, volume);
+  // Once it has begun, no container starts. One that tries has the volume attached for a while.
+  if (!(await VolumeStage.isThere(client.fileSystem(), presentOf(volume), MOVE_STAGE_ID)))
+    await refuseUsed(client, volume);
   const locked = client.untilSessionEnds(volume.number);
   const signal = AbortSignal.any([locked, report.signal]);
   try {
