@@ -73,34 +73,34 @@ export async function expectMoveIn(host: Host, base: string): Promise<void> {
   };
   // Mounted after the container has started, and reached through an absolute link.
   await succeeds(
-    sh('mkdir -p /srv/shop; mount -t tmpfs shop /srv/shop; ln -s /srv/shop /srv/link'),
+    sh('mkdir -p /opt/shop; mount -t tmpfs shop /opt/shop; ln -s /opt/shop /opt/link'),
   );
-  await host.exec([process.execPath, TREES, 'make', '/srv/shop']);
+  await host.exec([process.execPath, TREES, 'make', '/opt/shop']);
   await host.docker(['volume', 'create', 'busy']);
-  const binds = ['-v', '/srv/shop:/shop', '-v', 'busy:/data'];
+  const binds = ['-v', '/opt/shop:/shop', '-v', 'busy:/data'];
   await host.docker(['run', '-d', '--name', 'shop', ...binds, base, 'sleep', '600']);
   await host.docker(['exec', 'shop', 'sh', '-c', 'printf early >/data/plain']);
 
-  await succeeds(moveIn('shop /srv/link'));
+  await succeeds(moveIn('shop /opt/link'));
   await succeeds(moveIn('moved busy --type block --size 64M'));
-  expect((await moveIn('shop srv/link')).stderr).toContain('give the absolute path');
-  for (const words of ['shop /srv/link', 'moved busy'])
+  expect((await moveIn('shop opt/link')).stderr).toContain('give the absolute path');
+  for (const words of ['shop /opt/link', 'moved busy'])
     expect((await moveIn(`${words} --finish`)).stderr).toContain("'docker stop shop'");
   for (const volume of ['shop', 'moved'])
     expect((await read(volume)).stderr).toContain('is being moved into');
 
   await host.docker(['exec', 'shop', 'sh', '-c', 'printf later >/data/plain']);
   await host.docker(['rm', '-f', 'shop']);
-  await succeeds(moveIn('shop /srv/link --finish'));
+  await succeeds(moveIn('shop /opt/link --finish'));
   await succeeds(moveIn('moved busy --finish'));
   expect((await read('moved')).stdout).toBe('later');
   const seen = await host.exec([
     process.execPath,
     TREES,
     'differ',
-    '/srv/shop',
+    '/opt/shop',
     '/mnt/cluster/shop',
   ]);
   expect(JSON.parse(seen.stdout)).toEqual({ entries: 27, differing: [] });
-  await succeeds(sh('umount /srv/shop'));
+  await succeeds(sh('umount /opt/shop'));
 }
