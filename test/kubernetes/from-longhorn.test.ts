@@ -55,7 +55,7 @@ it(
     await kubernetes.apply(SHOP);
     await rolledOut();
 
-    const script = scriptsOf(pathOf('from-longhorn'))
+    const script = scriptsOf(pathOf('leave-longhorn'))
       .join('\n')
       .replace('busybox:1.37', BASE_IMAGE);
     const { stdout } = await run(kubernetes.command(['sh', '-ec', script]), {
