@@ -1,12 +1,11 @@
 // @module-tag long
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { scriptsOf } from '../guides/page.ts';
 import { pathOf } from '../guides/ways.ts';
-import { Kubernetes, lacksKubernetes } from '../lab/kubernetes.ts';
 import { BASE_IMAGE } from '../lab/kubernetes-settings.ts';
 import { run } from '../lab/processes.ts';
-import { holdfastImage } from './images.ts';
-import { Installation, PATIENCE_MS } from './installation.ts';
+import { PATIENCE_MS } from './installation.ts';
+import { onOneNode } from './one-node.ts';
 
 const SLOWLY = { interval: 1_000, timeout: PATIENCE_MS };
 
@@ -37,15 +36,8 @@ const SHOP = {
 it(
   'moves a claim that is being written as the guide to leaving Longhorn says, with its last write',
   async (context) => {
-    const lack = lacksKubernetes();
-    context.skip(lack !== undefined, lack);
-    const kubernetes = await Kubernetes.up(1);
-    const holdfast = new Installation(kubernetes);
-    onTestFinished(() => kubernetes.lab.down());
-    await holdfastImage(kubernetes);
-    await kubernetes.kubectl(['label', 'node', 'h1', 'holdfast/storage=true']);
-    await holdfast.helm();
-    await holdfast.untilRolledOut();
+    const holdfast = await onOneNode(context);
+    const { kubernetes } = holdfast;
     // The kubelet mounts it where it would mount one of Longhorn.
     const madeOld = () =>
       holdfast.claim('old', 'ReadWriteOnce', { type: 'block' }).then(Boolean, String);

@@ -1,24 +1,16 @@
 // @module-tag long
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import type { ClusterStatus } from '../../packages/control/src/health/status.ts';
-import { Kubernetes, lacksKubernetes } from '../lab/kubernetes.ts';
-import { holdfastImage } from './images.ts';
-import { Installation, PATIENCE_MS } from './installation.ts';
+import { PATIENCE_MS } from './installation.ts';
+import { onOneNode } from './one-node.ts';
 
 const SLOWLY = { interval: 1_000, timeout: PATIENCE_MS };
 
 it(
   'runs the hooks of a pod once the chart allows that in its namespace, and says so before',
   async (context) => {
-    const lack = lacksKubernetes();
-    context.skip(lack !== undefined, lack);
-    const kubernetes = await Kubernetes.up(1);
-    const holdfast = new Installation(kubernetes);
-    onTestFinished(() => kubernetes.lab.down());
-    await holdfastImage(kubernetes);
-    await kubernetes.kubectl(['label', 'node', 'h1', 'holdfast/storage=true']);
-    await holdfast.helm();
-    await holdfast.untilRolledOut();
+    const holdfast = await onOneNode(context);
+    const { kubernetes } = holdfast;
     const volumeMade = () =>
       holdfast.claim('db', 'ReadWriteOnce').then(
         () => true,
