@@ -744,6 +744,10 @@ importers:
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 5.0.1
 
   packages/history:
     dependencies:

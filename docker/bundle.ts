@@ -9,6 +9,7 @@ const PROGRAMS = {
   'mount-daemon': 'packages/fuse-mount/src/main.ts',
   'keeper-helper': 'packages/fuse-mount/src/keeper/steps.main.ts',
   'intent-logs': 'packages/intent-log/src/thread.main.ts',
+  replayer: 'packages/fuse-mount/src/inotify/replayer/replayer.main.ts',
   notifier: 'packages/fuse-mount/src/device/notifier.main.ts',
   'plugin-socket': 'packages/install/src/container/plugin-socket.main.ts',
   healthcheck: 'docker/healthcheck.ts',

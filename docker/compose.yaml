@@ -26,7 +26,8 @@ services:
     # Mounting needs these three. With LINUX_IMMUTABLE nobody can write
     # into /mnt/cluster while it is not mounted. With SYS_RESOURCE, Holdfast keeps the OOM killer off and grows block volumes
     # in use. Remove that one if the engine says "unable to apply caps" or "invalid CapAdd".
-    cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE, SYS_RESOURCE]
+    # With DAC_READ_SEARCH, a program that watches files does not slow down the hosts that write them.
+    cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE, SYS_RESOURCE, DAC_READ_SEARCH]
     devices: ["/dev/fuse:/dev/fuse"]
     # Block volumes need /dev/loop-control and loop devices, which appear after the container has started.
     device_cgroup_rules: ["c 10:237 rwm", "b 7:* rwm"]

@@ -34,6 +34,7 @@ const PROGRAMS = {
   git: 'git',
   'glusterfs-client': 'glusterfs',
   'glusterfs-server': 'glusterd',
+  'inotify-tools': 'inotifywait',
   iproute2: 'ip',
   iptables: 'iptables',
   kmod: 'modprobe',

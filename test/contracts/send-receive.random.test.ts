@@ -89,7 +89,8 @@ class RandomUse {
       case 'rename':
       case 'swap': {
         const flag = change.do === 'swap' ? 'exchange' : 'replace';
-        return fileSystem.rename(here, await placeOf(this.#sender.world, change.to), flag, CONTEXT);
+        await fileSystem.rename(here, await placeOf(this.#sender.world, change.to), flag, CONTEXT);
+        return;
       }
       case 'unlink':
         return fileSystem.unlink(here.parent, here.name, CONTEXT);

@@ -12,6 +12,7 @@ import { packRootfs } from '../lab/rootfs.ts';
 import { expectBlockVolumeMoves } from './block-volume.ts';
 import { expectDemoWorks } from './compose-demo.ts';
 import { expectOnlyHostPathsWritten } from './container-paths.ts';
+import { expectContainerReloads } from './inotify.ts';
 import { expectOtherOptionsRefused } from './other-options.ts';
 import {
   expectDatabaseKeptToOneHost,
@@ -131,6 +132,9 @@ describe('Docker volumes on three hosts', () => {
     const df = await inContainer(host(3), "df -P /data | tail -1 | awk '{print $2}'");
     expect(Number(df.stdout)).toBe(1024 * 1024);
   });
+
+  it('tells a container by inotify what one on another host has changed', () =>
+    expectContainerReloads(host(1), host(2), BASE));
 
   it('takes a block volume from host to host', () =>
     expectBlockVolumeMoves([host(1), host(2)], BASE));

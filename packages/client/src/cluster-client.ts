@@ -23,7 +23,9 @@ import {
   type SharedMemoryUse,
   SYSTEM_SHARD,
   takesData,
+  type ViewAnswers,
   type VolumeNumber,
+  type WatchView,
 } from '@holdfast/protocol';
 import { keepTrying } from '@holdfast/runtime';
 import { HookCalls } from './admin/hooks.ts';
@@ -83,6 +85,8 @@ export interface ClusterClientOptions {
   readonly isInUse?: (volume: VolumeNumber) => boolean;
   /** Who may enter the list of volumes where the kernel checks it. Default: everybody. */
   readonly listAccess?: ListAccess;
+  /** See OpenVolumesOptions.onChanged. */
+  readonly onChanged?: (volume: VolumeNumber) => void;
   /** Called with the reason when a shard has refused acknowledged changes. */
   readonly onChangesLost?: (volume: VolumeNumber, reason: unknown) => void;
   /**
@@ -239,6 +243,17 @@ export class ClusterClient {
   }
 
   /**
+   * Asks a volume's shard on behalf of a watcher. A peek shows this client's own changes, which are sent first. Throws ESTALE or
+   * ENOENT if the volume is gone, and outages.
+   */
+  async watch<V extends WatchView>(volume: VolumeNumber, view: V): Promise<ViewAnswers[V['view']]> {
+    const record = this.volumes.knownByNumber(volume) ?? (await this.volumes.byNumber(volume));
+    const { volumes } = this.#opened;
+    const source = view.view.startsWith('peek') ? volumes : volumes.session;
+    return source.view(addressOf(record), view);
+  }
+
+  /**
    * Runs `work` with write-back for a volume, as a mount has it, and resolves when all its changes
    * are committed. After a failure they are missing from one point on (P2), provided that the work
    * has no call in flight when it ends. The work never continues after a rollback, or in another
@@ -366,6 +381,7 @@ export class ClusterClient {
         },
       },
       isInUse: this.#options.isInUse,
+      onChanged: this.#options.onChanged,
       onChangesLost: this.#options.onChangesLost,
       onSessionEnded: (ended) => this.#sessionEnds.ended(ended),
     });

@@ -92,14 +92,14 @@ export class StageFiles {
     entries: readonly { readonly name: string }[],
     { from, to }: Readonly<Record<'from' | 'to', NodeReference>>,
   ): Promise<void> {
-    return inParallel(entries, ({ name }) =>
-      this.fileSystem.rename(
+    return inParallel(entries, async ({ name }) => {
+      await this.fileSystem.rename(
         { parent: from, name },
         { parent: to, name },
         'noreplace',
         this.context(),
-      ),
-    );
+      );
+    });
   }
 
   /** Moves the content of a stage up into the root, and removes the stage with the notes in it. The root's times stay as they were kept. */

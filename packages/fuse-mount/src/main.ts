@@ -36,6 +36,7 @@ import { callerMayMount } from './device/caller.ts';
 import { leaveLogin } from './device/leave-login.ts';
 import { showVolumes } from './device/volumes-mount.ts';
 import { VolumeFences } from './fencing/fences.ts';
+import type { ChangeSource } from './inotify/change-source.ts';
 import { brokenFlags } from './quirks/broken-flags.ts';
 import { holderOf } from './restart/holder.ts';
 import { clearState, loadInit, memoryDirectory, STATE_FILE } from './restart/restart.ts';
@@ -75,6 +76,7 @@ async function run(options: DaemonOptions): Promise<number> {
     journalDirectory,
     isInUse: (volume) => runningServers.runIn(volume),
     isUpgrading: () => holderOf(stateDirectory) !== undefined,
+    onChanged: (volume) => server.changedElsewhere(volume),
     onChangesLost: (volume, error) => reports.log.error({ event: 'changes.lost', volume, error }),
     onChangesDamaged: (where) =>
       reports.log.error({ event: 'changes.damaged', where, message: DAMAGED }),
@@ -157,8 +159,13 @@ function namespaceOf(
     },
   });
   const { volumes } = client;
+  const source: ChangeSource = {
+    ask: (volume, view) => client.watch(volume, view),
+    nameOf: async (volume) => (await volumes.byNumber(volume)).name,
+  };
   return {
     fileSystem,
+    inotify: { source, workers },
     hasImage: (volume: VolumeNumber) => blocks.images.has(volume),
     limitsOf: (volume: VolumeNumber) =>
       volumes.recentPolicy(volume) ?? volumes.knownByNumber(volume)?.policy,

@@ -3,6 +3,7 @@ import {
   type BaseView,
   HoldfastError,
   INTERNAL_SESSION,
+  isWatchView,
   type SessionId,
   type View,
   type ViewAnswers,
@@ -27,6 +28,7 @@ import { checkReachable, checkVolumeName } from './gc/trash.ts';
 import { checkName, entryOf } from './namespace/dentries.ts';
 import { attributesOf, directoryOf, fileOf, inodeOf } from './namespace/inodes.ts';
 import { listEntries } from './namespace/listing.ts';
+import { answerWatcher } from './namespace/peek.ts';
 import { shownXattrs, type Xattrs, xattrsOf } from './namespace/xattr-entries.ts';
 import { withCaching, withCachingOfName } from './no-cache/subtrees.ts';
 import { conflictingLock, holdersOf, type LockHolder } from './operations/locks.ts';
@@ -78,6 +80,8 @@ export async function view<V extends View>(
 /** Queries that scan a tree together with its bases. */
 const SCANS_BASES: ReadonlySet<View['view']> = new Set<View['view']>([
   'read-directory',
+  'peek-directory',
+  'peek-path',
   'seek',
   'data-ranges',
   'difference',
@@ -124,6 +128,10 @@ const BESIDE_EXCLUSIVE: ReadonlySet<View['view']> = new Set<View['view']>([
   'chunk-users',
 ]);
 
+function recallsNothing(wanted: View): boolean {
+  return wanted.at !== undefined || BESIDE_EXCLUSIVE.has(wanted.view) || isWatchView(wanted);
+}
+
 /**
  * The session that must write back before a query is answered, because it has a write delegation of
  * the volume. Undefined if there is none in the way.
@@ -132,7 +140,7 @@ export function writerToAsk(
   state: StateSource,
   { session, volume: home, view: wanted }: ViewRequest,
 ): SessionId | undefined {
-  if (wanted.at !== undefined || BESIDE_EXCLUSIVE.has(wanted.view)) return undefined;
+  if (recallsNothing(wanted)) return undefined;
   const holder = exclusiveHolderOf(state, home);
   // A session outside a single-host volume sees the root as the shard knows it, and recalls
   // nothing.
@@ -147,8 +155,7 @@ export function conflictingDelegations(
   { session, volume: home, view: wanted }: ViewRequest,
 ): readonly SubtreeDelegation[] {
   // Only holders ask for 'records', and they use only those that their own delegations cover.
-  const isBeside = BESIDE_EXCLUSIVE.has(wanted.view) || wanted.view === 'records';
-  if (wanted.at !== undefined || isBeside) return [];
+  if (recallsNothing(wanted) || wanted.view === 'records') return [];
   const transaction = new Transaction(state);
   const volume = presentTree(transaction, home);
   if (transaction.read(VOLUME, volumeKey(volume)) === undefined) return [];
@@ -258,6 +265,7 @@ function answerOf(
   context: Context,
   wanted: View,
 ): Answer<View['view']> | Promise<Answer<View['view']>> {
+  if (isWatchView(wanted)) return answerWatcher(state, context, wanted);
   switch (wanted.view) {
     case 'lookup':
       return lookup(context, wanted);

@@ -52,6 +52,7 @@ export * from './shard/owner-operations.ts';
 export * from './shard/remote-clones.ts';
 export * from './shard/session-notice.ts';
 export * from './shard/views.ts';
+export * from './shard/watch-views.ts';
 export { hostPortForShell, parseHostPort } from './text/host-port.ts';
 export { FILE_SYSTEM_TYPE, type MountEntry, parseMountinfo } from './text/mountinfo.ts';
 export { parsePeriod, periodText } from './text/period.ts';

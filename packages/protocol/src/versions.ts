@@ -35,6 +35,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Clones and rolled back volumes are flattened, share chunks, and borrow them from other shards. A clone's origin can be destroyed.
  *    Idle shards send fewer heartbeats, and Raft's messages count as signs of life.
  *    A no-cache directory without subdirectories can be delegated, and peers tell writers how full they are.
+ *    Mounts follow the changes of watched files.
  */
 export const FEATURE_LEVEL: number = 4;
 

@@ -16,9 +16,9 @@ import { whyInvalid } from './invalid-entries.ts';
 
 /**
  * Called right after each command that changed something was applied here. Each step of a batch is
- * reported like a command of its own. Refused and repeated commands are not reported.
+ * reported like a command of its own. Refused and repeated commands are not reported. `index`: of the log's entry.
  */
-export type AppliedListener = (command: Command, answer: OperationAnswer) => void;
+export type AppliedListener = (command: Command, answer: OperationAnswer, index: number) => void;
 
 /** A volume shard on one replica: the metadata state machine over the shard's part of the store. */
 export class VolumeShard implements StateMachine {
@@ -61,7 +61,7 @@ export class VolumeShard implements StateMachine {
     const results: CommandResult[] = [];
     let bytes = 0;
     for (const { data, index } of entries) {
-      const result = this.#applyOne(data);
+      const result = this.#applyOne(data, index);
       if (result === undefined) break;
       this.#marks.applied(index, () => this.state.digest);
       results.push(result);
@@ -97,7 +97,7 @@ export class VolumeShard implements StateMachine {
   }
 
   /** Returns undefined, and changes nothing, if this build does not know the entry. Its leader has found it valid. */
-  #applyOne(data: Uint8Array): CommandResult | undefined {
+  #applyOne(data: Uint8Array, index: number): CommandResult | undefined {
     let command: Command;
     try {
       command = decode<Command>(data);
@@ -110,14 +110,14 @@ export class VolumeShard implements StateMachine {
       return undefined;
     if (!result.ok || isRepeated) return result;
     for (const { timeNs, operation, answer } of steps ?? [])
-      this.#notify({ ...command, timeNs, operation }, answer);
+      this.#notify({ ...command, timeNs, operation }, answer, index);
     const isOnlySteps = command.operation.op === 'batch' && steps !== undefined;
-    if (!isOnlySteps) this.#notify(command, result.answer);
+    if (!isOnlySteps) this.#notify(command, result.answer, index);
     return result;
   }
 
-  #notify(command: Command, answer: OperationAnswer): void {
-    for (const listener of this.#listeners) listener(command, answer);
+  #notify(command: Command, answer: OperationAnswer, index: number): void {
+    for (const listener of this.#listeners) listener(command, answer, index);
   }
 
   /** An undecodable record fails only the commands that need it. The rest stays usable. */

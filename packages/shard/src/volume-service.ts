@@ -51,7 +51,7 @@ import {
 import { pauseLost, VolumePauses } from './pauses.ts';
 import { isDelegated, type Refusal, refusalOf } from './refusals.ts';
 import { type BlockedVolume, BlockedVolumes } from './sessions/blocked-volumes.ts';
-import { SessionCallbacks } from './sessions/callbacks.ts';
+import { SessionCallbacks, type SessionReply } from './sessions/callbacks.ts';
 import {
   type SessionChannel,
   type SessionHeartbeat,
@@ -61,6 +61,7 @@ import {
 import { LockWaits } from './sessions/lock-waits.ts';
 import { waitUntilLeft } from './sessions/single-host.ts';
 import type { VolumeShard } from './shard.ts';
+import { Watchers } from './watching/watchers.ts';
 
 /** What {@link VolumeService} works with. */
 export interface VolumeServiceOptions extends BackgroundOptions {
@@ -97,6 +98,7 @@ export class VolumeService {
   readonly #callbacks: SessionCallbacks;
   readonly #revocations: Revocations;
   readonly #lockWaits: LockWaits;
+  readonly #watchers: Watchers;
   readonly #background: BackgroundWork;
   readonly #base: PartialClonesParts;
   readonly #now: () => number;
@@ -139,6 +141,7 @@ export class VolumeService {
     this.#delegator = this.#makeDelegator();
     this.#callbacks = new SessionCallbacks(this.leases.notify.bind(this.leases));
     this.#lockWaits = new LockWaits(state, this.#now);
+    this.#watchers = this.#makeWatchers();
     const { workers = new Workers() } = options;
     this.#sweeps = workers.add('session-leases', SWEEP_MS, async () => this.#sweep());
     const look = toldAsOutage(options.queryBase);
@@ -146,13 +149,27 @@ export class VolumeService {
     const clocks = { now: this.#now, nowNs: this.#nowNs };
     const led = { shard: shard.shard, state, look, propose: this.#propose.bind(this), ...clocks };
     this.#background = new BackgroundWork(led, { ...options, workers });
-    this.#stopListening = shard.onApplied((command, answer) => {
+    this.#stopListening = shard.onApplied((command, answer, index) => {
       this.leases.applied(command, answer);
       this.#background.applied(command, answer);
       this.#recalls.applied(command);
       this.blocked.applied(command);
       this.#callbacks.applied(command);
       this.#lockWaits.applied(command);
+      this.#watchers.applied(command, answer, index);
+    });
+  }
+
+  #makeWatchers(): Watchers {
+    const shard = this.#shard;
+    shard.onInstalled(() => this.#watchers.installed(shard.applied));
+    return new Watchers({
+      state: shard.state,
+      applied: shard.applied,
+      isLeader: () => this.#options.raft.isLeader(this.#id),
+      notify: (session, notice) => this.leases.notify(session, notice),
+      askWriter: (...question) => this.#callbacks.ask(...question),
+      now: this.#now,
     });
   }
 
@@ -236,6 +253,7 @@ export class VolumeService {
     this.#delegator.forget();
     this.#callbacks.release();
     this.#lockWaits.release();
+    this.#watchers.release();
     void this.#background.stop();
   }
 
@@ -480,6 +498,9 @@ export class VolumeService {
       }
     });
     if (view.view === 'records') return { ...answer, applied: this.#shard.applied };
+    if (view.view === 'changes') return this.#watchers.changes({ volume, session, view });
+    if (view.view === 'open-for-writing')
+      return this.#watchers.openForWriting(volume, view, signal);
     if (view.view === 'wait-for-lock' && 'isFree' in answer && !answer.isFree) {
       return this.#lockWaits.wait({ volume, session, view }, signal);
     }
@@ -537,8 +558,8 @@ export class VolumeService {
   }
 
   /** A session's answer to a notice that has a question. */
-  answered(session: SessionId, question: string, isUsed?: boolean): void {
-    this.#callbacks.answered(session, question, isUsed);
+  answered(session: SessionId, question: string, reply?: SessionReply): void {
+    this.#callbacks.answered(session, question, reply);
   }
 
   /**

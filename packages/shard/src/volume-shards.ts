@@ -19,6 +19,7 @@ import {
   type CommandResult,
   HoldfastError,
   INTERNAL_SESSION,
+  type InodeNumber,
   type IntentLogId,
   isSessionId,
   LIMITS,
@@ -32,6 +33,7 @@ import {
   type View,
   type ViewAnswers,
   type VolumeNumber,
+  WATCH_ITEMS_MAX,
 } from '@holdfast/protocol';
 import { pause } from '@holdfast/runtime';
 import { LevelState, LevelStore, type LevelStoreOptions } from '@holdfast/state-store';
@@ -70,6 +72,7 @@ export interface VolumeShardsOptions extends Omit<VolumeServiceOptions, 'raft'>,
 const SHARD = z.int().min(1).max(65_534) as unknown as z.ZodType<ShardId>;
 const SESSION = z.custom<SessionId>(isSessionId, 'a session has an id of 16 hexadecimal digits');
 const VOLUME = z.int().min(0).max(LIMITS.volumesMax) as unknown as z.ZodType<VolumeNumber>;
+const INODE = z.int().min(1) as unknown as z.ZodType<InodeNumber>;
 // The content of commands and queries is validated later, by the same functions that check it when
 // it is applied.
 const EXECUTE = shapeOf(
@@ -92,6 +95,7 @@ const ANSWER = shapeOf(
     session: SESSION,
     question: z.uuid(),
     isUsed: z.boolean().optional(),
+    inos: z.array(INODE).max(WATCH_ITEMS_MAX).optional(),
   }),
 );
 const EVERYONE = ['client', 'node', 'admin'] as const;
@@ -311,9 +315,9 @@ export class VolumeShards {
     });
     server.handle('meta.keepalive', EVERYONE, KEEPALIVE, (request) => this.#keepalive(request));
     server.handle('meta.answer', EVERYONE, ANSWER, async ({ header, peer }) => {
-      const { shard, session, question, isUsed } = header;
+      const { shard, session, question, ...reply } = header;
       if (!this.#isOwn(peer, shard, session)) await this.#checkOwn(peer, shard, session);
-      this.service(shard).answered(session, question, isUsed);
+      this.service(shard).answered(session, question, reply);
       return { header: {} };
     });
   }

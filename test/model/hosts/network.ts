@@ -149,7 +149,7 @@ export class Wire {
         return { ...answer, hasAmpleSpace: true };
       }
       case 'meta.answer':
-        service.answered(session as never, question as never, isUsed as never);
+        service.answered(session as never, question as never, { isUsed } as never);
         return {};
       default:
         throw new Error(`nobody answers ${method}`);

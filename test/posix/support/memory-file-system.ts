@@ -14,6 +14,7 @@ import {
   type NodeReference,
   type Opened,
   type PlacedBytes,
+  type Renamed,
   type RenameFlag,
   type RequestContext,
   type SpaceAnswer,
@@ -222,8 +223,8 @@ export class MemoryFileSystem implements FileSystem {
     to: { parent: NodeReference; name: string },
     flag: RenameFlag,
     context: RequestContext,
-  ): Promise<void> {
-    return this.#changes.once('rename', context, () => {
+  ): Promise<Renamed> {
+    await this.#changes.once('rename', context, () => {
       const moved = this.#child(from.parent, from.name);
       const source = this.#directory(from.parent);
       const target = this.#directory(to.parent);
@@ -243,6 +244,7 @@ export class MemoryFileSystem implements FileSystem {
       this.#table.enter(target, to.name, moved);
       if (flag === 'whiteout') this.#table.enterWhiteout(source, from.name, context);
     });
+    return {};
   }
 
   async open(

@@ -17,6 +17,7 @@ import {
   type OperationAnswer,
   type PlacedBytes,
   type ReadFrozen,
+  type Renamed,
   type RenameFlag,
   type RequestContext,
   ROOT_INODE,
@@ -190,7 +191,7 @@ export class ClusterFileSystem implements FileSystem {
     to: { parent: NodeReference; name: string },
     flag: RenameFlag,
     context: RequestContext,
-  ): Promise<void> {
+  ): Promise<Renamed> {
     refuseAcross(from.parent.volume, to.parent.volume);
     if (isRoot(from.parent)) throw new HoldfastError('EPERM', 'volumes cannot be renamed');
     const operation: Operation = {
@@ -202,7 +203,11 @@ export class ClusterFileSystem implements FileSystem {
       flag,
       ...(flag === 'whiteout' && { uid: context.uid, gid: context.gid }),
     };
-    this.#orphaned(from.parent.volume, await this.#change(from.parent, operation, context));
+    const answer = await this.#change(from.parent, operation, context);
+    this.#orphaned(from.parent.volume, answer);
+    const { attributes, replaced, whiteout } = answer;
+    const keepsName = flag === 'exchange' || replaced?.ino === attributes?.ino;
+    return { from: keepsName ? replaced : whiteout, to: attributes };
   }
 
   async open(
@@ -210,7 +215,7 @@ export class ClusterFileSystem implements FileSystem {
     options: { write: boolean; truncate: boolean; killPrivileges?: boolean },
     context: RequestContext,
   ): Promise<Opened> {
-    this.#inUse.opened(node); // counted first: an orphan notice in between must see it
+    this.#inUse.opened(node, options); // counted first: an orphan notice in between must see it
     await this.#volumes.get(node.volume)?.leaving.over();
     try {
       const { truncate, killPrivileges = false } = options;
@@ -227,13 +232,13 @@ export class ClusterFileSystem implements FileSystem {
       const isCloseToOpen = !isAlone && record.policy.consistency === 'close-to-open';
       return { isAlone, ...(isCloseToOpen && { isCloseToOpen }), ...known };
     } catch (error) {
-      void this.#inUse.closed(node);
+      void this.#inUse.closed(node, options);
       throw staleWhenGone(error);
     }
   }
 
-  reopen(node: NodeReference, { isAlone }: Opened): void {
-    this.#inUse.opened(node);
+  reopen(node: NodeReference, { write, isAlone }: { write: boolean } & Opened): void {
+    this.#inUse.opened(node, { write });
     this.#volumes.reopened(node.volume, { isAlone });
   }
 
@@ -241,8 +246,8 @@ export class ClusterFileSystem implements FileSystem {
     this.#inUse.opened(node, { isDirectory: true });
   }
 
-  async release(node: NodeReference): Promise<void> {
-    await this.#inUse.closed(node);
+  async release(node: NodeReference, options: { write: boolean }): Promise<void> {
+    await this.#inUse.closed(node, options);
   }
 
   forgotten(node: NodeReference, times: number): void {

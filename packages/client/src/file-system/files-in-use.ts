@@ -85,6 +85,7 @@ interface Lane {
 export class FilesInUse {
   readonly #options: FilesInUseOptions;
   readonly #open = new Map<string, number>();
+  readonly #openForWriting = new Map<string, number>();
   /** The open inodes that are not directories. */
   readonly #files = new Map<VolumeNumber, Set<InodeNumber>>();
   /** Lookups of each inode that are not yet forgotten, in the current period and the one before. */
@@ -119,11 +120,17 @@ export class FilesInUse {
   }
 
   /** Counts one more open. */
-  opened(node: NodeReference, { isDirectory = false } = {}): void {
+  opened(node: NodeReference, { isDirectory = false, write = false } = {}): void {
     const key = nodeKey(node);
+    if (write) this.#openForWriting.set(key, (this.#openForWriting.get(key) ?? 0) + 1);
     if (!isDirectory)
       this.#files.set(node.volume, (this.#files.get(node.volume) ?? new Set()).add(node.ino));
     this.#open.set(key, (this.#open.get(key) ?? 0) + 1);
+  }
+
+  /** Whether a program on this host may still write a file. */
+  isOpenForWriting(node: NodeReference): boolean {
+    return this.#openForWriting.has(nodeKey(node));
   }
 
   /** The open files of a volume. Open directories do not prevent leaving it, and are left out. */
@@ -135,8 +142,11 @@ export class FilesInUse {
    * Counts one close. If that leaves an orphan unused, resolves when the shard has released it, or
    * at once if the release has to queue.
    */
-  async closed(node: NodeReference): Promise<void> {
+  async closed(node: NodeReference, { write = false } = {}): Promise<void> {
     const key = nodeKey(node);
+    const writers = write ? (this.#openForWriting.get(key) ?? 0) - 1 : 0;
+    if (writers > 0) this.#openForWriting.set(key, writers);
+    else if (write) this.#openForWriting.delete(key);
     const count = (this.#open.get(key) ?? 0) - 1;
     if (count > 0) this.#open.set(key, count);
     else {

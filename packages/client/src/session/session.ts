@@ -315,7 +315,7 @@ export class Session {
           'meta.view',
           { shard, session: session.id, volume, view },
           signal,
-          { isLongPoll: view.view === 'wait-for-lock' },
+          { isLongPoll: view.view === 'wait-for-lock' || 'waits' in view },
         );
         if ('tickets' in header) this.#options.onTickets?.(header.tickets);
         return header;

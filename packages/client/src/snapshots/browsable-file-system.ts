@@ -14,6 +14,7 @@ import {
   type NodeReference,
   type Opened,
   type PlacedBytes,
+  type Renamed,
   type RenameFlag,
   type RequestContext,
   ROOT_INODE,
@@ -173,11 +174,11 @@ export class BrowsableFileSystem implements FileSystem {
     to: { parent: NodeReference; name: string },
     flag: RenameFlag,
     context: RequestContext,
-  ): Promise<void> {
+  ): Promise<Renamed> {
     const live = this.#changeable(from.parent, to.parent);
     if (await this.#isReserved(from, context)) throw inUse();
     await this.#refuseReserved(to, context);
-    await live.rename(from, to, flag, context);
+    return live.rename(from, to, flag, context);
   }
 
   async open(

@@ -53,6 +53,8 @@ export interface OpenVolumesOptions {
   readonly isInUse?: ((volume: VolumeNumber) => boolean) | undefined;
   /** Called with the reason when a shard has refused acknowledged changes. */
   readonly onChangesLost?: ((volume: VolumeNumber, reason: unknown) => void) | undefined;
+  /** Called when another host has changed a volume without recalling this one's read delegation. */
+  readonly onChanged?: ((volume: VolumeNumber) => void) | undefined;
   /** Called with the volumes of a shard that has ended the session. */
   readonly onSessionEnded?: (volumes: readonly VolumeNumber[]) => void;
 }
@@ -286,17 +288,30 @@ export class OpenVolumes {
     const { shard, session, notice } = header;
     if (!('question' in notice)) return;
     const reply = async (): Promise<void> => {
-      const isUsed = await this.#isStillUsed(shard, notice);
-      const answer = { shard, session, question: notice.question, isUsed };
+      const used =
+        notice.notice === 'open-for-writing'
+          ? { inos: await this.#openForWriting(notice) }
+          : { isUsed: await this.#isStillUsed(shard, notice) };
+      const answer = { shard, session, question: notice.question, ...used };
       await this.#options.session.cluster.callLeader(shard, 'meta.answer', answer);
     };
     // After an outage the shard asks again.
     reply().catch(leaveRefusal);
   }
 
+  /** What was written to the closed files is sent first, so that a watcher hears of their last write before their close. */
+  async #openForWriting({
+    volume,
+    inos,
+  }: Extract<SessionNotice, { notice: 'open-for-writing' }>): Promise<InodeNumber[]> {
+    const open = inos.filter((ino) => this.inUse.isOpenForWriting({ volume, ino }));
+    if (open.length < inos.length) await this.get(volume)?.changes.sync();
+    return open;
+  }
+
   async #isStillUsed(
     shard: ShardId,
-    notice: Extract<SessionNotice, { question: string }>,
+    notice: Extract<SessionNotice, { notice: 'volume-wanted' | 'confirm-locks' }>,
   ): Promise<boolean> {
     const { volume } = notice;
     if (notice.notice === 'volume-wanted') {
@@ -311,6 +326,8 @@ export class OpenVolumes {
   #noticed(shard: ShardId, notice: SessionNotice): void {
     if (notice.notice === 'orphans')
       this.inUse.orphaned(notice.volume, notice.inos, { directories: notice.directories ?? [] });
+    if (notice.notice === 'changed') this.#options.onChanged?.(notice.volume);
+    if (notice.notice === 'watched') this.get(notice.volume)?.changes.watched();
     if (notice.notice !== 'recall' && notice.notice !== 'recall-if-idle') return;
     // The delegation may stem from an earlier process.
     const open = this.at({ shard, volume: notice.volume });

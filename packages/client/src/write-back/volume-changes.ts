@@ -363,6 +363,11 @@ export class VolumeChanges {
     }
   }
 
+  /** See the notice 'watched'. */
+  watched(): void {
+    this.#sender.watched();
+  }
+
   /** As Session.view. */
   view<V extends View>(view: V, signal?: AbortSignal): Promise<ViewAnswers[V['view']]> {
     this.#countMemory();

@@ -20,7 +20,10 @@ export const ATTRIBUTE_HANDLERS: HandlerTable<'getattr' | 'setattr'> = {
     const rights = fileSystem.knownRights(request.node);
     if (rights !== undefined && isCheckingPermission(request.pid))
       return attributesReply(rights, state, encode);
+    const beforeReply =
+      handle === undefined ? state.watches?.askedForAttributes(request) : undefined;
     const answer = await fileSystem.getAttributes(request.node, request);
+    beforeReply?.();
     const inode = handles.inodes.get(request.node);
     if (inode?.isBuffered) await catchUpWith(answer, inode, state);
     const told = file?.isCloseToOpen ? state.closeToOpen.beforeRead(answer) : answer;

@@ -78,7 +78,8 @@ async function list(
   const firstOfMore = page.end ? undefined : entries[0];
   for (const entry of entries) {
     const isFresh = entry !== firstOfMore && freshEntries.has(request.node, entry, nowMs);
-    if (!plus || entry.isDelegated || isFresh) {
+    const isEarly = state.watches?.listed(request.node, entry) === true;
+    if (!plus || entry.isDelegated || isFresh || isEarly) {
       if (listing.addName(entry)) continue;
       break;
     }

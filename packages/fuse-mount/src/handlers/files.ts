@@ -74,6 +74,7 @@ export const FILE_HANDLERS: HandlerTable<Files> = {
     if (isMadeByServer(name))
       state.onServerFile({ directory: request.node, name, pid: request.pid });
     state.movedDirectories.told({ parent: request.node, name }, answer);
+    state.watches?.changedHere({ parent: request.node, name }, answer.attributes);
     invalidator.nameAnswered(request, name, answer);
     const generation = handles.generation(answer.node);
     const file = { generation, handle, openFlags: replyFlagsOf(handle, state) };

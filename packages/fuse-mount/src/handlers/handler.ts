@@ -7,6 +7,7 @@ import type { Reply } from '../device/channel.ts';
 import type { AppendOrder } from '../inodes/append-order.ts';
 import type { OpenHandles } from '../inodes/handles.ts';
 import type { OwnerRights } from '../inodes/owner-rights.ts';
+import type { Watches } from '../inotify/watches.ts';
 import { emptyReply, encodeAttributes, encodeEntry } from '../kernel/encode.ts';
 import type { BodyOf, RequestName } from '../kernel/requests.ts';
 import type { DeferredRelease } from '../locks/deferred-release.ts';
@@ -49,6 +50,8 @@ export interface MountState {
   readonly movedDirectories: MovedDirectories;
   readonly ownerRights: OwnerRights;
   readonly freshEntries: FreshEntries;
+  /** Absent if the file system has no other hosts. */
+  readonly watches: Watches | undefined;
   /** For each open directory, the cookie before which its listing ends. */
   readonly listingEnds: Map<number, number>;
   /** For each open directory, how long the names of its last page were on average. */
@@ -85,8 +88,9 @@ export function done(): Reply {
 /** Prepares attributes for the kernel: records their owner and size, and makes them uncacheable while the file's pages may be stale. */
 export function kept<Answer extends NodeAnswer>(
   answer: Answer,
-  { handles, invalidator, mappedPages, ownerRights }: MountState,
+  { handles, invalidator, mappedPages, ownerRights, watches }: MountState,
 ): Answer {
+  watches?.answered(answer);
   ownerRights.told(answer);
   const { node } = answer;
   const inode = handles.inodes.get(node);

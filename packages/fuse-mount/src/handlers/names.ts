@@ -30,8 +30,11 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     try {
       answer = await state.fileSystem.lookup(request.node, name, request);
     } catch (error) {
-      if (codeOf(error) === 'ENOENT') state.movedDirectories.told({ parent: request.node, name });
-      const validMs = absentForMs(error);
+      if (codeOf(error) !== 'ENOENT') throw error;
+      state.movedDirectories.told({ parent: request.node, name });
+      const early = state.watches?.lookedUp(request, name);
+      if (early !== undefined) await early;
+      const validMs = early === undefined ? absentForMs(error) : 0;
       if (validMs === 0 || !state.invalidator.absenceAnswered(request, name, validMs)) throw error;
       return encodeAbsence(request.node, validMs);
     }
@@ -43,6 +46,11 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     if (dropping !== undefined) {
       await dropping;
       answer = { ...answer, validMs: 0 }; // a recall may have come and gone meanwhile
+    }
+    const early = state.watches?.lookedUp(request, name, answer);
+    if (early !== undefined) {
+      await early;
+      answer = { ...answer, validMs: 0 };
     }
     return entryReply(unlessDropped(answer), name, request, state);
   },
@@ -79,24 +87,27 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
         state.fileSystem.link(node, request.node, newName, request),
       );
       state.linksTriedAgain.delete(request.pid);
+      state.watches?.changedHere({ parent: request.node, name: newName }, answer.attributes);
       return entryReply(answer, newName, request, state);
     } catch (error) {
       throw worthAnotherTry(error, request, state) ? new HoldfastError('ESTALE') : error;
     }
   },
 
-  unlink: async ({ name }, request, { fileSystem, ownerRights }) => {
+  unlink: async ({ name }, request, { fileSystem, ownerRights, watches }) => {
     const { node } = request;
     await ownerRights.remove(request, [node], (context) => fileSystem.unlink(node, name, context));
+    watches?.changedHere({ parent: node, name });
     return done();
   },
 
-  rmdir: async ({ name }, request, { fileSystem, ownerRights, unlockedStores }) => {
+  rmdir: async ({ name }, request, { fileSystem, ownerRights, unlockedStores, watches }) => {
     const { node } = request;
     await unlockedStores.beforeNamesChange(node.volume);
     await ownerRights.remove(request, [node], (context) =>
       fileSystem.removeDirectory(node, name, context),
     );
+    watches?.changedHere({ parent: node, name });
     return done();
   },
 
@@ -112,9 +123,11 @@ export const NAME_HANDLERS: HandlerTable<Names> = {
     invalidator.namesMoving(from, to);
     if (flag === 'exchange') invalidator.namesMoving(to, from);
     await state.unlockedStores.beforeNamesChange(newParent.volume);
-    await ownerRights.remove(request, [request.node, newParent], (context) =>
-      fileSystem.rename(from, to, flag, context),
-    );
+    await ownerRights.remove(request, [request.node, newParent], async (context) => {
+      const renamed = await fileSystem.rename(from, to, flag, context);
+      state.watches?.changedHere(from, renamed.from);
+      state.watches?.changedHere(to, renamed.to);
+    });
     state.movedDirectories.renamed(from, to, { isExchange: flag === 'exchange' });
     return done();
   },
@@ -129,6 +142,7 @@ async function make(
   refuseMark(request.node, name);
   const answer = await state.fileSystem.create(request.node, name, options, request);
   state.ownerRights.settled(answer, request);
+  state.watches?.changedHere({ parent: request.node, name }, answer.attributes);
   if (isMadeByServer(name)) state.onServerFile({ directory: request.node, name, pid: request.pid });
   return entryReply(answer, name, request, state);
 }

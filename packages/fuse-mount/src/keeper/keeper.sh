@@ -168,7 +168,7 @@ adopt_device() {
 forget_state() {
   rm -rf "$state/restarts" "$state/init.json" "$state/handles" "$state/locks" "$state/ended-locks" \
     "$state/void.json" "$state/watermark" "$state/metrics.sock" "$state/session" "$state/unsent" \
-    "$state/sent" "$state/pages" "$state/requests" "$state/images" "$state/servers" "$state/memory" "$state/holder"
+    "$state/sent" "$state/pages" "$state/requests" "$state/images" "$state/servers" "$state/watches.json" "$state/memory" "$state/holder"
   # Not with the others: it may have a mount.
   rmdir "$state/volumes" 2>/dev/null || :
 }

@@ -38,6 +38,8 @@ export const OPEN_REPLY = {
   /** Reads and writes always reach the daemon, whatever the kernel has cached. */
   directIo: 1 << 0,
   keepCache: 1 << 1,
+  /** close(2) writes no pages back, and sends no FLUSH. */
+  noFlush: 1 << 5,
 } as const;
 
 /** Which fields of SETATTR count. */

@@ -62,6 +62,17 @@ export class MovedDirectories {
     });
   }
 
+  /** Where the kernel may have a directory: only under a name, under others too, only under others, or nowhere that is known. */
+  placeOf(
+    directory: NodeReference,
+    name: KernelName,
+  ): 'here' | 'here-too' | 'elsewhere' | 'unknown' {
+    const names = this.#names.get(nodeKey(directory));
+    if (names === undefined) return 'unknown';
+    if (!names.has(keyOf(name))) return 'elsewhere';
+    return names.size === 1 ? 'here' : 'here-too';
+  }
+
   /** Records a rename by a program on this host, for which the kernel moves the names itself. */
   renamed(
     from: KernelName,

@@ -43,6 +43,8 @@ export const STATE_FILE = {
   images: 'images',
   /** The database servers that have started on this mount. */
   servers: 'servers',
+  /** How far the changes of other hosts are announced to inotify. */
+  watches: 'watches.json',
   /** Where the running daemon serves its metrics. */
   metrics: 'metrics.sock',
   /** Directory of the client's session. */
@@ -50,7 +52,10 @@ export const STATE_FILE = {
 } as const;
 
 /** The path of frequently written state. It is in the keeper's tmpfs if the state directory is on a disk. */
-export function memoryDirectory(directory: string, what: 'session' | 'pages' | 'requests'): string {
+export function memoryDirectory(
+  directory: string,
+  what: 'session' | 'pages' | 'requests' | 'watches',
+): string {
   const memory = join(directory, 'memory');
   // Not existsSync, which takes any failure for absence: the unsent changes would be passed over.
   return join(statSync(memory, { throwIfNoEntry: false }) ? memory : directory, STATE_FILE[what]);

@@ -10,6 +10,8 @@ import { hasFatalSignal } from '../device/fatal-signal.ts';
 import type { VolumeFences } from '../fencing/fences.ts';
 import type { Handler, MountState } from '../handlers/handler.ts';
 import { HANDLERS } from '../handlers/table.ts';
+import type { ReplayerReply } from '../inotify/replayer/replayer-answers.ts';
+import type { Watches } from '../inotify/watches.ts';
 import { SILENT_OPCODES } from '../kernel/abi.ts';
 import { type Dialect, decodeRequest } from '../kernel/decode.ts';
 import { WRITE_FLAG } from '../kernel/flags.ts';
@@ -29,6 +31,8 @@ import { PendingRequest } from './pending-request.ts';
 
 /** The kernel holds some write-backs back until others are answered. The limit is for programs that never cease to store. */
 const WRITE_BACK_ROUNDS = 4;
+
+type ReplayerReplyTo = Watches['answerReplayer'];
 
 /** Receives the events of a mount. */
 export interface MountObserver {
@@ -55,6 +59,7 @@ export class Dispatcher implements ChannelListener {
   readonly #observer: MountObserver;
   readonly #fences: VolumeFences | undefined;
   readonly #hasImage: ((volume: VolumeNumber) => boolean) | undefined;
+  readonly #replayerReplyTo: ReplayerReplyTo | undefined;
   readonly #dialect: () => Dialect | undefined;
   readonly #onInit: (body: InitRequest, header: RequestHeader) => Reply;
   readonly #onRead: (header: RequestHeader, oldest: number) => void;
@@ -85,6 +90,7 @@ export class Dispatcher implements ChannelListener {
     /** See MountServerOptions. */
     readonly hasImage?: ((volume: VolumeNumber) => boolean) | undefined;
     readonly limitsOf?: LimitsOf | undefined;
+    readonly replayerReplyTo?: ReplayerReplyTo;
     /** The layout of requests, once INIT has agreed on it. Called for each request. */
     readonly dialect: () => Dialect | undefined;
     /** Decides on INIT; throws to refuse the connection. */
@@ -106,6 +112,7 @@ export class Dispatcher implements ChannelListener {
       // Otherwise the next daemon gets it again.
       if (!this.#channel.isClosed) this.#admission.admit(admitted);
     });
+    this.#replayerReplyTo = options.replayerReplyTo;
     this.#dialect = options.dialect;
     this.#onInit = options.onInit;
     this.#onRead = options.onRead;
@@ -257,9 +264,25 @@ export class Dispatcher implements ChannelListener {
   }
 
   #letIn(admitted: Admitted): void {
+    if (this.#answerReplayer(admitted)) return;
     if (isLockWait(admitted.body)) this.#startLockWait(admitted.request, admitted.body);
     else this.#limits.admit(admitted);
     if (this.#channel.isNotifying) this.#limits.unlockPages();
+  }
+
+  /** The requests of the inotify replayer are no program's work. They wait in no queue, and count in no limit or metric. */
+  #answerReplayer({ request, body }: Admitted): boolean {
+    const answer = this.#replayerReplyTo?.(body, request);
+    const send = (reply: ReplayerReply): void => {
+      if (this.#channel.isClosed) return;
+      request.markAnswered();
+      this.#inFlight.delete(request.requestId);
+      if (typeof reply === 'number') this.#channel.replyError(request, reply);
+      else this.#channel.reply(request, reply);
+    };
+    if (answer instanceof Promise) void answer.then(send);
+    else if (answer !== undefined) send(answer);
+    return answer !== undefined;
   }
 
   /**

@@ -22,10 +22,12 @@ import { refuseAll } from '../device/refuse-all.ts';
 import { runnableTicksOf } from '../device/thread-state.ts';
 import type { VolumeFences } from '../fencing/fences.ts';
 import { forgetOpen } from '../handlers/files.ts';
-import type { MountState } from '../handlers/handler.ts';
+import { kept, type MountState } from '../handlers/handler.ts';
 import { AppendOrder } from '../inodes/append-order.ts';
 import { OpenHandles } from '../inodes/handles.ts';
 import { OwnerRights } from '../inodes/owner-rights.ts';
+import { hostMs } from '../inotify/change-reader.ts';
+import { Watches, type WatchesOptions } from '../inotify/watches.ts';
 import type { Dialect } from '../kernel/decode.ts';
 import {
   type Agreement,
@@ -94,6 +96,8 @@ export interface MountServerOptions {
   readonly hasImage?: (volume: VolumeNumber) => boolean;
   /** Default: no volume is limited. */
   readonly limitsOf?: LimitsOf;
+  /** With a `mountpoint`, inotify then reports the changes of other hosts. */
+  readonly inotify?: Pick<WatchesOptions, 'source' | 'workers'>;
   /** How the device is watched; for tests. */
   readonly readiness?: typeof watch;
   /** INIT flags (INIT_FLAG) treated as if the kernel did not offer them. */
@@ -125,6 +129,7 @@ export class MountServer {
   });
   readonly #freshEntries = new FreshEntries();
   readonly #unlockedStores: UnlockedStores;
+  #watches: Watches | undefined;
   #state: MountState | undefined;
   #dialect: Dialect | undefined;
   #isResuming = false;
@@ -223,6 +228,7 @@ export class MountServer {
       fences: options.fences,
       hasImage: options.hasImage,
       limitsOf: (volume) => this.#limitsOf(volume),
+      replayerReplyTo: (body, request) => this.#watches?.answerReplayer(body, request),
       dialect: () => this.#dialect,
       onInit: (body, header) => this.#init(body, header),
       onRead: ({ requestId, isResent }, oldest) => {
@@ -303,6 +309,11 @@ export class MountServer {
     return this.#handles.staleFiles;
   }
 
+  /** Called when another host has changed a volume without a recall. */
+  changedElsewhere(volume: VolumeNumber): void {
+    this.#watches?.exposed(volume);
+  }
+
   /** Makes the files that are open in a volume stale, as the end of its session would. */
   makeStale(volume: VolumeNumber): void {
     this.#handles.markAllStale(volume, 'taken');
@@ -314,15 +325,22 @@ export class MountServer {
       this.#closeToOpen.forget(what.volume);
       return this.#handles.markAllStale(what.volume, what.why);
     }
-    if (what.what === 'delegation-ends')
+    const beganMs = hostMs();
+    if (what.what === 'delegation-ends') {
+      // With a read delegation, this host hears of the next change anyway.
+      if (!this.#options.fileSystem.isCached({ volume: what.volume, ino: ROOT_INODE }))
+        this.#watches?.exposed(what.volume, beganMs);
       return this.#inTime(this.#unlockedStores.writeBack(what.volume));
+    }
     if (what.what === 'overdue') return this.#mappedPages.overdue(what);
     if (what.what === 'volume') {
       this.#mappedPages.forget(what.volume);
       this.#freshEntries.forgetVolume(what.volume);
     }
     await this.#slowDrops.watch(this.#invalidator.invalidate(what));
-    if (what.what === 'volume') await this.#dispatcher.writtenBack({ volume: what.volume });
+    if (what.what !== 'volume') return;
+    this.#watches?.exposed(what.volume, beganMs);
+    await this.#dispatcher.writtenBack({ volume: what.volume });
   }
 
   /** The wait is bounded because a write-back may be waiting for the host that waits for it. */
@@ -362,6 +380,10 @@ export class MountServer {
       ...(hasPrune(agreement) && { prune }),
     });
     this.#dialect = { extendedXattrs: hasExtendedXattrs(agreement) };
+    const movedDirectories = new MovedDirectories(({ parent, name }) =>
+      this.dropName(parent, name),
+    );
+    this.#watches ??= this.#newWatches(movedDirectories, isRestart);
     this.#state = {
       fileSystem: this.#options.fileSystem,
       handles: this.#handles,
@@ -388,17 +410,45 @@ export class MountServer {
       ringPollers: new RingPollers(),
       ringPositions: new RingPositions(hasAsyncWithoutDirect(agreement)),
       movedNames: new MovedNames(this.#options.fileSystem),
-      movedDirectories: new MovedDirectories(({ parent, name }) =>
-        this.#channel.notify(encodeDropEntry(parent, name)),
-      ),
+      movedDirectories,
       ownerRights: new OwnerRights(),
       freshEntries: this.#freshEntries,
+      watches: this.#watches,
       listingEnds: new Map(),
       listedNameBytes: new Map(),
       linksTriedAgain: new Set(),
       hasDirectIo: hasDirectIo(agreement),
       hasAcls: hasAcls(agreement),
     };
+  }
+
+  #newWatches(movedDirectories: MovedDirectories, isRestart: boolean): Watches | undefined {
+    const {
+      inotify,
+      mountpoint,
+      fileSystem,
+      stateDirectory,
+      backoffMs = 0,
+      observer,
+    } = this.#options;
+    const device = deviceAt(mountpoint);
+    if (inotify === undefined || mountpoint === undefined) return undefined;
+    return new Watches({
+      ...inotify,
+      mountpoint,
+      // A mount that was unmounted from sight has none. Its earlier helpers must be known all the same.
+      device: device ?? '0:0',
+      state: {
+        fileSystem,
+        handles: this.#handles,
+        invalidator: this.#invalidator,
+        movedDirectories,
+        kept: (answer) => kept(answer, this.#requireState()),
+      },
+      journal: stateDirectory && memoryDirectory(stateDirectory, 'watches'),
+      backoffMs: isRestart ? backoffMs : undefined,
+      onProblem: (event, fields) => observer.onProblem?.(event, fields),
+    });
   }
 
   /** Does for an older kernel what RESEND does. */
@@ -482,6 +532,7 @@ export class MountServer {
   }
 
   #closeFiles(): void {
+    this.#watches?.stop();
     this.#handles.close();
     this.#lockOwners.close();
     this.#endedLocks.close();

@@ -31,7 +31,7 @@ export const CONTAINER_HOST_CONFIG = {
   Init: true,
   CpuShares: 25_600,
   RestartPolicy: { Name: 'always' },
-  CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE'],
+  CapAdd: ['SYS_ADMIN', 'LINUX_IMMUTABLE', 'SYS_PTRACE', 'DAC_READ_SEARCH'],
   SecurityOpt: ['apparmor:unconfined'],
   Devices: [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rwm' }],
   DeviceCgroupRules: ['c 10:237 rwm', 'b 7:* rwm'],

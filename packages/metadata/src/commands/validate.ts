@@ -27,6 +27,7 @@ import {
   type Operation,
   type Shape,
   type View,
+  WATCH_ITEMS_MAX,
   wrongField,
 } from '@holdfast/protocol';
 
@@ -409,6 +410,20 @@ const VIEWS: {
   seek: { ino, offset, whence: oneOf('data', 'hole') },
   'test-lock': { ino, lock, confirmed: optional(flag) },
   'wait-for-lock': { ino, lock, waitedMs: whole(Number.MAX_SAFE_INTEGER) },
+  changes: {
+    view: since4,
+    after: optional(whole(Number.MAX_SAFE_INTEGER)),
+    withinMs: optional(whole(Number.MAX_SAFE_INTEGER)),
+    waits: optional(flag),
+  },
+  'open-for-writing': { view: since4, writer: session, inos: list(ino, WATCH_ITEMS_MAX) },
+  peek: {
+    view: since4,
+    names: list(object({ parent: ino, name: latin1(LIMITS.nameBytesMax) }), WATCH_ITEMS_MAX),
+    inos: list(ino, WATCH_ITEMS_MAX),
+  },
+  'peek-directory': { view: since4, directory: ino, after: whole(Number.MAX_SAFE_INTEGER) },
+  'peek-path': { view: since4, directory: ino },
   space: {},
   'shared-memory': { ino: optional(ino) },
   'stored-bytes': {},

@@ -8,6 +8,7 @@ import {
   BESIDE_DELEGATION,
   HoldfastError,
   INTERNAL_SESSION,
+  isWatchView,
   type Operation,
   ROOT_INODE,
   type SessionId,
@@ -45,9 +46,9 @@ export function isOutside(context: InVolume & Pick<Context, 'session' | 'ordinal
   return isSingle && !users.includes(context.ordinal);
 }
 
-/** What may be seen from outside: the volume's root itself, its size, and its snapshots. */
+/** What may be seen from outside: the volume's root itself, its size, its snapshots, and what a watcher needs. */
 export function isSeenOutside(view: View): boolean {
-  if (view.at !== undefined) return true;
+  if (view.at !== undefined || isWatchView(view)) return true;
   switch (view.view) {
     case 'space':
     case 'snapshots':

@@ -122,6 +122,12 @@ export interface CreateOptions {
   readonly unnamed?: boolean;
 }
 
+/** What the two names of a rename lead to afterwards. */
+export interface Renamed {
+  readonly from?: Attributes | undefined;
+  readonly to?: Attributes | undefined;
+}
+
 /** Options of {@link FileSystem.setXattr}. */
 export interface XattrOptions {
   /** The flags of setxattr(2): none, XATTR_CREATE, XATTR_REPLACE. */
@@ -219,7 +225,7 @@ export interface FileSystem {
     to: { parent: NodeReference; name: string },
     flag: RenameFlag,
     context: RequestContext,
-  ): Promise<void>;
+  ): Promise<Renamed>;
   /**
    * Counts an open. An unlinked file stays readable until every open is released. Throws ESTALE if
    * the inode is gone. `truncate` is O_TRUNC; with `killPrivileges` it also clears the set-id bits.

@@ -48,5 +48,16 @@ export type SessionNotice =
       readonly isAttached: boolean;
       readonly question: string;
     }
+  /** Which of these files are open for writing? Reply as above, with `inos`. Since feature level 4, as the next two. */
+  | {
+      readonly notice: 'open-for-writing';
+      readonly volume: VolumeNumber;
+      readonly inos: readonly InodeNumber[];
+      readonly question: string;
+    }
+  /** Another session has changed the volume, in a place for which this one's read delegation need not be recalled. */
+  | { readonly notice: 'changed'; readonly volume: VolumeNumber }
+  /** Another session waits for the volume's changes, so even synced ones are to be sent soon. It holds for WATCHED_MS. */
+  | { readonly notice: 'watched'; readonly volume: VolumeNumber }
   /** The session has expired. */
   | { readonly notice: 'expired' };

@@ -7,6 +7,7 @@ import type { ChunkId, InodeNumber, SessionId } from '../ids.ts';
 import type { KnownChunks } from './known-chunks.ts';
 import type { Extent, Operation, Snapshot } from './operations.ts';
 import type { BaseRecords, BaseView } from './remote-clones.ts';
+import type { WatchAnswers, WatchView } from './watch-views.ts';
 
 /** One name in a directory. Cookies are above 0 and ascend; a listing resumes after one. */
 export interface DirectoryEntry {
@@ -74,6 +75,7 @@ type ViewQuery =
     }
   | LockView
   | SharedMemoryView
+  | WatchView
   | { readonly view: 'space' }
   /** The bytes that deleting the volume and its snapshots would free. Linear in its chunks. */
   | { readonly view: 'stored-bytes' }
@@ -136,7 +138,7 @@ type ViewQuery =
     };
 
 /** Answers of {@link View}, by name. Refusals are thrown as HoldfastError (ENOENT, ESTALE, ENOTDIR, EINVAL, ENODATA, ENXIO). */
-export interface ViewAnswers {
+export interface ViewAnswers extends WatchAnswers {
   lookup: { readonly attributes: Attributes };
   attributes: { readonly attributes: Attributes };
   'read-directory': {

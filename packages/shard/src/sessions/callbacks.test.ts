@@ -20,7 +20,7 @@ function leader() {
   });
   const outcome = (session: SessionId, signal?: AbortSignal): Promise<string> =>
     questions.ask(session, { notice: 'confirm-locks', ...FILE }, signal).then(
-      (isUsed) => (isUsed ? 'used' : 'confirmed'),
+      ({ isUsed }) => (isUsed ? 'used' : 'confirmed'),
       (error: { code: string }) => error.code,
     );
   const applied = (session: SessionId, operation: Operation): void => {
@@ -61,7 +61,7 @@ describe('questions to sessions', () => {
   it('tell whether what was asked for is still used', async () => {
     const { asked, questions, outcome } = leader();
     const answer = outcome(A);
-    questions.answered(A, asked[0]!.question, true);
+    questions.answered(A, asked[0]!.question, { isUsed: true });
     expect(await answer).toBe('used');
   });
 

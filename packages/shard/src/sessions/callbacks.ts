@@ -1,8 +1,9 @@
-/** Asks sessions whether they still need a lock or a volume. */
+/** Asks sessions whether they still need a lock or a volume, or still write files. */
 import { randomUUID } from 'node:crypto';
 import {
   type Command,
   HoldfastError,
+  type InodeNumber,
   type SessionId,
   type SessionNotice,
 } from '@holdfast/protocol';
@@ -10,9 +11,15 @@ import {
 /** Milliseconds between repeats of a question: it gets lost when the holder is not connected. */
 const ASK_AGAIN_MS = 1000;
 
+/** What a session still uses of that which it was asked about. */
+export interface SessionReply {
+  readonly isUsed?: boolean | undefined;
+  readonly inos?: readonly InodeNumber[] | undefined;
+}
+
 interface Question {
   readonly session: SessionId;
-  readonly resolve: (isUsed: boolean) => void;
+  readonly resolve: (reply: SessionReply) => void;
   readonly reject: (error: HoldfastError) => void;
 }
 
@@ -36,18 +43,18 @@ export class SessionCallbacks {
 
   /**
    * Resolves when the session has replied, and so has released whatever was closed before this
-   * call, or when the session has ended. The result is whether it still uses what was asked for.
+   * call, or when the session has ended.
    * Throws NOT_LEADER if leadership ends first, and EINTR if the signal aborts.
    */
   async ask(
     session: SessionId,
     about: Unnumbered<SessionNotice>,
     signal: AbortSignal | undefined,
-  ): Promise<boolean> {
+  ): Promise<SessionReply> {
     if (signal?.aborted === true) throw new HoldfastError('EINTR');
     // The id is random because replies to the questions of other leaders may arrive here.
     const question = randomUUID();
-    const { promise, resolve, reject } = Promise.withResolvers<boolean>();
+    const { promise, resolve, reject } = Promise.withResolvers<SessionReply>();
     this.#open.set(question, { session, resolve, reject });
     const ask = (): void => this.#notify(session, { ...about, question });
     const timer = setInterval(ask, ASK_AGAIN_MS);
@@ -64,9 +71,9 @@ export class SessionCallbacks {
   }
 
   /** Delivers a session's reply. It is ignored if nobody waits for it any more. */
-  answered(session: SessionId, question: string, isUsed = false): void {
+  answered(session: SessionId, question: string, reply: SessionReply = {}): void {
     const open = this.#open.get(question);
-    if (open?.session === session) open.resolve(isUsed);
+    if (open?.session === session) open.resolve(reply);
   }
 
   /** Called for each applied command. A session that has ended holds nothing. */
@@ -76,7 +83,7 @@ export class SessionCallbacks {
   }
 
   #ended(session: SessionId): void {
-    for (const open of this.#open.values()) if (open.session === session) open.resolve(false);
+    for (const open of this.#open.values()) if (open.session === session) open.resolve({});
   }
 
   /** Called when leadership ends. Waiting callers must ask the next leader. */

@@ -23,7 +23,7 @@ function want({
   const questions: SessionCallbacks = new SessionCallbacks((session, notice: SessionNotice) => {
     if (notice.notice !== 'volume-wanted' || answer === undefined) return;
     expect(notice.isAttached).toBe(isAttached);
-    queueMicrotask(() => questions.answered(session, notice.question, answer));
+    queueMicrotask(() => questions.answered(session, notice.question, { isUsed: answer }));
   });
   const detail = { usedBy: 'h1', isAttached, sessions: [A] };
   const refusal = new HoldfastError('DELEGATED', "volume 'db' is in use on h1", { detail });

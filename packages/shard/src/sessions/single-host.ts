@@ -33,7 +33,7 @@ export async function waitUntilLeft(
   const busy = (why: string, isSilent: boolean): HoldfastError =>
     new HoldfastError('EBUSY', `${refusal.message}, ${why}`, { detail: { usedBy, isSilent } });
   const leave = async (session: SessionId): Promise<void> => {
-    if (!(await questions.ask(session, about, until))) return;
+    if ((await questions.ask(session, about, until)).isUsed !== true) return;
     const what = isAttached
       ? "stop the containers that use it there, or run 'holdfast volume detach' there"
       : 'close the files that use it there';

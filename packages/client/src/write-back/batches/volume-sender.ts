@@ -1,5 +1,11 @@
 /** Sends the logged changes of one volume to its shard, one batch at a time. */
-import { HoldfastError, LIMITS, type Operation, type RequestContext } from '@holdfast/protocol';
+import {
+  HoldfastError,
+  LIMITS,
+  type Operation,
+  type RequestContext,
+  WATCHED_MS,
+} from '@holdfast/protocol';
 import { interruptible } from '@holdfast/runtime';
 import type { IntentLog } from '../../fsync/intent-log.ts';
 import { VolumeIntents } from '../../fsync/volume-intents.ts';
@@ -68,6 +74,7 @@ export class VolumeSender {
   /** Steps applied, and steps sent, since the process began, including an earlier one's unsent. */
   #done: number;
   #sent = 0;
+  #watchedUntilMs = 0;
   #isStuck = false;
   #isAbandoned = false;
   /** Grows when unsent changes are lost. */
@@ -118,6 +125,11 @@ export class VolumeSender {
     };
     const unsynced = steps[this.#intents.safe - this.#sent];
     return Math.min(leftMs(steps[0], SYNCED_DELAY_MS), leftMs(unsynced, WRITE_BACK_DELAY_MS));
+  }
+
+  /** Sends synced changes as soon as others for a while, because another host waits for them. */
+  watched(): void {
+    this.#watchedUntilMs = performance.now() + WATCHED_MS;
   }
 
   /** Logs a step, to be sent within WRITE_BACK_DELAY_MS. */
@@ -218,7 +230,8 @@ export class VolumeSender {
     if (!this.hasUnsent || this.#isAbandoned) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      const mayWait = !this.#isStuck && this.#intents.safe > this.#sent;
+      const isWatched = performance.now() < this.#watchedUntilMs;
+      const mayWait = !this.#isStuck && !isWatched && this.#intents.safe > this.#sent;
       const leftMs = mayWait ? this.#dueInMs() : 0;
       // A change that is made meanwhile sets no timer of its own.
       if (leftMs > 0) this.#sendAfter(Math.min(leftMs, WRITE_BACK_DELAY_MS));
