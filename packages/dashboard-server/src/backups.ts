@@ -20,6 +20,7 @@ import {
   presentPaths,
 } from '@holdfast/volume-jobs/backup/choose-backup';
 import { backupHost } from '@holdfast/volume-jobs/backup/lineage';
+import { lockDaysOf } from '@holdfast/volume-jobs/backup/lock-days';
 import { openOrInit } from '@holdfast/volume-jobs/backup/new-repository';
 import {
   checkLasting,
@@ -110,13 +111,15 @@ export async function backUp(
   return result.snapshot.id;
 }
 
-/** The id of the repository at a place, which is made if `mayMake`. Throws BAD_REQUEST, NOT_FOUND, EACCES, UNREACHABLE. */
-export async function repositoryIdAt(
+/** The id and the Object Lock of the repository at a place, which is made if `mayMake`. Throws BAD_REQUEST, NOT_FOUND, EACCES, UNREACHABLE. */
+export async function repositoryAt(
   at: RepositoryPlace,
   mayMake: boolean,
   signal: AbortSignal,
-): Promise<string> {
+): Promise<{ readonly id: string; readonly lockDays?: number }> {
   await checkLasting(at.place);
   const ofHost = await storeOptionsOf(placeFromEnvironment(at.place));
-  return (await openOrInit({ ...ofHost, ...at }, mayMake, { signal })).id;
+  const { id, repository } = await openOrInit({ ...ofHost, ...at }, mayMake, { signal });
+  const lockDays = lockDaysOf(repository, at.place);
+  return { id, ...(lockDays > 0 && { lockDays }) };
 }

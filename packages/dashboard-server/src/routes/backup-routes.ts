@@ -67,8 +67,8 @@ function addRepository(api: Api, { peer, live }: DashboardParts): void {
         'CONFLICT',
         `there is a repository '${asked.name}'; choose another name`,
       );
-    const id = await (await backups()).repositoryIdAt(asked, init, untilClosed(reply));
-    await admin('POST /v1/repositories', { ...asked, id });
+    const found = await (await backups()).repositoryAt(asked, init, untilClosed(reply));
+    await admin('POST /v1/repositories', { ...asked, ...found });
     live.admin.refresh();
     return {};
   });
