@@ -176,6 +176,19 @@ describe('inotify, for the changes of another host', () => {
     await watcher.take('DELETE gone');
   });
 
+  it('reports each name of a tree that is removed, though the kernel has dropped them all', async () => {
+    const names = Array.from({ length: 200 }, (_, index) => `${index % 20}/${index}`);
+    const volume = await volumeWith(`mkdir -p ${names.join(' ')}`);
+    const watcher = await watching(volume);
+    await run('mount', ['-i', '-o', 'remount', host.mountPath]);
+    await volume.elsewhere('rm -r *');
+    const events = await watcher.take(
+      ...names.map((name) => `DELETE,ISDIR ${name}`),
+      'DELETE first',
+    );
+    expect(new Set(events).size).toBe(events.length);
+  });
+
   it('keeps the names that programs have found before their event, with open files and mounts', async (context) => {
     if (!isLinuxFrom('6.2')) context.skip('any recall unmounts before Linux 6.2');
     const volume = await volumeWith('mkdir -p old/inner');

@@ -1,7 +1,6 @@
 /** Raises the events of inodes, for the watchers of their directories and for their own. */
 import type { Attributes } from '@holdfast/protocol';
 import type { ReplayedName, ReplayRound } from './replay.ts';
-import { blankAttributes } from './replayer/replayer-answers.ts';
 import {
   microseconds,
   type PendingInode,
@@ -90,7 +89,8 @@ function ownRole(replay: ReplayRound, { ino, kind }: Attributes): ReplayedName {
 
 /** Raises IN_DELETE_SELF, with which the kernel ends the watch. */
 async function remove(replay: ReplayRound, watch: Watch, pending: PendingInode): Promise<void> {
-  replay.learn({ ...(watch.attributes ?? blankAttributes(pending)), nlink: 0 });
+  if (watch.attributes !== undefined) replay.learn(watch.attributes);
+  replay.learnRemoved(pending);
   const role = { at: { name: 'removed' }, show: () => replay.node(watch.ino) };
   await replay.call({ call: 'remove', isDirectory: pending.kind === 'directory' }, role);
 }

@@ -68,6 +68,7 @@ export class NameAnnouncer {
     if (event.event !== 'move') {
       const isMade = event.event === 'create';
       const role = await this.#roleOf(event.at, isMade ? 'absent' : standIn);
+      if (isMade && (await this.#writeWhole(event.at, role))) return;
       if (!(await this.#replay.call({ call: isMade ? 'make' : 'remove', isDirectory }, role)))
         this.#instead(event.at);
       return;
@@ -85,6 +86,19 @@ export class NameAnnouncer {
     if (from !== undefined && to !== undefined && (await move(from, to))) return;
     if (from !== undefined && !(await move(from, undefined))) this.#instead(from);
     if (to !== undefined && !(await move(undefined, to))) this.#instead(to);
+  }
+
+  /** Raises all events of a new file that is closed already, as most are in a burst. Resolves to false for any other. */
+  async #writeWhole(at: Change, role: ReplayedName): Promise<boolean> {
+    const { pendingInodes, watches } = this.#files;
+    const file = at.after?.kind === 'file' && at.after.nlink === 1 ? at.after : undefined;
+    const events = file && !watches.has(file.ino) ? pendingInodes.get(file.ino)?.events : undefined;
+    if (events === undefined || !events.has('modify') || !events.has('close')) return false;
+    if (!(await this.#replay.call({ call: 'write' }, role))) return false;
+    events.delete('modify');
+    // A lookup meanwhile drops the stand-in's name, and IN_EXCL_UNLINK then hides its close.
+    if (this.#files.earlyAt(at) === undefined) events.delete('close');
+    return true;
   }
 
   /** Moves a directory that the kernel still has under its old name, with all that is mounted or at work below it. */

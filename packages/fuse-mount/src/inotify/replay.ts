@@ -11,8 +11,14 @@ import type { KernelName, MovedDirectories } from '../quirks/moved-directories.t
 import type { ChangeSource } from './change-source.ts';
 import { handleOf, nodeOfHandle } from './file-handle.ts';
 import type { KernelState } from './kernel-state.ts';
+import type { NamedInode } from './name-events.ts';
 import type { MountCall, ReplayerPlace } from './replayer/calls.ts';
-import { type Script, type ShownInode, STAGE } from './replayer/replayer-answers.ts';
+import {
+  blankAttributes,
+  type Script,
+  type ShownInode,
+  STAGE,
+} from './replayer/replayer-answers.ts';
 import type { ReplayerProcess } from './replayer/replayer-process.ts';
 
 /** How often a call is made while a program has one of its names open, and the milliseconds between. Most close it at once. */
@@ -55,6 +61,12 @@ export class ReplayRound {
       this.#attributes.set(attributes.ino, attributes);
   }
 
+  /** Records that an inode has no name left. */
+  learnRemoved(inode: NamedInode): void {
+    const known = this.#attributes.get(inode.ino) ?? blankAttributes(inode);
+    this.#attributes.set(inode.ino, { ...known, nlink: 0 });
+  }
+
   /** Knows under which names the kernel has directories. */
   get movedDirectories(): MovedDirectories {
     return this.#parts.state.movedDirectories;
@@ -90,16 +102,12 @@ export class ReplayRound {
   ): Promise<boolean> {
     const [at, to] = roles.map((role) => this.#placeOf(role.at));
     const call = { ...what, at, to } as MountCall;
-    const reached = new Set<string>();
     this.#hasCalled = true;
     for (let tries = 1; tries <= BUSY.tries; tries++) {
       const shown = new Map<ReplayedName, ShownInode | 'busy'>();
       const { code, unnamed } = await this.#parts.replayer.call(call, this.#scriptOf(roles, shown));
-      if (unnamed !== undefined) {
-        if (reached.has(unnamed)) return false;
-        reached.add(unnamed);
-        await this.#reach(unnamed);
-      } else if (code === undefined) return true;
+      if (unnamed !== undefined) await this.#reach(unnamed);
+      else if (code === undefined) return true;
       else if (shown.values().some((one) => one === 'busy')) await sleep(BUSY.pauseMs);
       else if (!CHANGES_NAMES.has(call.call) || !(await this.#expire(roles, shown))) return false;
     }
@@ -150,19 +158,30 @@ export class ReplayRound {
     return true;
   }
 
-  /** Has the replayer walk to the directory of a handle. A watch keeps its inode in the kernel, but not its name. */
+  /**
+   * Has the replayer walk to the directory of a handle: a watch keeps its inode in the kernel, but not its name. If another host
+   * moves or removes it meanwhile, the next try of the call comes here again.
+   */
   async #reach(directory: string): Promise<void> {
     const { replayer, source } = this.#parts;
     const node = nodeOfHandle(directory);
-    if (this.#attributes.get(node.ino)?.nlink === 0) {
-      const at = { name: `removed-${node.ino}` };
-      const script = this.#scriptOf([{ at, show: () => node }], new Map());
-      await replayer.call({ call: 'walk', directory, path: at.name }, script);
-      return;
+    if (this.#attributes.get(node.ino)?.nlink !== 0) {
+      const { path } = await source.ask(this.#volume, { view: 'peek-path', directory: node.ino });
+      if (path !== undefined) {
+        const volume = await source.nameOf(this.#volume);
+        await replayer.call({ call: 'walk', directory, path: `../${volume}/${path}` });
+        return;
+      }
+      const { inos } = await source.ask(this.#volume, {
+        view: 'peek',
+        names: [],
+        inos: [node.ino],
+      });
+      if ((inos[0]?.nlink ?? 0) > 0) return;
+      this.learnRemoved({ ino: node.ino, kind: 'directory' });
     }
-    const { path } = await source.ask(this.#volume, { view: 'peek-path', directory: node.ino });
-    if (path === undefined) return;
-    const volume = await source.nameOf(this.#volume);
-    await replayer.call({ call: 'walk', directory, path: `../${volume}/${path}` });
+    const at = { name: `removed-${node.ino}` };
+    const script = this.#scriptOf([{ at, show: () => node }], new Map());
+    await replayer.call({ call: 'walk', directory, path: at.name }, script);
   }
 }

@@ -6,7 +6,6 @@ import { NameAnnouncer } from './announce-names.ts';
 import { ChangeReader, hostMs } from './change-reader.ts';
 import { OpenWriters, type SavedWriters } from './open-writers.ts';
 import { type ReplayParts, ReplayRound } from './replay.ts';
-import { blankAttributes } from './replayer/replayer-answers.ts';
 import { keyOf, type Watch, WatchedFiles } from './watched-files.ts';
 
 /** Milliseconds from a change to the round that announces it. What follows at once, such as a rename, is seen together with it. */
@@ -92,7 +91,7 @@ export class WatchedVolume {
     );
     const beganMs = performance.now();
     if (this.#pending > 0) await this.#announce();
-    // Programs get at least half of this daemon's time.
+    // A burst leaves half of the time to this host's programs.
     if (this.#pending > 0) return performance.now() - beganMs;
     if (!this.#isSaved && this.#added.length === 0) {
       this.#options.onProgress({ sinceMs: this.#reader.readAtMs, writers: this.#writers.saved });
@@ -147,7 +146,7 @@ export class WatchedVolume {
         if (attributes) replay.learn(attributes);
       for (const [index, ino] of inos.entries())
         if (found.inos[index] === null && parents.has(ino))
-          replay.learn({ ...blankAttributes({ ino, kind: 'directory' }), nlink: 0 });
+          replay.learnRemoved({ ino, kind: 'directory' });
       const present = new Map(
         places.map((at, index) => [keyOf(at), found.names[index] ?? undefined]),
       );

@@ -18,6 +18,8 @@ export type MountCall =
   | { readonly call: 'move'; readonly at: ReplayerPlace; readonly to: ReplayerPlace }
   /** These take '.' for the directory itself. 'find' only looks the name up. */
   | { readonly call: 'modify' | 'attributes' | 'close' | 'find'; readonly at: ReplayerPlace }
+  /** 'make', 'modify' and 'close' of a file in one, with half the requests. */
+  | { readonly call: 'write'; readonly at: ReplayerPlace }
   /** Opens the directory of a handle by its path from the stage, and keeps it until 'release'. */
   | { readonly call: 'walk'; readonly directory: string; readonly path: string };
 

@@ -1,5 +1,6 @@
 /** Makes the replayer's system calls on the mount. The daemon answers them without changing anything. */
 import { closeSync, constants, mkdirSync, openSync, rmdirSync, unlinkSync } from 'node:fs';
+import { constants as os } from 'node:os';
 import { join } from 'node:path';
 import { orThrow } from '@holdfast/linux/libc';
 import { O_PATH, openByHandle, openInMount, touch } from '@holdfast/linux/open-at';
@@ -72,12 +73,19 @@ export class MountCalls {
         return orThrow(touch(this.#open(call.at, O_PATH), 'both'));
       case 'close':
         return this.#open(call.at, constants.O_WRONLY | constants.O_NONBLOCK);
+      case 'write': {
+        const { O_CREAT, O_EXCL, O_WRONLY } = constants;
+        return orThrow(touch(this.#open(call.at, O_CREAT | O_EXCL | O_WRONLY), 'modified'));
+      }
       case 'find':
         return this.#open(call.at, O_PATH);
-      case 'walk':
-        return this.#walked.getOrInsertComputed(call.directory, () =>
-          orThrow(openInMount(this.#openStage(), call.path, O_PATH | constants.O_DIRECTORY)),
-        );
+      case 'walk': {
+        const flags = O_PATH | constants.O_DIRECTORY;
+        const walked = orThrow(openInMount(this.#openStage(), call.path, flags));
+        const earlier = this.#walked.get(call.directory);
+        if (earlier !== undefined) this.#kept(earlier);
+        return this.#walked.set(call.directory, walked);
+      }
     }
   }
 
@@ -93,11 +101,12 @@ export class MountCalls {
   #directoryOf({ directory }: ReplayerPlace): number {
     const stage = this.#openStage();
     if (directory === undefined) return stage;
-    const walked = this.#walked.get(directory);
-    if (walked !== undefined) return walked;
     const opened = openByHandle(stage, FUSE_HANDLE_TYPE, Buffer.from(directory, 'hex'), O_PATH);
-    if (opened < 0) throw new Unprepared({ unnamed: directory });
-    return this.#kept(opened);
+    if (opened >= 0) return this.#kept(opened);
+    // Only a handle proves that a walk has led to the directory.
+    const walked = opened === -os.errno.EPERM ? this.#walked.get(directory) : undefined;
+    if (walked === undefined) throw new Unprepared({ unnamed: directory });
+    return walked;
   }
 
   #openStage(): number {

@@ -11,7 +11,13 @@ import {
   ROOT_VOLUME,
 } from '@holdfast/protocol';
 import type { Reply } from '../../device/channel.ts';
-import { emptyReply, encodeAttributes, encodeEntry, encodeOpen } from '../../kernel/encode.ts';
+import {
+  emptyReply,
+  encodeAttributes,
+  encodeCreated,
+  encodeEntry,
+  encodeOpen,
+} from '../../kernel/encode.ts';
 import { OPEN_REPLY } from '../../kernel/flags.ts';
 import type { RequestBody } from '../../kernel/requests.ts';
 import type { PendingRequest } from '../../server/pending-request.ts';
@@ -22,6 +28,13 @@ const { EACCES, ENODATA, ENOENT, ENOMEM, EPERM } = constants.errno;
 
 /** The only error after which every kernel keeps the name that it was revalidating (`fuse_dentry_revalidate`). */
 export const KEEPS_NAME = ENOMEM;
+
+/** A file under a handle that no program has. It leaves the inode's pages as they are. */
+const OPENED = {
+  handle: 0,
+  generation: 0,
+  openFlags: OPEN_REPLY.directIo | OPEN_REPLY.keepCache | OPEN_REPLY.noFlush,
+};
 
 /** Stand-ins are inodes of the list of volumes from here on: directories have even numbers. */
 const STAND_INS_FROM = 2 ** 39;
@@ -80,7 +93,9 @@ export class ReplayerAnswers {
       case 'rename':
         return script?.hasAskedAll() === true ? emptyReply(0) : EPERM;
       case 'open':
-        return encodeOpen(0, OPEN_REPLY.directIo | OPEN_REPLY.keepCache | OPEN_REPLY.noFlush);
+        return encodeOpen(OPENED.handle, OPENED.openFlags);
+      case 'create':
+        return encodeCreated(this.#newStandIn('file'), OPENED);
       case 'flush':
         return emptyReply(0);
       case 'opendir':
