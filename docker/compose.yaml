@@ -27,7 +27,7 @@ services:
     # into /mnt/cluster while it is not mounted. With SYS_RESOURCE, Holdfast keeps the OOM killer off and grows block volumes
     # in use. Remove that one if the engine says "unable to apply caps" or "invalid CapAdd".
     # With DAC_READ_SEARCH, a program that watches files does not slow down the hosts that write them.
-    cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE, SYS_RESOURCE, DAC_READ_SEARCH]
+    cap_add: [SYS_ADMIN, LINUX_IMMUTABLE, SYS_PTRACE, DAC_READ_SEARCH, SYS_RESOURCE]
     devices: ["/dev/fuse:/dev/fuse"]
     # Block volumes need /dev/loop-control and loop devices, which appear after the container has started.
     device_cgroup_rules: ["c 10:237 rwm", "b 7:* rwm"]
