@@ -20,11 +20,18 @@ export interface ClosedPort {
   readonly why: string;
 }
 
-/** Tries the address that mounts use, of all these peers at once. Takes 1.5 s at most. */
-export async function findClosedPorts(peers: readonly PeerRecord[]): Promise<ClosedPort[]> {
-  const found = peers.map(async (peer) => {
+/**
+ * Tries the address that mounts use, of all these peers at once. Takes 1.5 s at most. The `unheard` ones listen but have not
+ * answered: one large packet that was dropped stops a whole connection. They count only if that is the cause.
+ */
+export async function findClosedPorts(
+  peers: readonly PeerRecord[],
+  unheard: readonly PeerRecord[] = [],
+): Promise<ClosedPort[]> {
+  const found = [...peers, ...unheard].map(async (peer) => {
     const why = await tryWirePort(peer.wireAddress);
-    return why === undefined ? [] : [{ peer, why }];
+    const counts = why === DROPS || !unheard.includes(peer);
+    return why !== undefined && counts ? [{ peer, why }] : [];
   });
   return (await Promise.all(found)).flat();
 }

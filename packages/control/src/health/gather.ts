@@ -53,6 +53,7 @@ export async function clusterStatus(
     .flatMap((answer) => answer.backupLook ?? [])
     .sort((one, other) => one.ageMs - other.ageMs);
   const others = map.peers.filter(({ number }) => number !== parts.self && answers.has(number));
+  const unheard = map.peers.filter(({ number }) => listening.has(number) && !answers.has(number));
   return describeCluster({
     clusterName: parts.identity.clusterName,
     self: parts.self,
@@ -86,7 +87,7 @@ export async function clusterStatus(
     levels: told.flatMap((answer) => answer.levels ?? []),
     halted: told.flatMap((answer) => answer.halted ?? []),
     silent: map.peers.map(({ number }) => number).filter((number) => !answers.has(number)),
-    closedPorts: await findClosedPorts(others),
+    closedPorts: await findClosedPorts(others, unheard),
     missedBy: await missedBy,
     refusal: source.refusal(),
   });
