@@ -41,16 +41,28 @@ describe('each operation costs no more than it did, when', () => {
     return Object.fromEntries(await Promise.all(sums)) as Costs;
   }
 
-  /** Runs `act` so many times, and expects at most these costs for each. */
-  async function expectCosts(times: number, act: (turn: number) => void, most: Costs) {
+  /**
+   * Runs `act` so many times, and expects at most these costs for each. `eachSecond` is for work that a timer paces, of which a slow
+   * machine does more for the same operations.
+   */
+  async function expectCosts(
+    times: number,
+    act: (turn: number) => void,
+    most: Costs,
+    eachSecond: Partial<Costs> = {},
+  ) {
     const before = await counted();
+    const startMs = performance.now();
     for (let turn = 0; turn < times; turn++) act(turn);
     await until('all is sent', async () => {
       return (await cluster.peer(0).mountMetric('holdfast_mount_unsent_changes')) === 0;
     });
     const after = await counted();
-    for (const cost of Object.keys(most) as (keyof Costs)[])
-      expect.soft((after[cost] - before[cost]) / times, cost).toBeLessThanOrEqual(most[cost]);
+    const seconds = (performance.now() - startMs) / 1_000;
+    for (const cost of Object.keys(most) as (keyof Costs)[]) {
+      const spent = after[cost] - before[cost] - seconds * (eachSecond[cost] ?? 0);
+      expect.soft(spent / times, cost).toBeLessThanOrEqual(most[cost]);
+    }
   }
 
   /** Makes a volume of which the first host has the write delegation. */
@@ -139,13 +151,15 @@ describe('each operation costs no more than it did, when', () => {
       for (let turn = 0; turn < 10; turn++) handOver(turn);
       return (await cluster.peer(0).mountMetric('holdfast_mount_no_cache_answers_total')) > 100;
     });
-    await expectCosts(200, handOver, {
+    const most = {
       requests: 25,
       // Nine, and up to seven permission checks if their caller is not asleep in time.
       queries: 17,
-      commits: 4.2,
-      logFlushes: 12.6,
+      commits: 3.3,
+      logFlushes: 9.9,
       chunkCopies: 0.1,
-    });
+    };
+    // Both hosts release the replaced files four times a second.
+    await expectCosts(200, handOver, most, { commits: 8, logFlushes: 24 });
   });
 });
