@@ -120,6 +120,34 @@ describe('inotify, for the changes of another host', () => {
     expect(await watcher.take('CLOSE_WRITE upload')).toEqual(['CLOSE_WRITE upload']);
   });
 
+  it('holds the close back also if a reader here has opened the file before its event', async () => {
+    const volume = await volumeWith();
+    const watcher = await watching(volume);
+    const files: number[] = [];
+    await beforeEvents(async () => {
+      files.push(fs.openSync(join(volume.there, 'upload'), 'w'));
+      fs.writeSync(files[0] as number, 'half');
+      fs.fsyncSync(files[0] as number);
+      files.push(fs.openSync(join(volume.here, 'upload'), 'r'));
+    });
+    const early = await watcher.take('MODIFY upload');
+    await volume.elsewhere(': >other');
+    early.push(...(await watcher.take('CLOSE_WRITE other')));
+    for (const file of files) fs.closeSync(file);
+    expect(early).not.toContain('CLOSE_WRITE upload');
+    await watcher.take('CLOSE_WRITE upload');
+  });
+
+  it('reports the close of a file that was being written when the watch began, and of no other', async () => {
+    const volume = await volumeWith('echo 1 >done');
+    const file = fs.openSync(join(volume.there, 'upload'), 'w');
+    fs.writeSync(file, 'all');
+    fs.fsyncSync(file);
+    const watcher = await watching(volume);
+    fs.closeSync(file);
+    expect(await watcher.take('CLOSE_WRITE upload')).not.toContain('CLOSE_WRITE done');
+  });
+
   it("does not repeat the events of this host's own changes, and changes nothing itself", async () => {
     const volume = await volumeWith('mkdir -m 750 d; echo 1 >f');
     const watcher = await watching(volume);

@@ -1,6 +1,7 @@
 /** Raises the events of names. */
 import type { Attributes } from '@holdfast/protocol';
 import { type NameChange, type NameEvent, nameEventsOf } from './name-events.ts';
+import type { OpenWriters } from './open-writers.ts';
 import type { ReplayedName, ReplayRound } from './replay.ts';
 import { keyOf, type PendingName, type WatchedFiles } from './watched-files.ts';
 
@@ -16,6 +17,7 @@ interface Change extends NameChange {
 export interface NameAnnouncerParts {
   readonly files: WatchedFiles;
   readonly replay: ReplayRound;
+  readonly writers: OpenWriters;
   /** What the pending names lead to now, and those to which they were moved, by {@link keyOf}. */
   readonly present: ReadonlyMap<string, Attributes | undefined>;
 }
@@ -152,7 +154,7 @@ export class NameAnnouncer {
     this.#files.pendingEvent(after ?? { ino: parent, kind: 'directory' }, 'attributes');
     if (after?.kind !== 'file') return;
     this.#files.pendingEvent(after, 'modify');
-    this.#files.pendingEvent(after, 'close');
+    if (!this.#parts.writers.has(after.ino)) this.#files.pendingEvent(after, 'close');
   }
 
   /** Gives a directory its name back if the kernel had it. A program that works there would not find its path otherwise. */

@@ -100,8 +100,10 @@ export class ChangeReader {
         const { change } = one;
         const isWrite =
           change.what === 'write' || (change.what === 'create' && change.kind === 'file');
-        if (this.#files.changed(change, (watch) => isNews(one, watch)) && isWrite)
-          this.#writers.wrote(one.session, change.ino, one.position);
+        const isHeard = this.#files.changed(change, (watch) => isNews(one, watch));
+        if (isHeard && isWrite) this.#writers.wrote(one.session, change.ino, one.position);
+        else if (isWrite && this.#isNewlyWatched(change.ino))
+          this.#writers.wroteEarlier(one.session, change.ino, one.position);
       }
       const isLost = answer.forgotten.position > (from.after ?? -1) || 'withinMs' in from;
       if (isLost) this.#noteMissed(answer.forgotten, isNews);
@@ -111,6 +113,11 @@ export class ChangeReader {
       [this.#position, this.#readAtMs] = [answer.position, askedAtMs];
       return hasChanged;
     }
+  }
+
+  #isNewlyWatched(ino: InodeNumber): boolean {
+    const parents = this.#files.entriesOf(ino).map(({ parent }) => parent);
+    return [ino, ...parents].some((one) => this.#files.watches.get(one)?.isNew === true);
   }
 
   #noteMissed(

@@ -15,6 +15,7 @@ export type SavedWriters = Readonly<Record<string, readonly InodeNumber[]>>;
 export class OpenWriters {
   /** The position of the last write to each file. */
   readonly #files = new Map<SessionId, Map<InodeNumber, number>>();
+  readonly #unconfirmed = new Set<InodeNumber>();
   readonly #asked = new Set<SessionId>();
   #closes: { readonly writer: SessionId; readonly ino: InodeNumber; readonly position: number }[] =
     [];
@@ -35,9 +36,22 @@ export class OpenWriters {
     );
   }
 
+  /** Whether a close of the file is still to be reported. */
+  has(ino: InodeNumber): boolean {
+    return !this.#unconfirmed.has(ino) && this.#files.values().some((files) => files.has(ino));
+  }
+
   /** Records a write at a position of the shard's changes. */
   wrote(writer: SessionId, ino: InodeNumber, position: number): void {
+    this.#unconfirmed.delete(ino);
     this.#files.getOrInsertComputed(writer, () => new Map()).set(ino, position);
+  }
+
+  /** Records a write from before its watch began. The close is reported only if the writer is then found to have the file open. */
+  wroteEarlier(writer: SessionId, ino: InodeNumber, position: number): void {
+    if (this.#files.get(writer)?.has(ino)) return;
+    this.wrote(writer, ino, position);
+    this.#unconfirmed.add(ino);
   }
 
   /** Asks each writer that is not being asked. One that has died answers when its session ends, and holds up no other. */
@@ -52,6 +66,7 @@ export class OpenWriters {
           for (const ino of closed) this.#closes.push({ writer, ino, position });
           // The others get their turn.
           for (const ino of open) {
+            this.#unconfirmed.delete(ino);
             const last = files.get(ino);
             if (last !== undefined && files.delete(ino)) files.set(ino, last);
           }
@@ -72,7 +87,7 @@ export class OpenWriters {
       if (files === undefined || (files.get(ino) ?? Infinity) > position) return [];
       files.delete(ino);
       if (files.size === 0) this.#files.delete(writer);
-      return [ino];
+      return this.#unconfirmed.delete(ino) ? [] : [ino];
     });
   }
 }

@@ -14,7 +14,7 @@ const GATHER_MS = 60;
 const CLOSE_CHECK_MS = { min: 200, max: 1_000 };
 const RETRY_MS = 500;
 /** Milliseconds between looks at a volume that was removed. It may come back from the trash. */
-const GONE_MS = 30_000;
+const GONE_MS = 2_000;
 const IDLE_MS = 3_600_000;
 /** Names, and inodes, in one round. With the other ends of renames and the directories, a round stays within WATCH_ITEMS_MAX. */
 const ROUND_ITEMS = 100;
@@ -150,7 +150,7 @@ export class WatchedVolume {
       const present = new Map(
         places.map((at, index) => [keyOf(at), found.names[index] ?? undefined]),
       );
-      await new NameAnnouncer({ files, replay, present }).announce(names);
+      await new NameAnnouncer({ files, replay, writers: this.#writers, present }).announce(names);
       for (const [index, inode] of inodes.entries())
         await announceInode(files, replay, inode, found.inos[index] ?? undefined);
     } finally {

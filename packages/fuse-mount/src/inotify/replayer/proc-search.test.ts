@@ -16,6 +16,6 @@ it("finds the names above a container's mounts, also those above its own view of
 3 2 8:1 /cache /app/var/my\\040cache rw - ext4 /dev/sda1 rw
 4 1 8:1 /logs /application/logs rw - ext4 /dev/sda1 rw
 `;
-  const names = mountedNamesIn(mountinfo, '0:43').filter(Boolean);
-  expect(names).toEqual(['site', 'release', 'var', 'my cache']);
+  const names = mountedNamesIn(mountinfo, '0:43');
+  expect(names).toEqual(['release', 'var', 'my cache']);
 });

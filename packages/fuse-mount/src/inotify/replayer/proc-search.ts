@@ -17,7 +17,7 @@ export function handlesIn(fdinfo: string, device: string): string[] {
   );
 }
 
-/** The names on the way from a device's root to whatever is mounted on it, in one mount namespace. Hidden mounts count too. */
+/** The names on the way from a volume's root to whatever is mounted on it, in one mount namespace. Hidden mounts count too. */
 export function mountedNamesIn(mountinfo: string, device: string): string[] {
   const mounts = parseMountinfo(mountinfo);
   return mounts
@@ -25,7 +25,9 @@ export function mountedNamesIn(mountinfo: string, device: string): string[] {
     .flatMap(({ root, mountPoint }) => {
       const top = mountPoint === '/' ? '/' : `${mountPoint}/`;
       const below = mounts.filter((other) => other.mountPoint.startsWith(top));
-      return below.flatMap((other) => `${root}/${other.mountPoint.slice(top.length)}`.split('/'));
+      return below.flatMap((other) =>
+        `${root}/${other.mountPoint.slice(top.length)}`.split('/').filter(Boolean).slice(1),
+      );
     });
 }
 
