@@ -154,7 +154,7 @@ test('the renewal then fails, removes nothing, and the status says so', {
   );
   expect(await bucket.versions('nightly')).toEqual(versions);
   await expect(run('backup ls --repo nightly --as-of 2020-01-01')).rejects.toThrow(
-    'cannot be read as of',
+    /cannot be read as of .* choose a time after 20\S+, before the attack at 20/,
   );
 });
 

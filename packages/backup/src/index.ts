@@ -9,7 +9,7 @@ export {
 export { SCRYPT_COST, type ScryptCost } from './format/key-slot.ts';
 export type { BackupSnapshot } from './format/snapshot.ts';
 export type { TreeNode } from './format/tree.ts';
-export { pastStore } from './object-lock/past-store.ts';
+export { lifeOf, pastStore } from './object-lock/past-store.ts';
 export { probeObjectLock } from './object-lock/probe.ts';
 export {
   GO_BACK,

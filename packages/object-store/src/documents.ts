@@ -94,7 +94,8 @@ export function parseVersionListing(xml: string): VersionPage {
       decoded(textOf(entry, 'Key')),
       isMarker ? '0' : textOf(entry, 'Size'),
     );
-    return { ...object, id, atMs, isMarker, isCurrent: textOf(entry, 'IsLatest') === 'true' };
+    const isCurrent = textOf(entry, 'IsLatest') === 'true';
+    return { ...object, id, atMs, isMarker, isCurrent, etag: textOf(entry, 'ETag') };
   };
   const versions = [
     ...childrenOf(listing, 'DeleteMarker').map((entry) => versionOf(entry, true)),

@@ -33,6 +33,8 @@ export interface ObjectVersion extends StoredObject {
   /** When it was written, in milliseconds since the epoch. The store sets it, so no client can forge it. */
   readonly atMs: number;
   readonly isMarker: boolean;
+  /** Versions of a key with the same ETag have the same content. Absent for a marker. */
+  readonly etag?: string | undefined;
   /** A plain read gets this one. */
   readonly isCurrent: boolean;
 }

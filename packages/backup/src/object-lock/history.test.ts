@@ -71,6 +71,13 @@ test('a step back gives the state of its time, and removes only markers', async 
   );
 });
 
+test('an object that a revert has copied back is not copied again', () => {
+  const tagged = (...etags: string[]): ObjectHistory =>
+    historyOf(etags.map(() => false)).map((one) => ({ ...one, etag: etags[Number(one.id)] }));
+  expect(stepBack(tagged('good', 'bad'), 2).step).toBe('copy');
+  expect(stepBack(tagged('good', 'bad', 'good'), 2).step).toBe('none');
+});
+
 test('daily renewals keep a lock a whole period ahead, also when one fails, and at most a week more', async () => {
   await fc.assert(
     fc.property(fc.integer({ min: 1, max: 366 }), fc.nat(2 ** 41), (days, startMs) => {

@@ -52,8 +52,10 @@ export function stepBack(
   | { readonly step: 'none' | 'hide' }
   | { readonly step: 'copy'; readonly version: ObjectVersion }
   | { readonly step: 'uncover'; readonly markers: readonly ObjectVersion[] } {
-  const version = versionAt(history, atMs);
-  if (version === versionAt(history)) return { step: 'none' };
+  const [version, current] = [versionAt(history, atMs), versionAt(history)];
+  // An earlier revert has left a copy.
+  const isCopied = Boolean(version?.etag) && version?.etag === current?.etag;
+  if (version === current || isCopied) return { step: 'none' };
   if (version === undefined) return { step: 'hide' };
   const markers = history.slice(0, history.indexOf(version));
   return markers.every(({ isMarker }) => isMarker)

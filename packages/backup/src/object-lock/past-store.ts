@@ -47,3 +47,14 @@ export async function pastStore(store: Store, atMs: number, signal?: AbortSignal
     delete: refuse,
   };
 }
+
+/** When a repository was made, and when it was first deleted or overwritten, in milliseconds since the epoch. Throws ENOTSUP. */
+export async function lifeOf(
+  store: Store,
+  signal?: AbortSignal,
+): Promise<{ readonly madeAtMs?: number; readonly endedAtMs?: number }> {
+  const config = (await listHistories(versionsOf(store), signal, ['config'])).get('config') ?? [];
+  const made = config.findLast(({ isMarker }) => !isMarker);
+  const ended = made && config[config.indexOf(made) - 1];
+  return { ...(made && { madeAtMs: made.atMs }), ...(ended && { endedAtMs: ended.atMs }) };
+}

@@ -168,6 +168,7 @@ function addAdd(repository: Command): void {
               `its backups are locked until ${lockedUntil}, and the cluster keeps them locked ${countText(lockDays, 'day')} ahead`,
             ]
           : []),
+        ...(options.lockDays === 0 ? ['its locks are not renewed, and will run out'] : []),
       ]);
     });
 }

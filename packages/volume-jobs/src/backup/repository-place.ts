@@ -3,6 +3,7 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
+  lifeOf,
   mayBeIntrusion,
   openRepository,
   ownSurroundings,
@@ -320,7 +321,7 @@ export async function unlockAt(
       });
     });
   } catch (error) {
-    if (asOfMs !== undefined && mayBeIntrusion(error)) throw noPast(at.place, asOfMs, error);
+    if (asOfMs !== undefined && mayBeIntrusion(error)) throw await noPast(at, asOfMs, error);
     const told = explained(error, { repo: at.place });
     if (at.isKnown && codeOf(told) === 'NOT_FOUND') throw missingRepository(at.place, error);
     if (codeOf(told) === 'CORRUPT' && pastHint(at.place) !== '')
@@ -340,13 +341,16 @@ async function storeAsOf(at: RepositoryPlace, { asOfMs, signal, warn }: Opening)
   });
 }
 
-function noPast(place: string, asOfMs: number, cause: unknown): HoldfastError {
+async function noPast(at: RepositoryPlace, asOfMs: number, cause: unknown): Promise<HoldfastError> {
   const code = cause instanceof HoldfastError ? cause.code : 'NOT_FOUND';
   const why =
     code === 'NOT_FOUND' ? 'no repository under Object Lock was there' : describeFailure(cause);
+  const { madeAtMs, endedAtMs } = await lifeOf(storeOf(at));
+  const since = madeAtMs === undefined ? '' : `after ${new Date(madeAtMs).toISOString()}, `;
+  const until = endedAtMs === undefined ? '' : ` at ${new Date(endedAtMs).toISOString()}`;
   return new HoldfastError(
     code,
-    `${place} cannot be read as of ${new Date(asOfMs).toISOString()}: ${why.replace(/;.*/s, '')}; choose a time before the attack, and within the days of its lock`,
+    `${at.place} cannot be read as of ${new Date(asOfMs).toISOString()}: ${why.replace(/;.*/s, '')}; choose a time ${since}before the attack${until}, and within the days of its lock`,
     { cause },
   );
 }
