@@ -1,6 +1,6 @@
 // @module-tag long
 /** Moves out of a real GlusterFS, as docs/how-to/leave-nfs.md describes it. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { glusterfs } from '../bench/against/glusterfs.ts';
@@ -15,7 +15,7 @@ it('loses no row and no upload of a shop that is open until the last pass', asyn
 }, 900_000);
 
 it.each([0, 600])(
-  "sees another host's change of the same size, with %i s more of cached attributes",
+  "sees another host's change of the same size or time, with %i s more of cached attributes",
   async (seconds) => {
     const cluster = await startLocalCluster({ peers: 1 });
     onTestFinished(() => cluster.close());
@@ -39,10 +39,17 @@ it.each([0, 600])(
     const pass = (...options: string[]): Promise<string> =>
       cluster.peer(0).holdfast('volume', 'move-in', 'v', here, '--engine', '', ...options);
     writeFileSync(join(there, 'file'), 'old');
+    const writeAsOld = (text: string): void => {
+      writeFileSync(join(there, 'dated'), text, { flag: text === 'old' ? 'w' : 'r+' });
+      utimesSync(join(there, 'dated'), 1e9, 1e9);
+    };
+    writeAsOld('old');
     await pass();
     expect(readFileSync(join(here, 'file'), 'utf8')).toBe('old');
     writeFileSync(join(there, 'file'), 'new', { flag: 'r+' });
+    writeAsOld('new');
     await pass('--finish');
-    expect(readFileSync(join(cluster.peer(0).mountPath, 'v', 'file'), 'utf8')).toBe('new');
+    for (const name of ['file', 'dated'])
+      expect(readFileSync(join(cluster.peer(0).mountPath, 'v', name), 'utf8'), name).toBe('new');
   },
 );

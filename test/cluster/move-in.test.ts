@@ -97,6 +97,7 @@ describe.each(['file', 'block'] as const)('a move into a %s volume', (type) => {
     const [name, source] = [`whole-${type}`, directory(`whole-${type}`, '')];
     makeSampleTree(source);
     fs.writeFileSync(join(source, 'large'), randomBytes(4 * MIB));
+    sh('setfattr -n trusted.old -v 1 large', source);
     const times = (): string => sh(`stat -c '%n %x %y %z' . plain noise deep deep/er up`, source);
     const before = times();
     expect(await pass(name, source, ...TYPES[type])).toMatch(/the stop will take about \d+ s/);
@@ -108,6 +109,7 @@ describe.each(['file', 'block'] as const)('a move into a %s volume', (type) => {
       source,
     );
     sh('rm -r deep/er third; mkdir third; mv pipe third; setfattr -n user.new -v 1 holes', source);
+    sh('setfattr -x trusted.old large', source);
     const moved = await passAsJson(name, source, '--finish');
 
     expect(moved).toMatchObject({ isFinished: true, differing: 0, removed: 2, notKept: [] });
@@ -240,6 +242,30 @@ pages[:3] = b'old'; print(flush=True); sys.stdin.read(); pages[:3] = b'new'`;
     expect(await passAsJson('unmounted', source, '--finish')).toMatchObject({ copiedEntries: 0 });
   });
 
+  it('does not take a mount below the source that is gone for a deletion', async () => {
+    const source = directory('nested', 'mkdir innér');
+    sh('mount -t tmpfs none innér; echo one >innér/file', source);
+    await pass('nested', source).finally(() => sh('umount innér', source));
+    await expect(pass('nested', source, '--finish')).rejects.toThrow(
+      `${source}/innér is not mounted`,
+    );
+    expect(await passAsJson('nested', source, '--exclude', '/innér')).toMatchObject({ removed: 1 });
+  });
+
+  it('remembers what is left out, and names what somebody has put into the volume', async () => {
+    const source = directory('filer', 'mkdir .snapshot; touch .snapshot/old file');
+    await pass('filer', source, '--exclude', '.snapshot');
+    expect(await passAsJson('filer', source)).toMatchObject({
+      entries: 1,
+      excluded: ['.snapshot'],
+    });
+    fs.writeFileSync(join(folderOf('filer'), 'stray'), '');
+    await expect(pass('filer', source)).rejects.toThrow('somebody has put "stray" into');
+    fs.rmSync(join(folderOf('filer'), 'stray'));
+    await pass('filer', source, '--finish', '--exclude', '');
+    await expectSame('filer', source);
+  });
+
   it('names what a volume cannot take, and ends once that is left out', async () => {
     const source = directory('odd', 'mkdir .snapshots deep; touch -d 2300-01-01 deep/future');
     await expect(pass('odd', source)).rejects.toMatchObject({
@@ -292,6 +318,7 @@ pages[:3] = b'old'; print(flush=True); sys.stdin.read(); pages[:3] = b'new'`;
   it('makes no volume for a source that is none', async () => {
     const file = join(directory('bad'), 'file');
     await expect(pass('bad', `${file}-not`)).rejects.toThrow('this host has no directory');
+    await expect(pass('bad', directory('empty', ''))).rejects.toThrow('if it is a mount, mount it');
     await expect(pass('bad', file)).rejects.toThrow('this host has no directory');
     await expect(pass('bad', 'uploads')).rejects.toThrow('give its path with a slash');
     await expect(pass('bad', cluster.root)).rejects.toThrow('where the volume itself is');

@@ -109,25 +109,29 @@ async function clear(path: string, name: string): Promise<void> {
 }
 
 /**
- * A user's attributes and ACLs that an entry does not have go, those too that its directory hands down;
- * what else the system has stays as the host wants it.
+ * A user's attributes and ACLs that an entry does not have go, those too that its directory hands down. What else the system has
+ * stays as the host wants it; with `dropsAll`, only the labels of its security modules do.
  */
-function dropXattrs(path: string, wanted: readonly Xattr[]): void {
+function dropXattrs(path: string, wanted: readonly Xattr[], dropsAll: boolean): void {
   const there = listXattrs(path);
   if (typeof there === 'number') return;
   for (const name of there) {
-    const isOurs = name.startsWith('user.') || aclBitOf(name) !== 0;
+    const isOurs = dropsAll ? !LABELS.test(name) : name.startsWith('user.') || aclBitOf(name) !== 0;
     const isExtra = isOurs && !wanted.some((one) => one.name === name);
     if (isExtra) removeXattr(path, name);
   }
 }
 
+const LABELS = /^security\.(selinux|SMACK64|ima|evm)/;
+
 class Attributes {
   /** Whether a file's bytes go to disk before it gets the times that say that it is complete. */
   readonly syncsFirst: boolean;
   readonly #problem: AttributeProblem;
+  readonly #dropsAll: boolean;
 
-  constructor(problem: AttributeProblem, syncsFirst: boolean) {
+  constructor(problem: AttributeProblem, syncsFirst: boolean, dropsAll: boolean) {
+    this.#dropsAll = dropsAll;
     this.#problem = problem;
     this.syncsFirst = syncsFirst;
   }
@@ -143,7 +147,7 @@ class Attributes {
     await this.#attempt(name, 'owner', () => lchown(bytesOf(path), uid, gid));
     if (chmod !== undefined) await this.#attempt(name, 'mode', () => chmod(mode));
     for (const xattr of xattrs) this.#xattr(path, name, xattr);
-    dropXattrs(path, xattrs);
+    dropXattrs(path, xattrs, this.#dropsAll);
     const times = setTimes(path, atimeNs, mtimeNs);
     if (times < 0) this.#problem(name, 'times', new HoldfastError('EINVAL', `errno ${-times}`));
   }
@@ -430,15 +434,16 @@ export class DirectorySink implements TreeSink {
 
   /**
    * `root`: absolute path. Without `onAttributeProblem` such problems pass silently. `syncsFiles` is for work that goes on
-   * after a power cut: without it, a file may then have its size and time, and lack its bytes.
+   * after a power cut: without it, a file may then have its size and time, and lack its bytes. `dropsAllXattrs` is for a directory
+   * in which nobody else sets attributes.
    */
   constructor(
     root: string,
     onAttributeProblem: AttributeProblem = () => {},
-    { syncsFiles = false } = {},
+    { syncsFiles = false, dropsAllXattrs = false } = {},
   ) {
     this.#root = root;
-    this.#attributes = new Attributes(onAttributeProblem, syncsFiles);
+    this.#attributes = new Attributes(onAttributeProblem, syncsFiles, dropsAllXattrs);
   }
 
   root(): Promise<SinkDirectory> {

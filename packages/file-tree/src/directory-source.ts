@@ -6,7 +6,11 @@ import { cachedFacts, currentFacts, type InodeFacts, nextNames } from '@holdfast
 import { NO_DATA, nextData } from '@holdfast/linux/file-space';
 import { forgetCachedPages } from '@holdfast/linux/page-cache';
 import { syncfs } from '@holdfast/linux/syncfs';
-import { getXattrInThread, listXattrsInThread } from '@holdfast/linux/xattrs';
+import {
+  getXattrInThread,
+  listXattrsInThread,
+  setEmptyXattrInThread,
+} from '@holdfast/linux/xattrs';
 import { type FileKind, HoldfastError, nameBytes, nameText } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/runtime';
 import { type ByteRange, pathBelow, type Xattr } from './entry.ts';
@@ -219,6 +223,11 @@ export class DirectorySource implements TreeSource {
   /** Has the kernel write what it has cached for the file system of a directory. The next store into a mapped file then sets its times. */
   async writeBack(path: string): Promise<void> {
     await this.#opened(path, ({ fd }) => syncfs(fd));
+  }
+
+  /** Has a mount of GlusterFS forget a file, soon. The client takes this attribute for itself: fuse_setxattr in fuse-bridge.c. */
+  async invalidate(path: string): Promise<void> {
+    await this.#at(path, (full) => setEmptyXattrInThread(full, 'inode-invalidate'));
   }
 
   xattrs(path: string): Promise<readonly Xattr[]> {

@@ -10,6 +10,7 @@ import {
   isMoveStage,
   type ListedEntry,
   type NodeReference,
+  nameText,
   STAGE_COMPLETE,
   STAGE_PREFIX,
   stageAdvice,
@@ -186,11 +187,12 @@ export class VolumeStage {
 }
 
 function refuseContent(entries: readonly ListedEntry[]): void {
-  if (entries.every(({ name }) => isStageName(name))) return;
+  const first = entries.find(({ name }) => !isStageName(name));
+  if (first === undefined) return;
   throw new HoldfastError(
     'CONFLICT',
     'the volume is not empty: fill a new one, or empty it first',
-    { detail: { notEmpty: true } },
+    { detail: { notEmpty: true, first: nameText(first.name) } },
   );
 }
 

@@ -51,7 +51,7 @@ export function whyTypeRefuses(
 ): string | undefined {
   if (policy.type !== 'block') return undefined;
   if (policy.quotaBytes < IMAGE_BYTES_MIN)
-    return `a block volume needs a size of at least ${bytesText(IMAGE_BYTES_MIN)}, such as size=20G; only what is written takes space`;
+    return `a block volume needs a size of at least ${bytesText(IMAGE_BYTES_MIN)}, such as 20G; only what is written takes space`;
   if (image?.type === 'block' && policy.quotaBytes < image.quotaBytes)
     return `a block volume can grow, but not shrink below its ${bytesText(image.quotaBytes)}; bring its files into a smaller one`;
   // One that is larger from before the limit keeps its size.

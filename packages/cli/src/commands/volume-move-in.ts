@@ -41,12 +41,15 @@ export function addVolumeMoveIn(volume: Command): void {
     )
     .option(
       '--exclude <pattern>',
-      "leave out what matches, as 'backup restore' does; give it in each pass",
+      "leave out what matches, as 'backup restore' does, in later passes too; '' forgets earlier patterns",
       collected,
     )
     .addOption(policyOption('type', 'type of the volume if it is made: file, or block with --size'))
     .addOption(policyOption('quotaBytes', 'quota of the volume if it is made, such as 10G'))
     .addOption(policyOption('replicas', 'copies of its data if it is made, 1 to 7'))
+    .addOption(
+      policyOption('access', 'hosts that may use it at a time if it is made: single or many'),
+    )
     .option('--engine <path>', "the Docker engine's socket, '' for none", ENGINE_SOCKET)
     .addHelpText('after', ABOUT)
     .action(async (name: string, source: string, options: MoveInOptions, command: Command) => {
@@ -72,6 +75,7 @@ export function addVolumeMoveIn(volume: Command): void {
       const moved = await moveIn(client, request, {
         signal: stopReason((signal) => `stopped by ${signal}; the same command goes on from here`),
         onWarning: (path, text) => warnings.add(path, text),
+        onMade: () => output.progress(`made volume ${name}`),
         onStep(step, expected) {
           line?.end();
           line = new ProgressLine(step, output);
@@ -124,6 +128,7 @@ function movedLines(moved: MovedIn, source: string): string[] {
   const all = `${filesText(entries)}, ${bytesText(bytes)}`;
   const lines = [
     `copied ${filesText(moved.copiedEntries)}, wrote ${bytesText(moved.writtenBytes)}, removed ${moved.removed}`,
+    ...moved.excluded.map((pattern) => `left out: ${pattern}`),
     ...moved.failures.map(({ path, what }) => `${JSON.stringify(path)} ${what}`),
     ...moved.notKept.map(
       ({ what, paths, isMore }) =>
@@ -133,7 +138,7 @@ function movedLines(moved: MovedIn, source: string): string[] {
   if (!moved.isFinished)
     return [
       ...lines,
-      `${from} has ${all}; ${moved.differing} of them ${moved.differing === 1 ? 'differs' : 'differ'} now`,
+      `${from} has ${all}; ${filesText(moved.differing)} ${moved.differing === 1 ? 'differs' : 'differ'} now`,
       `the stop will take about ${durationText(stopSeconds * 1_000)}: stop the programs that use it, and run this again with --finish`,
     ];
   const hiding = `containers of this host get the local volume of that name until 'docker volume rm ${source}'`;

@@ -163,11 +163,11 @@ export function unfinishedMoves(volumes: readonly LeftVolume[]): readonly Status
   const code = 'volume.moving-in' as const;
   const reasons = volumes
     .filter(({ isMove }) => isMove)
-    .map(({ volume, why }) => ({
+    .map(({ volume }) => ({
       code,
-      message: why,
+      message: `a directory is being moved into volume '${volume}'`,
       subject: volumeNamed(volume),
-      fix: `as the message says, or give the move up: 'holdfast volume rm --force ${volume}'`,
+      fix: `'holdfast volume move-in ${volume} SOURCE --finish', or give it up with 'holdfast volume rm --force ${volume}'`,
     }));
   return shortened(code, reasons);
 }

@@ -77,6 +77,8 @@ export class TreeComparison {
   differenceCount = 0;
   /** The first few of what cannot be read, without what was removed meanwhile. */
   readonly unreadable: TreeDifference[] = [];
+  /** Files with another stamp whose size and time are those of their copies. A cache that goes by these would miss a change. */
+  readonly lookAlikes: string[] = [];
   readonly #trees: ComparedTrees;
   readonly #pairs = new Map<string, Pair>();
   readonly #linked = new Map<string, LinkedName[]>();
@@ -177,6 +179,8 @@ export class TreeComparison {
     for (const [index, entry] of entries.entries()) {
       const [inner, there] = [pathBelow(path, entry.name), copied.get(entry.name)];
       copied.delete(entry.name);
+      if (looksAlike(entry, there) && !this.#trees.isCopied(stamps[index] as bigint))
+        this.lookAlikes.push(inner);
       if (there?.kind === 'directory' && entry.kind !== 'directory')
         this.changes.addRemoval(path, entry.name);
       if (isLinked(entry)) {
@@ -255,6 +259,10 @@ export class TreeComparison {
       throw new HoldfastError('INTERNAL', 'a directory is met before its parent');
     return pair;
   }
+}
+
+function looksAlike({ size, mtimeNs }: SourceEntry, there: SourceEntry | undefined): boolean {
+  return size > 0 && size === there?.size && mtimeNs === there.mtimeNs;
 }
 
 function isLinked({ kind, links, inode }: SourceEntry): boolean {

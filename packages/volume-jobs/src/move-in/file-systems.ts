@@ -33,6 +33,11 @@ export class SourceFileSystems {
     return { hasCurrentAttributes, hasCurrentPages: isLocal };
   }
 
+  /** Whether the client keeps the content of small files for as long as their st_mtime stays: GlusterFS's quick-read does. */
+  cachesByMtime(deviceId: bigint): boolean {
+    return this.#types.get(deviceId) === GLUSTERFS;
+  }
+
   /** Whether a write after `nowMs`, since the epoch, would give the entry another st_ctime. */
   showsWrites({ kind, deviceId, ctimeNs }: SourceEntry, nowMs: number): boolean {
     const type = this.#types.get(deviceId) ?? '';

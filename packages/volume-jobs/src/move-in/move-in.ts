@@ -16,8 +16,9 @@ import { hostRoot } from '../container-files.ts';
 import { type FillRequest, makeToFill, whenFree } from '../fill-volume.ts';
 import { presentOf } from '../snapshot-hold.ts';
 import { whyStopped } from '../why-stopped.ts';
+import { continueMove, leftOutBy } from './continuation.ts';
 import { MoveNotes, type MoveRecord } from './notes.ts';
-import { MovePass, type MoveReport, type PassParts, type PassResult } from './pass.ts';
+import { MovePass, type MoveReport, type PassResult } from './pass.ts';
 import { type MoveSource, openSource } from './source.ts';
 import { openStagedCopy } from './staged-copy.ts';
 import { stopSeconds } from './stop-estimate.ts';
@@ -33,7 +34,7 @@ export interface MoveRequest extends Pick<FillRequest, 'name' | 'policy' | 'moun
   readonly isLast: boolean;
   /** Compares every byte, and not only those of files that have changed. */
   readonly comparesAll?: boolean;
-  /** Patterns as a restore takes them. */
+  /** Patterns as a restore takes them, beside those of earlier passes. '' forgets those. */
   readonly exclude?: readonly string[];
   /** Throws if somebody is known to use the directory, which is given without symbolic links. Asked before and after the last pass. */
   readonly refuseUsers?: (directory: string) => Promise<void>;
@@ -44,6 +45,8 @@ export interface MovedIn {
   readonly volume: string;
   readonly from: string;
   readonly isFinished: boolean;
+  /** The patterns of what is left out. */
+  readonly excluded: readonly string[];
   /** What the source has below its root. */
   readonly entries: number;
   readonly bytes: number;
@@ -71,22 +74,30 @@ export async function moveIn(
   request: MoveRequest,
   report: MoveReport,
 ): Promise<MovedIn> {
-  const isLeftOut = await leftOutBy(request.exclude ?? []);
+  const { exclude = [] } = request;
+  // A wrong pattern makes no volume.
+  await leftOutBy(exclude);
   using source = await openSource(request.directory, hostRoot());
   const { path } = source.identity;
   refuseOverlap(path, request);
   if (request.isLast) await request.refuseUsers?.(path);
   if (request.policy.type === 'block') requireMount(request, request);
-  const { volume } = await makeToFill(client, request);
+  const found = await client.volumes.get(request.name);
+  const isBegun =
+    found !== undefined &&
+    (await VolumeStage.isThere(client.fileSystem(), presentOf(found), MOVE_STAGE_ID));
+  if (!isBegun) await refuseEmpty(source);
+  const { volume, isMade } = await makeToFill(client, request);
+  if (isMade) report.onMade?.();
   // Once it has begun, no container starts. One that tries has the volume attached for a while.
-  if (!(await VolumeStage.isThere(client.fileSystem(), presentOf(volume), MOVE_STAGE_ID)))
-    await refuseUsed(client, volume);
+  if (!isBegun) await refuseUsed(client, volume);
   const locked = client.untilSessionEnds(volume.number);
   const signal = AbortSignal.any([locked, report.signal]);
   try {
     const stage = await openStage(client, { volume, source, signal });
     const notes = new MoveNotes(client.fileSystem(), stage.node, locked);
-    const record = await recordFor(notes, { volume, source, host: client.cluster.identity.name });
+    const host = client.cluster.identity.name;
+    const { record, isLeftOut } = await continueMove(notes, { volume, source, host, exclude });
     const { isLast, comparesAll = false, mounts } = request;
     let openMs = 0;
     const result = await client.inBulk(volume.number, async () => {
@@ -96,7 +107,8 @@ export async function moveIn(
       const how = { isLast, comparesAll, isLeftOut, report: { ...report, signal } };
       return await new MovePass({ source, copy, notes, record, ...how }).run();
     });
-    const moved = { volume: volume.name, from: path, isFinished: isLast, ...summaryOf(result) };
+    const about = { volume: volume.name, from: path, excluded: record.exclude };
+    const moved = { ...about, isFinished: isLast, ...summaryOf(result) };
     if (!isLast) return { ...moved, stopSeconds: stopSeconds({ ...result, openMs }) };
     refuseDifferences(result, moved);
     await request.refuseUsers?.(path);
@@ -104,16 +116,8 @@ export async function moveIn(
     await client.inBulk(volume.number, () => stage.publish());
     return moved;
   } catch (error) {
-    throw withAdvice(whyStopped(error, signal), volume);
+    throw withAdvice(whyStopped(error, signal), volume, isBegun);
   }
-}
-
-async function leftOutBy(exclude: readonly string[]): Promise<PassParts['isLeftOut']> {
-  if (exclude.length === 0) return undefined;
-  // Loading this takes time of the stop.
-  const { PathFilter } = await import('@holdfast/backup');
-  const filter = new PathFilter({ exclude });
-  return (path) => filter.judge(path.split('/')) === 'none';
 }
 
 /** A source with the volume in it would grow with each pass. */
@@ -124,6 +128,16 @@ function refuseOverlap(path: string, { name, mounts }: MoveRequest): void {
   throw new HoldfastError(
     'BAD_REQUEST',
     `${path} overlaps ${own}, where the volume itself is: name a directory beside it`,
+  );
+}
+
+/** A mount point looks like that while nothing is mounted on it. */
+async function refuseEmpty({ tree, identity }: MoveSource): Promise<void> {
+  const { entries, failures } = await tree.listing('');
+  if (entries.length + failures.length > 0) return;
+  throw new HoldfastError(
+    'CONFLICT',
+    `${identity.path} is empty: if it is a mount, mount it; 'holdfast volume create' makes an empty volume`,
   );
 }
 
@@ -168,29 +182,6 @@ async function openStage(
   );
 }
 
-/** The record of the move, which is begun if there is none. CONFLICT if it is that of another source. */
-async function recordFor(
-  notes: MoveNotes,
-  { volume, source, host }: { volume: VolumeRecord; source: MoveSource; host: string },
-): Promise<MoveRecord> {
-  const { path, root, isShared } = source.identity;
-  const found = await notes.record();
-  if (found === undefined) {
-    const record: MoveRecord = { version: 1, path, root, host, notKept: [] };
-    await notes.setRecord(record);
-    return record;
-  }
-  const isSamePath = found.path === path && (isShared || found.host === host);
-  if (isSamePath && found.root === root) return found;
-  const why = isSamePath
-    ? `${path} is not the directory that earlier passes have copied: if it is a mount, mount it again`
-    : `volume '${volume.name}' is being moved in from ${found.path} on ${found.host}: go on with that`;
-  throw new HoldfastError(
-    'CONFLICT',
-    `${why}, or start over after 'holdfast volume rm --force ${volume.name}'`,
-  );
-}
-
 function shown({ path, what }: TreeDifference): TreeDifference {
   return { path: nameText(path) || '.', what };
 }
@@ -232,7 +223,7 @@ function refuseDifferences({ left, failures }: PassResult, { volume, from }: Mov
   );
 }
 
-function withAdvice(error: unknown, { name, policy }: VolumeRecord): unknown {
+function withAdvice(error: unknown, { name, policy }: VolumeRecord, isBegun: boolean): unknown {
   if (!(error instanceof HoldfastError)) return error;
   const isFull = codeOf(error) === (policy.type === 'block' ? 'ENOSPC' : 'EDQUOT');
   const options = { cause: error, detail: error.detail };
@@ -246,7 +237,10 @@ function withAdvice(error: unknown, { name, policy }: VolumeRecord): unknown {
       `${error.message}; the same command goes on from here`,
       options,
     );
-  if (error.detail['notEmpty'] !== true) return error;
-  const message = `volume '${name}' is not empty, and a move needs a new or empty one; if a move into it was finished, there is nothing left to do`;
+  const { notEmpty, first } = error.detail;
+  if (notEmpty !== true) return error;
+  const message = isBegun
+    ? `somebody has put ${JSON.stringify(first)} into volume '${name}' during the move: take that out, and run the command again`
+    : `volume '${name}' is not empty, and no move into it is under way; if one was finished, there is nothing left to do`;
   return new HoldfastError('CONFLICT', message, options);
 }

@@ -20,6 +20,10 @@ const recordSchema = z.object({
   path: z.string(),
   root: z.string(),
   host: z.string(),
+  /** Patterns of what is left out. */
+  exclude: z.array(z.string()),
+  /** Mount points below the source, as paths from its root. */
+  mounts: z.array(z.string()),
   /** Attributes that the volume does not take, each with the first few paths that have it. */
   notKept: z.array(z.object({ what: z.string(), paths: z.array(z.string()), isMore: z.boolean() })),
 });

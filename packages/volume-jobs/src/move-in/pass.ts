@@ -53,6 +53,8 @@ export interface MoveReport {
     expected: ExpectedWork,
   ) => (done: Done) => void;
   readonly onWarning: (path: string, text: string) => void;
+  /** The volume did not exist. */
+  readonly onMade?: () => void;
   readonly signal: AbortSignal;
 }
 
@@ -116,6 +118,7 @@ export class MovePass {
     if (same.count < stored.count) await notes.replaceStamps(same);
     // A stop is not made longer for stamps that only a failed last pass would need.
     const isForLater = !isLast || known.count === 0;
+    await this.#forgetCached(first.lookAlikes);
     await this.#settle(changes, isForLater);
     const copyAtMs = performance.now();
     const counts = await this.#copy(changes, isForLater);
@@ -163,6 +166,14 @@ export class MovePass {
     };
     const trees = { source: source.tree, copy: copy.tree, isLeftOut, signal: report.signal };
     return compareTrees({ ...trees, ...how, onEntry });
+  }
+
+  async #forgetCached(paths: readonly string[]): Promise<void> {
+    const { tree, fileSystems } = this.#parts.source;
+    if (paths.length === 0 || !fileSystems.cachesByMtime((await tree.root()).deviceId)) return;
+    for (const path of paths)
+      await tree.invalidate(path).catch((error: unknown) => this.#leaveOut(path, error));
+    await sleep(FINE_TICK_MS);
   }
 
   /** Waits until any further write to the changed entries would change their stamps. */

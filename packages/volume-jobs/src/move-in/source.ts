@@ -1,10 +1,10 @@
 /** Opens the directory of the host that is moved in, also from Holdfast's container. */
 import { closeSync } from 'node:fs';
 import { readFile, readlink, statfs } from 'node:fs/promises';
-import { dirname, isAbsolute, join } from 'node:path';
-import { DirectorySource, isPathGone } from '@holdfast/file-tree';
+import { dirname, isAbsolute, join, relative } from 'node:path';
+import { DirectorySource, isPathGone, isWithin } from '@holdfast/file-tree';
 import { readOnlyView } from '@holdfast/linux/mounts';
-import { HoldfastError, parseMountinfo } from '@holdfast/protocol';
+import { HoldfastError, nameBytes, parseMountinfo } from '@holdfast/protocol';
 import { cachesBriefly, SourceFileSystems } from './file-systems.ts';
 
 /** Symbolic links in one path, as in Linux. */
@@ -25,6 +25,8 @@ export interface MoveSource extends Disposable {
   readonly identity: SourceIdentity;
   readonly tree: DirectorySource;
   readonly fileSystems: SourceFileSystems;
+  /** Where other file systems are mounted below it, as paths of the tree. */
+  readonly mounts: readonly string[];
 }
 
 /** As realpath(3) with `root` as the root directory. The kernel would follow an absolute link into this process's own files. */
@@ -58,7 +60,9 @@ export async function openSource(given: string, hostRoot: string): Promise<MoveS
   const missing = (error: unknown): never => {
     const isMissing =
       isPathGone(error) || (error instanceof HoldfastError && error.code === 'NOT_FOUND');
-    throw isMissing ? new HoldfastError('NOT_FOUND', `this host has no directory ${given}`) : error;
+    const hint = /^[^/]+:\//.test(given) ? '; mount the export here first, and name the mount' : '';
+    const message = `this host has no directory ${given}${hint}`;
+    throw isMissing ? new HoldfastError('NOT_FOUND', message) : error;
   };
   const path = await realPathBelow(hostRoot, absolute).catch(missing);
   const seenAt = `${hostRoot}${path}`;
@@ -79,6 +83,11 @@ export async function openSource(given: string, hostRoot: string): Promise<MoveS
     identity,
     tree,
     fileSystems,
+    mounts: mounts.flatMap(({ mountPoint }) =>
+      mountPoint !== path && isWithin(mountPoint, path)
+        ? nameBytes(relative(path, mountPoint))
+        : [],
+    ),
     [Symbol.dispose]: () => view !== undefined && closeSync(view),
   };
 }

@@ -37,7 +37,8 @@ export async function openStagedCopy(
     return {
       ...mounted,
       tree: new DirectorySource(mounted.folder, { trustOf: () => trust }),
-      sink: (onAttributeProblem) => new DirectorySink(mounted.folder, onAttributeProblem),
+      sink: (onAttributeProblem) =>
+        new DirectorySink(mounted.folder, onAttributeProblem, { dropsAllXattrs: true }),
       flush: () => syncFolder(mounted.folder),
     };
   }
