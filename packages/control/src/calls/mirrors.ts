@@ -27,7 +27,7 @@ export interface MirrorCallParts extends Pick<MirrorPairingParts, 'map' | 'creat
   readonly registry: Pick<Registry, 'view' | 'execute' | 'changeMap' | 'applied'>;
   readonly volumes: Pick<VolumeLifecycle, 'tellAgain' | 'update' | 'create' | 'remove'>;
   readonly snapshots: VolumeSnapshots;
-  readonly groups: Pick<VolumeGroups, 'create'>;
+  readonly groups: Pick<VolumeGroups, 'create' | 'roundEnded'>;
   readonly identity: { readonly clusterId: string };
 }
 
@@ -154,7 +154,7 @@ function partnerHandlers({ records, rounds, identity }: Parts): Handlers<'descri
 }
 
 function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
-  const { records, rounds, volumes, options } = parts;
+  const { records, rounds, groups, volumes, options } = parts;
   const leases = new MirrorLeases();
   return {
     take: async (asker) => {
@@ -162,7 +162,7 @@ function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
       const isNone = asker.holding.length === 0 && parts.registry.applied().mirrors.length === 0;
       return { mirrors: leases.take(isNone ? [] : await records.all(), asker, performance.now()) };
     },
-    note: async ({ name, token, note }) => {
+    note: async ({ name, token, note }, { signal }) => {
       if (note.kind === 'settled') {
         const before = await records.get(name);
         if (before.token === token && before.role === 'promoting') await options.takeOver(before);
@@ -171,7 +171,10 @@ function workerHandlers(parts: Parts): Handlers<'take' | 'note'> {
         if (one.token === token) return noted(one, note, now);
         throw new HoldfastError('CONFLICT', `mirror '${name}' was paired again`);
       });
-      if (note.kind === 'synced') await rounds.prune(mirror);
+      if (note.kind === 'synced') {
+        await rounds.prune(mirror);
+        await groups.roundEnded(name, signal);
+      }
       if (note.kind === 'settled') await records.enforce(mirror);
       if (note.kind === 'options')
         return { mirror: await options.follow(mirror, { ...note, policy: present(note.policy) }) };

@@ -173,7 +173,8 @@ export class BackupJobs {
     const memberOf = async (volume: VolumeRecord): Promise<GroupOrder['members']> => {
       if (volume.number === order.volume?.number) return [{ volume, due }];
       const key = jobKey({ kind: 'backup', volume: volume.number });
-      if ((await this.#whyWaits(key, volume)) !== undefined) return [];
+      // A copy is incomplete only during a round, and the run waits for the end of that.
+      if (volume.isStandby !== true && (await this.#whyWaits(key, volume)) !== undefined) return [];
       this.#carriers.set(volume.number, job.name);
       const { policy, backupRuns: runs } = volume;
       const schedule = this.#parse(policy.backupSchedule ?? '');

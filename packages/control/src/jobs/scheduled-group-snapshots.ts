@@ -3,6 +3,7 @@ import {
   describeFailure,
   GROUP_VOLUMES_MAX,
   HoldfastError,
+  isIncompleteError,
   isOneInstant,
   type VolumeGroup,
   type VolumeRecord,
@@ -31,17 +32,20 @@ export interface DueGroup {
 
 /**
  * Gives all volumes their snapshot, or notes in the registry why it could not. The run of each volume then finds its snapshot,
- * or takes one by itself. `around` runs the hooks. Throws the registry's outages.
+ * or takes one by itself. `around` runs the hooks. A standby's copies wait instead, and it resolves to why.
+ * Throws the registry's outages.
  */
 export async function takeTogether(
   parts: GroupScheduleParts,
   { group, due, dueMs }: DueGroup,
   around: (take: () => Promise<unknown>) => Promise<unknown>,
-): Promise<void> {
+): Promise<string | undefined> {
   const { registry, snapshots, groups, log } = parts;
   const time = new Date(dueMs).toISOString();
   // These are further tries of volumes whose group has had its run.
-  if (due.length < 2 || group.volumes.some((one) => one.snapshotRuns?.due === time)) return;
+  if (due.length < 2 || group.volumes.some((one) => one.snapshotRuns?.due === time))
+    return undefined;
+  const areCopies = due.some(({ isStandby }) => isStandby);
   const name = scheduledName(dueMs);
   const take = async (): Promise<void> => {
     if (due.length > GROUP_VOLUMES_MAX)
@@ -53,12 +57,17 @@ export async function takeTogether(
     const found = lists.flat().filter((one) => one.name === name);
     // By a leader that has died before it could note that.
     if (found.length === due.length && isOneInstant(found)) return;
-    await around(() => groups.createScheduled(due, dueMs));
+    const create = () => groups.createScheduled(due, dueMs);
+    // No program here writes to a copy.
+    await (areCopies ? create() : around(create));
   };
-  const failure = await take().then(() => undefined, describeFailure);
-  if (!registry.isLeader) return;
+  const [outcome] = await Promise.allSettled([take()]);
+  const failure = outcome.status === 'rejected' ? describeFailure(outcome.reason) : undefined;
+  if (areCopies && outcome.status === 'rejected' && isIncompleteError(outcome.reason))
+    return failure;
+  if (!registry.isLeader) return undefined;
   if (failure === undefined && due.every((one) => one.groupFailures?.snapshot === undefined))
-    return;
+    return undefined;
   if (failure !== undefined) log.warn({ event: 'schedule.apart', group: group.name, failure });
   const volumes = due.map(({ number }) => number);
   await registry.execute({
@@ -67,6 +76,7 @@ export async function takeTogether(
     volumes,
     ...(failure !== undefined && { failure }),
   });
+  return undefined;
 }
 
 /** The times of the snapshots that the rule of any of the volumes keeps, in nanoseconds. Throws an outage. */

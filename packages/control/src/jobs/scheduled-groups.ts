@@ -11,16 +11,17 @@ import {
 type ScheduledVolume = GroupVolume & Pick<VolumeRecord, 'policy' | 'isStandby'>;
 
 /**
- * The groups that have several volumes with such a schedule. A standby's copies are in none: a round of their mirror changes them
- * one after the other, so no instant of theirs is one of the primary's.
+ * The groups that have several volumes with such a schedule. A standby's copies form groups of their own, since they show
+ * an instant of the primary.
  */
 export function scheduledGroups<T extends ScheduledVolume>(
   kind: ScheduleKind,
   volumes: readonly T[],
 ): VolumeGroup<T>[] {
-  const isScheduled = ({ policy, isStandby }: T): boolean =>
-    policy[SCHEDULE_FIELDS[kind][0]] !== undefined && isStandby !== true;
-  return groupsAmong(volumes.filter(isScheduled)).filter((group) => group.volumes.length > 1);
+  const scheduled = volumes.filter(({ policy }) => policy[SCHEDULE_FIELDS[kind][0]] !== undefined);
+  return [...Map.groupBy(scheduled, ({ isStandby }) => isStandby === true).values()]
+    .flatMap((some) => groupsAmong(some))
+    .filter((group) => group.volumes.length > 1);
 }
 
 /** The same for backups, where volumes that go into different repositories are taken apart. */

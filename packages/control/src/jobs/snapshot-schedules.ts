@@ -66,7 +66,8 @@ export interface SnapshotSchedulesOptions {
 
 interface Failure {
   readonly message: string;
-  readonly atMs: number;
+  /** When the pause before the next try began. */
+  readonly atMs?: number;
   /** Nothing is wrong with it: it is not time yet. */
   readonly isWait?: boolean;
 }
@@ -194,9 +195,15 @@ export class SnapshotSchedules {
     const isOver = (): boolean => turn.signal.aborted || !registry.isLeader;
     if (together === undefined) return forEachOf(runs, 1, (one) => this.#run(one, turn), isOver);
     const { group, due, dueMs } = together;
-    await takeTogether(this.#options, together, (take) => this.#withHooks(due, turn, take)).catch(
-      (error: unknown) => log.warn({ event: 'schedule.unnoted', group: group.name, error }),
+    const around = (take: () => Promise<unknown>) => this.#withHooks(due, turn, take);
+    const message = await takeTogether(this.#options, together, around).catch((error: unknown) =>
+      log.warn({ event: 'schedule.unnoted', group: group.name, error }),
     );
+    if (typeof message === 'string') {
+      // Without a time it is tried at each look, so as not to miss the end of the round.
+      for (const { number } of due) this.#failures.set(number, { message, isWait: true });
+      return;
+    }
     if (due.some((volume) => isUnsettled(registry.applied(), volume, dueMs))) return;
     let kept: Promise<ReadonlySet<bigint>> | undefined;
     const keptByGroup = () => {
@@ -228,7 +235,7 @@ export class SnapshotSchedules {
     const isBusy = ({ record, dueMs }: (typeof due)[number]): boolean =>
       this.#running.has(record.number) || isUnsettled(state, record, dueMs);
     const batches = Map.groupBy(due, ({ record, dueMs }) =>
-      groups.has(record) ? `${groups.get(record)?.name} ${dueMs}` : record,
+      groups.has(record) ? `${groups.get(record)?.volumes[0]?.number} ${dueMs}` : record,
     );
     return [...batches.values()].flatMap((runs) => {
       const [first] = runs;

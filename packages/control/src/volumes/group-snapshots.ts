@@ -17,6 +17,7 @@ import { scheduledName } from '@holdfast/schedule';
 import type { PauseInShard, QueryShard } from '@holdfast/shard/calls/shard-calls';
 import { pauseLost } from '@holdfast/shard/pauses';
 import type { Registry } from '@holdfast/shard/system/registry';
+import { BetweenRounds, midRoundError } from './between-rounds.ts';
 import type { FreezeRequests } from './freezes.ts';
 import { incompleteError, showsIncomplete } from './incomplete.ts';
 import { allOf, GroupPause, untilHeld } from './one-instant.ts';
@@ -53,6 +54,7 @@ interface SettledGroup {
 
 /** Runs on every peer, and acts only where the system shard is led. */
 export class GroupSnapshots {
+  readonly betweenRounds: BetweenRounds;
   readonly #options: GroupSnapshotsOptions;
   readonly #rounds: Rounds;
   /** What is done with each volume now. Groups that share a volume take turns. */
@@ -60,6 +62,10 @@ export class GroupSnapshots {
 
   constructor(options: GroupSnapshotsOptions) {
     this.#options = options;
+    this.betweenRounds = new BetweenRounds({
+      mirrors: () => options.registry.applied().mirrors,
+      list: (volume) => options.snapshots.list(volume),
+    });
     this.#rounds = options.workers.add(
       'groups',
       LOOK_MS,
@@ -137,6 +143,7 @@ export class GroupSnapshots {
       if (own.length === members.length && isOneInstant(own)) return own;
       throw snapshotExists(taken.record.name, name);
     }
+    if (!(await this.betweenRounds.holds(members))) throw midRoundError();
     await Promise.all(members.map(({ record }) => snapshots.refuseIncomplete(record)));
     const volumes = asked.map(({ number }) => number);
     // The first freeze writes back the page cache, which may take long. No other volume should stand still for that.
@@ -218,7 +225,10 @@ export class GroupSnapshots {
       }),
     );
     const taken = found.flat();
-    const isWhole = taken.length === volumes.length && taken.every((one) => one.isWhole);
+    const isWhole =
+      taken.length === volumes.length &&
+      taken.every((one) => one.isWhole) &&
+      (await this.betweenRounds.holds(taken));
     if (!isWhole)
       await Promise.all(
         taken.map(({ record, snapshot }) => snapshots.removeListed(record, snapshot)),

@@ -84,6 +84,11 @@ export class VolumeGroups {
     );
   }
 
+  /** See {@link BetweenRounds.yieldTo}. */
+  roundEnded(mirror: string, signal: AbortSignal): Promise<void> {
+    return this.#leader.betweenRounds.yieldTo(mirror, signal);
+  }
+
   start(): void {
     this.#leader.start();
   }

@@ -248,10 +248,12 @@ function identityText(access: MirrorAccess | undefined): string {
 function unreached(error: unknown): never {
   if (!(error instanceof HoldfastError) || error.kind !== 'outage') throw error;
   // What a host is told that has missed a new authority does not help a mirror.
-  const why = error.message.replace(
-    /: [^:]*'holdfast join .*/s,
-    "; pair the mirror again with 'holdfast mirror create --replace'",
-  );
+  const why = error.message
+    .replace(
+      /: [^:]*'holdfast join .*/s,
+      "; pair the mirror again with 'holdfast mirror create --replace'",
+    )
+    .replace(/^shard \d+ has no leader that can be reached \((.*)\)$/, '$1');
   const message = `the other cluster cannot be reached, or has cut this one off: ${why}`;
   throw new HoldfastError(error.code, message, { cause: error });
 }

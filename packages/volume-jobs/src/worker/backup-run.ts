@@ -7,11 +7,13 @@ import {
   GROUP_VOLUMES_MAX,
   type GroupOrder,
   HoldfastError,
+  isIncompleteError,
   type JobOrder,
   type Snapshot,
   type VolumeNumber,
   type VolumeRecord,
 } from '@holdfast/protocol';
+import { pause } from '@holdfast/runtime';
 import { type AskForHooks, withHooks } from '@holdfast/schedule';
 import { noteBackup, noteFound } from '../backup/backup-reports.ts';
 import { backupVolume, heldIn } from '../backup/backup-volume.ts';
@@ -21,8 +23,11 @@ import { backupHost } from '../backup/lineage.ts';
 import { type TakeSnapshot, withGroupSnapshots } from '../snapshot-hold.ts';
 import type { HeldRun } from './held-run.ts';
 
-/** Milliseconds to wait for others who have the repository for themselves. */
+/** Milliseconds to wait for others who have the repository for themselves, or for a round of a mirror. */
 export const LOCK_WAIT_MS = 10 * 60_000;
+
+/** Milliseconds between two looks whether a round of a mirror has ended. */
+const ROUND_LOOK_MS = 1_000;
 
 /** What runs work with. */
 export interface RunParts {
@@ -110,11 +115,12 @@ export class BackupRun {
     const ordered = members.toSorted((a, b) => Number(Boolean(a.due)) - Number(Boolean(b.due)));
     const volumes = ordered.map(({ volume }) => volume);
     const count = members.length + incomplete.length;
+    const areCopies = volumes.some(({ isStandby }) => isStandby);
     const of = {
       volumes,
       name: undefined,
       repository: this.#repository.config.id,
-      take: this.#withHooksOf(volumes),
+      take: areCopies ? this.#betweenRounds : this.#withHooksOf(volumes),
       onFailure: (volume: VolumeRecord, error: unknown) => this.#fail(volume, error),
     };
     try {
@@ -124,9 +130,22 @@ export class BackupRun {
       return undefined;
     } catch (error) {
       this.#parts.signal.throwIfAborted();
+      if (areCopies && isIncompleteError(error)) throw error;
       return describeFailure(error);
     }
   }
+
+  /** A standby's copies show one instant only when a round of their mirror has ended. No program here writes to them, so no hooks run. */
+  readonly #betweenRounds: TakeSnapshot = async (step) => {
+    const { signal } = this.#parts;
+    for (const endMs = performance.now() + LOCK_WAIT_MS; ; await pause(ROUND_LOOK_MS, signal))
+      try {
+        signal.throwIfAborted();
+        return await step();
+      } catch (error) {
+        if (!isIncompleteError(error) || performance.now() > endMs) throw error;
+      }
+  };
 
   async #noteGroup({ members, incomplete }: GroupOrder, whyApart?: string): Promise<void> {
     const { client, signal } = this.#parts;
