@@ -14,12 +14,13 @@ const STRIDE = 6_151;
 /**
  * Table of PARTITION_COUNT rows of `width` distinct peers (fewer when there are fewer), from the
  * present one (empty at first). Peers of weight 0 get nothing. Throws RangeError without any peer
- * of positive weight.
+ * of positive weight. The first `fixed` places of each row stay as they are.
  */
 export function balance(
   peers: readonly { readonly number: PeerNumber; readonly weight: number; readonly zone: string }[],
   present: readonly (readonly PeerNumber[])[],
   width: number,
+  fixed = 0,
 ): readonly (readonly PeerNumber[])[] {
   const shares: Share[] = peers
     .filter((peer) => peer.weight > 0)
@@ -27,6 +28,7 @@ export function balance(
   if (shares.length === 0) throw new RangeError('no peer may hold data');
   const limits = {
     width: Math.min(width, shares.length),
+    fixed,
     perZoneMax: perZoneMax(shares, Math.min(width, shares.length)),
   };
   const table = new Table(shares, present, limits);
@@ -92,7 +94,7 @@ function level(table: Table, shares: readonly Share[], wanted: ReadonlyMap<numbe
   const surplus = (peer: number): number => (table.load.get(peer) ?? 0) - (wanted.get(peer) ?? 0);
   for (let step = 0; step < PARTITION_COUNT; step++) {
     const index = (step * STRIDE) % PARTITION_COUNT;
-    for (const giver of (table.rows[index] ?? []).slice()) {
+    for (const giver of table.movable(index)) {
       if (surplus(giver) <= 0) continue;
       const taker = neediest(shares, surplus, (peer) => table.fits(index, peer, giver));
       if (taker !== undefined) table.replace(index, giver, taker);

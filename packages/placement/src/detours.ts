@@ -54,9 +54,7 @@ export class Detours {
   }
 
   #suits(index: number, { giver, taker }: Search): boolean {
-    return (
-      this.#table.rows[index]?.includes(giver) === true && this.#table.fits(index, taker, giver)
-    );
+    return this.#table.isMovable(index, giver) && this.#table.fits(index, taker, giver);
   }
 
   #replace(index: number, old: number, peer: number): void {

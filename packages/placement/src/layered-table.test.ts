@@ -60,7 +60,22 @@ describe('the layered table', () => {
     const isApart = ([first = 0, second = 0]: readonly number[]) => first % 2 !== second % 2;
     expect(layeredTable(peers, [], 3).every(isApart)).toBe(true);
     expectEven(load(layeredTable(peers, [], 3), 2), 2 * PARTITION_COUNT, 0.05);
-    expect(layeredTable(peers, [], 3, 1).every(isApart)).toBe(false);
+    expect(layeredTable(peers, [], 3, { version: 1 }).every(isApart)).toBe(false);
+  });
+
+  it('balances each width for erasure coding, keeps zones apart, and moves little when a peer joins', () => {
+    const peers = holders(1, 1, 1, 1, 1, 1, 1, 1, 1).map((peer) => ({
+      ...peer,
+      zone: `z${peer.number % 7}`,
+    }));
+    const before = layeredTable(peers.slice(1), [], 6, { isAllBalanced: true });
+    const rows = layeredTable(peers, before, 6, { isAllBalanced: true });
+    for (const places of [3, 4]) expectEven(load(rows, places), places * PARTITION_COUNT, 0.01);
+    expect(rows.every((row) => new Set(row.map((peer) => peer % 7)).size === 6)).toBe(true);
+    const arrived = rows.flatMap((row, at) => row.filter((peer) => !before[at]?.includes(peer)));
+    expect(arrived.length).toBeLessThan(1.5 * (load(rows, 6)[0] ?? 0));
+    const apart = layeredTable(holders(1, 1, 1, 1, 1, 1, 1, 1), before, 6, { isAllBalanced: true });
+    for (const places of [4, 5, 6]) expectEven(load(apart, places), places * PARTITION_COUNT, 0.01);
   });
 
   it('is the same for the same input', () => {

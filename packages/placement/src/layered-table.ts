@@ -21,13 +21,14 @@ interface Holder {
  * Rows of `width` replicas. A volume takes the first of a row, so only places that every volume
  * takes can be balanced: balancing all of them would put a new peer behind those that already
  * suffice, and it would never get any data. Places beyond are filled by a hash of peer and partition.
+ * With `isAllBalanced` they are balanced too, one place after the other, so that each width of an erasure code is.
  * Throws RangeError without any peer of positive weight.
  */
 export function layeredTable(
   holders: readonly Holder[],
   present: readonly (readonly PeerNumber[])[],
   width: number,
-  version = TABLE_VERSION,
+  { version = TABLE_VERSION, isAllBalanced = false } = {},
 ): readonly (readonly PeerNumber[])[] {
   const front = present.map((row) => row.slice(0, BALANCED_WIDTH));
   const usable = holders.filter((holder) => holder.weight > 0);
@@ -36,6 +37,15 @@ export function layeredTable(
     return (version < 2 ? ordered : zonesApart(ordered)).map(({ number }) => number);
   });
   if (width <= BALANCED_WIDTH || usable.length <= BALANCED_WIDTH) return balanced;
+  if (isAllBalanced) {
+    let rows: readonly (readonly PeerNumber[])[] = balanced;
+    for (let place = BALANCED_WIDTH; place < Math.min(width, usable.length); place++) {
+      // The next place goes to a peer that the row had, if one is left.
+      const preferred = rows.map((row, index) => [...row, ...(present[index] ?? [])]);
+      rows = balance(holders, preferred, place + 1, place);
+    }
+    return rows;
+  }
   return Array.from({ length: PARTITION_COUNT }, (_, index) =>
     appended(balanced[index] ?? [], present[index]?.slice(BALANCED_WIDTH) ?? [], usable, {
       index,

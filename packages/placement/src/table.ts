@@ -8,14 +8,16 @@ export class Table {
   readonly #load = new Map<number, number>();
   readonly #zones = new Map<number, string>();
   readonly #perZoneMax: number;
+  readonly #fixed: number;
 
   /** Takes over what is left of a present table: peers that may still hold replicas, within the rules. */
   constructor(
     shares: readonly Share[],
     present: readonly (readonly number[])[],
-    limits: { readonly width: number; readonly perZoneMax: number },
+    limits: { readonly width: number; readonly perZoneMax: number; readonly fixed: number },
   ) {
     this.#perZoneMax = limits.perZoneMax;
+    this.#fixed = limits.fixed;
     for (const share of shares) {
       this.#load.set(share.number, 0);
       this.#zones.set(share.number, share.zone);
@@ -35,6 +37,15 @@ export class Table {
 
   get load(): ReadonlyMap<number, number> {
     return this.#load;
+  }
+
+  /** The peers of a row that may be replaced. */
+  movable(index: number): number[] {
+    return this.#row(index).slice(this.#fixed);
+  }
+
+  isMovable(index: number, peer: number): boolean {
+    return this.#row(index).includes(peer, this.#fixed);
   }
 
   /** Whether a peer may join a partition, perhaps in place of another. */
