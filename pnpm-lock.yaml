@@ -388,6 +388,9 @@ importers:
       '@holdfast/chunk-store':
         specifier: workspace:*
         version: link:../chunk-store
+      '@holdfast/chunks':
+        specifier: workspace:*
+        version: link:../chunks
       '@holdfast/data-directory':
         specifier: workspace:*
         version: link:../data-directory
@@ -1075,6 +1078,9 @@ importers:
       '@holdfast/chunk-store':
         specifier: workspace:*
         version: link:../chunk-store
+      '@holdfast/chunks':
+        specifier: workspace:*
+        version: link:../chunks
       '@holdfast/durable':
         specifier: workspace:*
         version: link:../durable

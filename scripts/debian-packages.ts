@@ -39,6 +39,7 @@ const PROGRAMS = {
   iptables: 'iptables',
   kmod: 'modprobe',
   'libarchive-tools': 'bsdtar',
+  libisal2: '/usr/lib/*/libisal.so.2',
   'linux-libc-dev': '/usr/include/*/fuse.h',
   mount: 'mount',
   nginx: 'nginx',

@@ -45,6 +45,7 @@ const REMEDIES: Readonly<Record<ErrorCode, string>> = {
   CONFLICT: 'the message says what is in the way',
   NOT_FOUND: 'list what there is (`volume ls`, `node ls`, `token ls`)',
   ARCHIVED: 'nothing: the client has a replica fetch it',
+  ERASURE_CODED: 'nothing: the client asks the other replicas',
   BUCKET_FAILED: '`holdfast status` tells why; `holdfast bucket set` changes place or credentials',
   CHUNK_FREED: 'nothing: the client writes the bytes into a new chunk',
   ROLLED_BACK:

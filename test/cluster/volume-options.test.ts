@@ -32,6 +32,7 @@ const VALUES: Readonly<Record<PolicyKey, string>> = {
   bytesPerSecond: '100M',
   trashMs: '30d',
   archiveAfterMs: 'none',
+  erasure: 'none',
   uid: '999',
   gid: '998',
   mode: '2750',

@@ -111,6 +111,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
         },
         dropBytes: async (chunk: ChunkId) => void dropped.push(chunk),
       },
+      entry: () => undefined,
     } as unknown as ArchiverParts['store'];
     const failures: unknown[] = [];
     const pass = (confirmBucket: () => Promise<void>) =>
@@ -120,6 +121,7 @@ describe.each(KINDS)('chunks in a bucket of $name', (kind) => {
         replicasOf: () => [],
         readFrom: async () => BYTES,
         confirmBucket,
+        toCopies: async () => {},
         failed: (error) => void failures.push(error),
       }).pass(bucket, { nowMs: 0, mayArchive: true }, new AbortController().signal);
     await pass(() => Promise.reject(new Error('no quorum')));

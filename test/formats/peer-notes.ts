@@ -1,4 +1,4 @@
-/** Samples of what a peer stores only after some time or in rare cases: its history, the note of a recovery, generations, and stubs. */
+/** Samples of what a peer stores only after some time or in rare cases: its history, the note of a recovery, generations, stubs and parts. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ChunkId, PeerNumber, ShardId } from '@holdfast/protocol';
@@ -65,8 +65,10 @@ export async function writePeerNotes(root: string): Promise<void> {
 }
 
 const ARCHIVED = '01'.repeat(16) as ChunkId;
+const CODED = '02'.repeat(16) as ChunkId;
+const PART = { index: 2, data: 2, parity: 1, replicas: 3, length: 70_000, blocks: [1, 2] };
 
-/** A stub, and where its bucket is. */
+/** A stub, a part, and where the bucket is. */
 async function writeArchived(notes: string): Promise<void> {
   await writeBucketNote(notes, {
     place: 's3:https://host/cold',
@@ -75,6 +77,7 @@ async function writeArchived(notes: string): Promise<void> {
   });
   const store = await openTestDisks(join(notes, 'stubs'));
   await store.writeStub(ARCHIVED, { length: 70_000, copies: 2, blocks: [1, 2] });
+  await store.writePart(CODED, PART, new Uint8Array(65_536).fill(7));
   await store.close();
 }
 
@@ -83,8 +86,14 @@ async function readArchived(notes: string): Promise<string[]> {
   if (bucket === undefined) return [];
   const store = await openTestDisks(join(notes, 'stubs'));
   const stub = await store.read(ARCHIVED, 0, 1).catch(stubIn);
+  const coded = store.length(CODED) === undefined ? undefined : await store.read(CODED, 0, 1, true);
   await store.close();
-  return [`stub ${JSON.stringify(stub)} of bucket ${JSON.stringify(bucket)}`];
+  return [
+    `stub ${JSON.stringify(stub)} of bucket ${JSON.stringify(bucket)}`,
+    ...(coded
+      ? [`part ${JSON.stringify(coded.part)} of bytes ${[...new Set(coded.bytes)].join()}`]
+      : []),
+  ];
 }
 
 /** What is read from them, a line for each fact. The samples of level 1 have none. */

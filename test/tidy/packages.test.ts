@@ -23,7 +23,17 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   chunks: ['durable', 'linux', 'memory', 'protocol', 'runtime', 'wire'],
   'chunk-store': ['data-directory', 'durable', 'linux', 'protocol', 'runtime', 'wire'],
   consensus: ['durable', 'memory', 'protocol', 'raft', 'rpc', 'wire'],
-  repair: ['chunk-store', 'durable', 'metadata', 'protocol', 'registry', 'rpc', 'runtime', 'wire'],
+  repair: [
+    'chunk-store',
+    'chunks',
+    'durable',
+    'metadata',
+    'protocol',
+    'registry',
+    'rpc',
+    'runtime',
+    'wire',
+  ],
   'state-store': ['chunk-store', 'durable', 'memory', 'metadata', 'protocol', 'runtime'],
   'intent-log': ['durable', 'linux', 'protocol', 'runtime', 'wire'],
   client: [
@@ -68,6 +78,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'cold-tier': [
     'api',
     'chunk-store',
+    'chunks',
     'data-directory',
     'durable',
     'object-store',

@@ -44,6 +44,14 @@ export interface ChunkPlace extends RecordForm {
   readonly notes?: CopyNotes;
 }
 
+/** A chunk as a listing shows it. `copies` 0: one on every replica of its partition. */
+export interface ListedChunk {
+  readonly chunk: ChunkId;
+  readonly length: number;
+  readonly copies: number;
+  readonly isPart?: true;
+}
+
 /** A chunk that was here and must not come back from an older segment. */
 export interface DeletionMarker {
   /** tombstone: freed in the whole cluster; migration: other peers keep it now. */
@@ -238,7 +246,8 @@ export class ChunkIndex {
       const changes: IndexChange[] = [];
       for (const chunk of chunks) {
         const place = this.get(chunk);
-        if (place === undefined) continue;
+        // The number of a part is the width of its code.
+        if (place === undefined || place.part !== undefined) continue;
         before.set(chunk, place.copies);
         changes.push({ chunk, place: { ...place, copies } });
       }
@@ -415,13 +424,13 @@ export class ChunkIndex {
     partition: PartitionId | 'all',
     after: ChunkId | '',
     count: number,
-  ): Promise<{ chunk: ChunkId; length: number; copies: number }[]> {
+  ): Promise<ListedChunk[]> {
     const prefix = CHUNK + (partition === 'all' ? '' : partition.toString(16).padStart(4, '0'));
     const range = { gt: after === '' ? prefix : CHUNK + after, lt: `${prefix}g`, limit: count };
-    const listed: { chunk: ChunkId; length: number; copies: number }[] = [];
-    for await (const [chunk, { length, copies }] of this.#entries<ChunkPlace>(CHUNK, range)) {
+    const listed: ListedChunk[] = [];
+    for await (const [chunk, { length, copies, part }] of this.#entries<ChunkPlace>(CHUNK, range)) {
       if (listed.length === count) break;
-      listed.push({ chunk, length, copies });
+      listed.push({ chunk, length, copies, ...(part && { isPart: true }) });
     }
     return listed;
   }

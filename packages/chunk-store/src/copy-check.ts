@@ -1,7 +1,8 @@
 /** Tells in which condition this store's copies of chunks are. */
-import type { ChunkId } from '@holdfast/protocol';
+import type { ChunkId, PartLabel } from '@holdfast/protocol';
 import type { ChunkIndex, ChunkPlace } from './chunk-index.ts';
 import type { NoteDamage } from './damaged-chunks.ts';
+import { labelOf } from './parts/part-records.ts';
 import { recordSize } from './record.ts';
 import type { RecordReader } from './record-reader.ts';
 import type { SegmentFiles } from './segment-files.ts';
@@ -10,7 +11,12 @@ import type { SegmentWriter } from './segment-writer.ts';
 /** One copy of a chunk. `copies`: how many the chunk is to have; 0: one on every replica. Of a stub, only the record is checked. */
 export type CopyCondition =
   | { readonly condition: 'missing' }
-  | { readonly condition: 'good' | 'damaged'; readonly copies: number; readonly isStub?: true };
+  | {
+      readonly condition: 'good' | 'damaged';
+      readonly copies: number;
+      readonly isStub?: true;
+      readonly part?: PartLabel;
+    };
 
 /** What {@link CopyCheck} works with. */
 export interface CopyCheckParts {
@@ -51,7 +57,8 @@ export class CopyCheck {
     for (;;) {
       const place = index.get(chunk);
       if (place === undefined) return { condition: 'missing' };
-      const facts = { copies: place.copies, ...(place.isStub && { isStub: place.isStub }) };
+      const { copies, isStub, part } = place;
+      const facts = { copies, ...(isStub && { isStub }), ...(part && { part: labelOf(part) }) };
       const isGood =
         (await this.isInFile(place, sizes)) &&
         (readData ? await reader.isSound(chunk, place) : !damaged.has(chunk));

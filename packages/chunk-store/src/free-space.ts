@@ -35,6 +35,8 @@ export interface StoreDisk {
   readonly savedBytes: number;
   /** Likewise if none were archived. */
   readonly archivedBytes: number;
+  /** Likewise if none were erasure-coded. */
+  readonly codedBytes: number;
 }
 
 /** What gives a record more space than others have. */
@@ -140,6 +142,7 @@ export class FreeSpace {
       deadBytes: space.totalBytes - liveBytes,
       savedBytes: space.savedBytes,
       archivedBytes: space.archivedBytes,
+      codedBytes: space.codedBytes,
     };
   }
 

@@ -1,9 +1,9 @@
 /** Reads and undeletes chunks that were deleted, while their bytes are still on the disk. */
 import { type ChunkId, HoldfastError } from '@holdfast/protocol';
 import type { ChunkIndex } from './chunk-index.ts';
-import type { RecordReader } from './record-reader.ts';
+import type { ChunkBytes, RecordReader, WantedRange } from './record-reader.ts';
 import { migrationMarker, type SegmentWriter } from './segment-writer.ts';
-import { archivedError, stubRecord } from './stubs.ts';
+import { stubRecord } from './stubs.ts';
 
 /** What {@link FreedChunks} works with. */
 export interface FreedChunksParts {
@@ -25,23 +25,15 @@ export class FreedChunks {
   }
 
   /** As ChunkStore.read. */
-  async read(
-    chunk: ChunkId,
-    offset: number,
-    length: number,
-  ): Promise<{ bytes: Uint8Array; chunkLength: number; copies: number }> {
+  async read(chunk: ChunkId, range: WantedRange): Promise<ChunkBytes> {
     const { index, reader, onRead } = this.#parts;
     const place = index.marker(chunk)?.place;
-    const isWithin = place !== undefined && offset >= 0 && offset + length <= place.length;
-    if (isWithin && place.isStub) {
-      onRead(chunk);
-      throw archivedError(chunk, place);
-    }
-    const bytes = isWithin ? await reader.bytes(place, offset, length) : undefined;
-    if (place === undefined || bytes === undefined)
-      throw new HoldfastError('CHUNK_MISSING', `chunk ${chunk} is not here`);
+    const isWithin = place && range.offset >= 0 && range.offset + range.length <= place.length;
+    if (isWithin && place.isStub) onRead(chunk);
+    const found = isWithin ? await reader.range(chunk, place, range) : undefined;
+    if (found === undefined) throw new HoldfastError('CHUNK_MISSING', `chunk ${chunk} is not here`);
     onRead(chunk);
-    return { bytes, chunkLength: place.length, copies: place.copies };
+    return found;
   }
 
   /** As ChunkStore.undelete, for one. */
@@ -60,8 +52,9 @@ export class FreedChunks {
       await writer.append(migrationMarker(chunk));
       return;
     }
-    const { length, copies, blocks } = place;
-    await writer.append({ head: { kind: 'chunk', chunk, length, copies, blocks }, bytes });
+    const { length, copies, blocks, part } = place;
+    const head = { kind: 'chunk', chunk, length, copies, blocks, ...(part && { part }) } as const;
+    await writer.append({ head, bytes });
     onUndeleted();
   }
 }

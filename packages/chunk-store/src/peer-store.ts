@@ -7,6 +7,8 @@ import type { WantedCopies } from './wanted-copies.ts';
 type SharedMembers =
   | 'write'
   | 'writeStub'
+  | 'writePart'
+  | 'entry'
   | 'read'
   | 'delete'
   | 'undelete'

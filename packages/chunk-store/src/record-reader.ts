@@ -1,9 +1,27 @@
 import { ignoreMissing, unlessBadSector } from '@holdfast/durable';
-import { type ChunkId, HoldfastError, isWithheld } from '@holdfast/protocol';
+import { type ChunkId, type ChunkPart, HoldfastError, isWithheld } from '@holdfast/protocol';
 import type { ChunkPlace } from './chunk-index.ts';
-import { decodeHead, RECORD_ALIGNMENT } from './record.ts';
+import { codedError, partOf, rangeInPart, stripeInPart } from './parts/part-records.ts';
+import { decodeHead, ownBytesOf, RECORD_ALIGNMENT } from './record.ts';
 import type { SegmentFiles } from './segment-files.ts';
 import { readPlain, readStored } from './stored-bytes.ts';
+import { archivedError } from './stubs.ts';
+
+/** See RecordReader.range. */
+export interface WantedRange {
+  readonly offset: number;
+  readonly length: number;
+  readonly isStripe: boolean;
+}
+
+/** What a read has found. */
+export interface ChunkBytes {
+  readonly bytes: Uint8Array;
+  readonly chunkLength: number;
+  readonly copies: number;
+  /** Present if the record is a part. */
+  readonly part?: ChunkPart;
+}
 
 /** Reads records where the index says that they are, and checks them. Throws OVERLOADED when the host withholds the file (isWithheld). */
 export class RecordReader {
@@ -25,6 +43,29 @@ export class RecordReader {
     }
   }
 
+  /**
+   * What a record gives for a range of its chunk. A part gives its stripe if `isStripe`. Undefined as {@link bytes}. Throws ARCHIVED, and
+   * ERASURE_CODED for a range that a part does not have.
+   */
+  async range(
+    chunk: ChunkId,
+    place: ChunkPlace,
+    { offset, length, isStripe }: WantedRange,
+  ): Promise<ChunkBytes | undefined> {
+    if (place.isStub) throw archivedError(chunk, place);
+    const part = partOf(place);
+    const span = part && (isStripe ? stripeInPart : rangeInPart)(part, { offset, length });
+    if (part !== undefined && span === undefined) throw codedError(chunk, part);
+    const bytes = await this.bytes(
+      ownBytesOf(place),
+      span?.offset ?? offset,
+      span?.length ?? length,
+    );
+    return (
+      bytes && { bytes, chunkLength: place.length, copies: place.copies, ...(part && { part }) }
+    );
+  }
+
   /** All bytes of a record as they are stored, when they are whole. */
   async stored(place: ChunkPlace): Promise<Uint8Array | undefined> {
     try {
@@ -35,10 +76,11 @@ export class RecordReader {
     }
   }
 
-  /** A whole chunk; undefined only when it is lost for good. Throws as unlessBadSector does. */
+  /** A whole chunk, or a whole part; undefined only when it is lost for good. Throws as unlessBadSector does. */
   async unlessLost(place: ChunkPlace, witness: string): Promise<Uint8Array | undefined> {
-    const all = { offset: 0, length: place.length };
-    const read = () => this.#files.read(place.segment, (file) => readPlain(file, place, all));
+    const own = ownBytesOf(place);
+    const all = { offset: 0, length: own.length };
+    const read = () => this.#files.read(place.segment, (file) => readPlain(file, own, all));
     const bytes = await unlessBadSector(read, witness).catch((error) => {
       refuseWithheld(error);
       return ignoreMissing(error);
@@ -58,7 +100,8 @@ export class RecordReader {
       return false;
     }
     if (decodeHead(head)?.chunk !== chunk) return false;
-    return place.isStub === true || (await this.bytes(place, 0, place.length)) !== undefined;
+    const own = ownBytesOf(place);
+    return place.isStub === true || (await this.bytes(own, 0, own.length)) !== undefined;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Counts live and dead bytes for each segment, and says which segment to compact next. */
 import type { ChunkPlace, DeletionMarker } from './chunk-index.ts';
-import { archivedBytes, recordBytes, recordSize, savedBytes } from './record.ts';
+import { archivedBytes, codedBytes, recordBytes, recordSize, savedBytes } from './record.ts';
 
 /** Bytes in use and not in use any more, by segment. */
 export class SegmentSpace {
@@ -12,12 +12,14 @@ export class SegmentSpace {
 
   #savedBytes = 0;
   #archivedBytes = 0;
+  #codedBytes = 0;
 
   /** A chunk's record is live. */
   addCopy(place: ChunkPlace): void {
     this.lived(place.segment, recordSize(place));
     this.#savedBytes += savedBytes(place);
     this.#archivedBytes += archivedBytes(place);
+    this.#codedBytes += codedBytes(place);
   }
 
   /** The opposite of {@link addCopy}. */
@@ -25,6 +27,7 @@ export class SegmentSpace {
     this.died(place.segment, recordSize(place));
     this.#savedBytes -= savedBytes(place);
     this.#archivedBytes -= archivedBytes(place);
+    this.#codedBytes -= codedBytes(place);
   }
 
   /** Bytes that the live records would take more if none were compressed. */
@@ -35,6 +38,11 @@ export class SegmentSpace {
   /** Bytes that they would take more if none were stubs. */
   get archivedBytes(): number {
     return this.#archivedBytes;
+  }
+
+  /** Bytes that they would take more if none were parts. */
+  get codedBytes(): number {
+    return Math.max(0, this.#codedBytes);
   }
 
   lived(segment: number, bytes: number): void {

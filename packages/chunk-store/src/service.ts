@@ -9,6 +9,7 @@ import {
   LIMITS,
   PARTITION_COUNT,
   type PartitionId,
+  type PartLabel,
   type PeerNumber,
   partitionOf,
 } from '@holdfast/protocol';
@@ -18,6 +19,7 @@ import { z } from 'zod';
 import type { DigestRow } from './digests.ts';
 import { Forwarder, type SendChunk } from './forwarder.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
+import { labelOf } from './parts/part-records.ts';
 import type { PeerStore } from './peer-store.ts';
 import { ReadGate } from './read-gate.ts';
 import { CHUNK_STUB, stubIn } from './stubs.ts';
@@ -108,6 +110,15 @@ export interface Verified {
   readonly copies: number | undefined;
 }
 
+/** Answer of `chunk.kept`: those of the chunks that are here, and not known to be damaged. */
+export interface KeptAnswer {
+  /** Copies and stubs. */
+  readonly chunks: readonly ChunkId[];
+  readonly parts?: readonly (readonly [ChunkId, PartLabel])[];
+  /** The other chunks may lie on that disk. */
+  readonly hasDiskOut?: true;
+}
+
 const NO_RULES: ChunkRules = { epoch: () => 0, admit: () => {}, givenUp: () => {} };
 
 /** A whole chunk from the bucket. Throws BUCKET_FAILED, CORRUPT. */
@@ -140,12 +151,7 @@ export function serveChunks(
     return { header: await store.list(partition, after, count) };
   });
   server.handle('chunk.kept', ['node'], CHUNKS, async ({ header: { chunks } }) => ({
-    header: {
-      chunks: chunks.filter(
-        (chunk) => store.length(chunk) !== undefined && !store.damaged.has(chunk),
-      ),
-      ...(store.hasDiskOut && { hasDiskOut: true }),
-    },
+    header: keptAmong(store, chunks),
   }));
   server.handle('chunk.delete', ['node'], CHUNKS, async ({ header: { chunks } }) => {
     rules.givenUp(chunks);
@@ -168,19 +174,34 @@ export function serveChunks(
   }));
 }
 
+function keptAmong(store: PeerStore, asked: readonly ChunkId[]): KeptAnswer {
+  const [chunks, parts]: [ChunkId[], [ChunkId, PartLabel][]] = [[], []];
+  const { damaged, hasDiskOut } = store;
+  for (const chunk of asked) {
+    const place = damaged.has(chunk) ? undefined : store.entry(chunk);
+    if (place?.part !== undefined) parts.push([chunk, labelOf(place.part)]);
+    else if (place !== undefined) chunks.push(chunk);
+  }
+  return { chunks, ...(parts.length > 0 && { parts }), ...(hasDiskOut && { hasDiskOut }) };
+}
+
+/** `chunk.part` is for rebuilding: a part answers with its stripe, whatever range is asked for. Since feature level 4. */
 function serveReads(server: WireServer, store: PeerStore): void {
   const gate = new ReadGate(CHUNK_STORE_LIMITS);
-  server.handle('chunk.read', ['node', 'client'], READ, async ({ header, connection, signal }) => {
-    const { chunk, offset, length } = header;
-    const onSent = await gate.enter(connection, length, signal);
-    try {
-      const { bytes, chunkLength, copies } = await store.read(chunk, offset, length);
-      return { header: { length: chunkLength, copies }, body: bytes, onSent };
-    } catch (error) {
-      onSent();
-      throw error;
-    }
-  });
+  for (const method of ['chunk.read', 'chunk.part'])
+    server.handle(method, ['node', 'client'], READ, async ({ header, connection, signal }) => {
+      const { chunk, offset, length } = header;
+      const onSent = await gate.enter(connection, length, signal);
+      try {
+        const found = await store.read(chunk, offset, length, method === 'chunk.part');
+        const { bytes, chunkLength, copies, part } = found;
+        const told = { length: chunkLength, copies, ...(part && { part }) };
+        return { header: told, body: bytes, onSent };
+      } catch (error) {
+        onSent();
+        throw error;
+      }
+    });
 }
 
 /** As `chunk.read`, but for a stub it asks the bucket. */
@@ -210,7 +231,9 @@ function serveFetches(server: WireServer, store: PeerStore, fetch: FetchChunk): 
 /** For clients on this host, which read there themselves. `copy` is undefined for a chunk that is not here. */
 function servePlaces(server: WireServer, store: PeerStore): void {
   server.handle('chunk.place', ['node', 'client'], PLACE, async ({ header: { chunk } }) => {
-    return { header: { copy: store.place(chunk) } };
+    const copy = store.place(chunk);
+    // Under another name, so that no client takes a part for the whole chunk.
+    return { header: copy !== undefined && 'start' in copy ? { part: copy } : { copy } };
   });
 }
 

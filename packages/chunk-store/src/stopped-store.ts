@@ -1,8 +1,16 @@
 /** Reads chunks from the segment files of a stopped peer, without writing to them. */
 import { type FileHandle, open } from 'node:fs/promises';
 import { readAroundBadSectors } from '@holdfast/durable';
-import { type ChunkId, isWithheld } from '@holdfast/protocol';
-import { decodeGap, decodeHead, RECORD_ALIGNMENT, recordSize } from './record.ts';
+import { type ChunkId, type ChunkPart, isWithheld } from '@holdfast/protocol';
+import { partOf, stripeInPart } from './parts/part-records.ts';
+import {
+  decodeGap,
+  decodeHead,
+  ownBytesOf,
+  RECORD_ALIGNMENT,
+  recordSize,
+  type StoredHead,
+} from './record.ts';
 import { nextRecord } from './scan.ts';
 import { SegmentFiles } from './segment-files.ts';
 import { readPlain } from './stored-bytes.ts';
@@ -74,22 +82,40 @@ export class StoppedStore {
   /** Bytes [offset, offset + length) of a chunk, from any record in which they match their checksums. */
   async read(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array | undefined> {
     for (const place of this.#places.get(chunk) ?? []) {
-      const bytes = await readAt(place, { offset, length }).catch(unreadable);
+      const bytes = await withRecord(place, (file, record) =>
+        readPlain(file, record, { offset, length }),
+      ).catch(unreadable);
       if (bytes?.length === length) return bytes;
     }
     return undefined;
   }
+
+  /** What the parts of a chunk here give for rebuilding a range of it. Older records count too, so there may be several. */
+  async *stripes(
+    chunk: ChunkId,
+    range: { readonly offset: number; readonly length: number },
+  ): AsyncGenerator<{ part: ChunkPart; bytes: Uint8Array }> {
+    for (const place of this.#places.get(chunk) ?? []) {
+      const found = await withRecord(place, async (file, record) => {
+        const part = partOf(record);
+        const bytes =
+          part && (await readPlain(file, ownBytesOf(record), stripeInPart(part, range)));
+        return part && bytes && { part, bytes };
+      }).catch(unreadable);
+      if (found !== undefined) yield found;
+    }
+  }
 }
 
-async function readAt(
+async function withRecord<T>(
   { path, offset }: RecordPlace,
-  range: { readonly offset: number; readonly length: number },
-): Promise<Uint8Array | undefined> {
+  read: (file: FileHandle, record: StoredHead & { readonly offset: number }) => Promise<T>,
+): Promise<T | undefined> {
   await using file: FileHandle = await open(path, 'r');
   const bytes = Buffer.alloc(RECORD_ALIGNMENT);
   await file.read(bytes, 0, RECORD_ALIGNMENT, offset);
   const head = decodeHead(bytes);
-  return head && (await readPlain(file, { ...head, offset }, range));
+  return head && (await read(file, { ...head, offset }));
 }
 
 /** A failing disk must not keep the rest from being read. A shortage or a lack of rights says nothing about the data. */

@@ -5,15 +5,18 @@ import { diskReserve } from '@holdfast/durable';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
 import {
   type ChunkId,
+  type ChunkPart,
   type ChunkStub,
   type CopyOnDisk,
   HoldfastError,
   isChunkId,
   LIMITS,
   type PartitionId,
+  type PartOnDisk,
+  strideOf,
 } from '@holdfast/protocol';
 import { type Rounds, Workers } from '@holdfast/runtime';
-import { ChunkIndex, type ChunkPlace } from './chunk-index.ts';
+import { ChunkIndex, type ChunkPlace, type ListedChunk } from './chunk-index.ts';
 import { Compaction } from './compaction.ts';
 import { CopyCheck } from './copy-check.ts';
 import { damageNoter, type NoteDamage } from './damaged-chunks.ts';
@@ -26,8 +29,9 @@ import { isIndexFailure } from './index-failure.ts';
 import { Ledger } from './ledger.ts';
 import { CHUNK_STORE_LIMITS } from './limits.ts';
 import { type ChunkFigures, ChunkMetrics } from './metrics.ts';
-import { formOf, RECORD_ALIGNMENT, recordBytes } from './record.ts';
-import { RecordReader } from './record-reader.ts';
+import { partRecord } from './parts/part-records.ts';
+import { formOf, ownBytesOf, RECORD_ALIGNMENT, recordBytes } from './record.ts';
+import { type ChunkBytes, RecordReader } from './record-reader.ts';
 import { recover } from './recovery.ts';
 import { Scrub } from './scrub.ts';
 import { SegmentFiles, suitableSegmentBytes } from './segment-files.ts';
@@ -42,16 +46,9 @@ import {
 } from './segment-writer.ts';
 import type { ReservationClaim } from './space-reservations.ts';
 import type { ChunkStoreOptions } from './store-options.ts';
-import { archivedError, stubRecord } from './stubs.ts';
+import { stubRecord } from './stubs.ts';
 import type { CopyNotes } from './tiers/heat.ts';
 import { WantedCopies } from './wanted-copies.ts';
-
-/** A chunk as a listing shows it. `copies` 0: one on every replica of its partition. */
-export interface ListedChunk {
-  readonly chunk: ChunkId;
-  readonly length: number;
-  readonly copies: number;
-}
 
 const INDEX_NAME = 'index';
 
@@ -284,6 +281,11 @@ export class ChunkStore {
     return this.#writeInOrder(stubRecord(chunk, stub));
   }
 
+  /** Likewise for a part. */
+  async writePart(chunk: ChunkId, part: ChunkPart, bytes: Uint8Array): Promise<void> {
+    await this.#writeInOrder(partRecord(chunk, part, bytes));
+  }
+
   async #writeInOrder(record: NewRecord, claim?: ReservationClaim): Promise<void> {
     const { chunk } = record.head;
     const earlier = this.#writing.get(chunk) ?? Promise.resolve();
@@ -333,30 +335,31 @@ export class ChunkStore {
 
   /**
    * Bytes [offset, offset + length) of a chunk, each touched 64 KiB block verified. Throws
-   * CHUNK_MISSING, CORRUPT, ARCHIVED, BAD_REQUEST when the range lies outside. A freed chunk is read as long as its
+   * CHUNK_MISSING, CORRUPT, as RecordReader.range, and BAD_REQUEST when the range lies outside. A freed chunk is read as long as its
    * bytes are here: chunks never change, so it cannot be wrong.
    */
   async read(
     chunk: ChunkId,
     offset: number,
     length: number,
-  ): Promise<{ bytes: Uint8Array; chunkLength: number; copies: number }> {
+    isStripe = false,
+  ): Promise<ChunkBytes> {
     if (!isChunkId(chunk) || !Number.isSafeInteger(offset) || !Number.isSafeInteger(length))
       throw new HoldfastError('BAD_REQUEST', 'a read names a chunk and whole numbers of bytes');
+    const range = { offset, length, isStripe };
     for (;;) {
       const place = this.#parts.index.get(chunk);
-      if (place === undefined) return this.#freed.read(chunk, offset, length);
+      if (place === undefined) return this.#freed.read(chunk, range);
       if (!(offset >= 0 && length >= 0 && offset + length <= place.length)) {
         throw new HoldfastError(
           'BAD_REQUEST',
           `bytes ${offset} + ${length} lie outside the ${place.length} of chunk ${chunk}`,
         );
       }
-      if (place.isStub) throw archivedError(chunk, place);
-      const bytes = await this.#reader.bytes(place, offset, length);
-      if (bytes !== undefined) {
-        this.#metrics.readBytes.inc(length);
-        return { bytes, chunkLength: place.length, copies: place.copies };
+      const found = await this.#reader.range(chunk, place, range);
+      if (found !== undefined) {
+        this.#metrics.readBytes.inc(found.bytes.length);
+        return found;
       }
       // Compaction moves records under readers, and repair replaces them: then look there.
       if (this.#noteDamage(chunk, place))
@@ -390,11 +393,11 @@ export class ChunkStore {
    * that the chunk is not deleted meanwhile. Throws as {@link write}.
    */
   async takeIn(copy: NewRecord): Promise<void> {
-    // A stub gives space back, so a full disk must take it.
-    const use = { isRepair: copy.head.isStub === true };
+    const isReplacement = this.length(copy.head.chunk) !== undefined;
+    // A stub or a part in the place of a copy gives space back, so a full disk must take it.
+    const use = { isRepair: copy.head.isStub === true || (isReplacement && !!copy.head.part) };
     await this.#checkSpace(copy.bytes.length, use);
     this.#freeSpace.take(recordBytes(copy.bytes.length), use);
-    const isReplacement = this.length(copy.head.chunk) !== undefined;
     await this.#writer.append(copy);
     if (isReplacement) this.#compaction.soon();
   }
@@ -429,12 +432,20 @@ export class ChunkStore {
   }
 
   /** Where the bytes of a chunk lie now, until compaction moves them; undefined when it is not here, or not plain. */
-  place(chunk: ChunkId): CopyOnDisk | undefined {
+  place(chunk: ChunkId): CopyOnDisk | PartOnDisk | undefined {
     const place = this.#parts.index.get(chunk);
     if (place === undefined || place.packed !== undefined || place.isStub) return undefined;
-    const { segment, offset, length, blocks } = place;
-    const file = this.#parts.files.path(segment);
-    return { file, offset: offset + RECORD_ALIGNMENT, length, blocks };
+    const { segment, offset, length, blocks } = ownBytesOf(place);
+    const copy = {
+      file: this.#parts.files.path(segment),
+      offset: offset + RECORD_ALIGNMENT,
+      length,
+      blocks,
+    };
+    const { part } = place;
+    if (part === undefined) return copy;
+    const start = part.index * strideOf({ data: part.data, length: place.length });
+    return part.index < part.data ? { ...copy, start } : undefined;
   }
 
   /** Bytes of a chunk; undefined when it is not here. */
@@ -467,9 +478,18 @@ export class ChunkStore {
     this.#compaction.soon();
   }
 
-  /** Forgets chunks that other peers keep now, durably; they may come back. Unknown ones are passed over. */
-  async release(chunks: readonly ChunkId[]): Promise<void> {
-    const known = chunks.filter((chunk) => this.#parts.index.get(chunk) !== undefined);
+  /**
+   * Forgets chunks that other peers keep now, durably; they may come back. Unknown ones are passed over, and those that
+   * are no longer `isStray` with the number of copies that they have now.
+   */
+  async release(
+    chunks: readonly ChunkId[],
+    isStray: (copies: number) => boolean = () => true,
+  ): Promise<void> {
+    const known = chunks.filter((chunk) => {
+      const place = this.#parts.index.get(chunk);
+      return place !== undefined && isStray(place.copies);
+    });
     await Promise.all(known.map((chunk) => this.#writer.append(migrationMarker(chunk))));
     this.#compaction.soon();
   }

@@ -9,7 +9,14 @@ import { readFully } from '@holdfast/durable';
 import { matches, readChecked } from '@holdfast/durable/checksummed-blocks';
 import { LIMITS } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/runtime';
-import { RECORD_ALIGNMENT, type RecordForm, recordBytes, storedLength } from './record.ts';
+import { partOf, rangeInPart } from './parts/part-records.ts';
+import {
+  ownBytesOf,
+  RECORD_ALIGNMENT,
+  type RecordForm,
+  recordBytes,
+  storedLength,
+} from './record.ts';
 
 const BLOCK_BYTES = LIMITS.checksumBlockBytes;
 /** A chunk is compressed if it then takes at most this part of its space. */
@@ -32,7 +39,7 @@ interface Range {
 }
 
 /**
- * Plain bytes of a chunk; undefined for a stub, when the file ends too early, or a block that they touch does not match its checksum.
+ * Plain bytes of a chunk; undefined for a stub, outside a part, when the file ends too early, or a block that they touch does not match its checksum.
  * Throws what the file system does.
  */
 export async function readPlain(
@@ -41,6 +48,11 @@ export async function readPlain(
   { offset, length }: Range,
 ): Promise<Uint8Array | undefined> {
   if (record.isStub) return undefined;
+  const part = partOf(record);
+  if (part !== undefined) {
+    const within = rangeInPart(part, { offset, length });
+    return within && readPlain(file, ownBytesOf(record), within);
+  }
   const start = record.offset + RECORD_ALIGNMENT;
   if (record.packed === undefined)
     return readChecked(file, { ...record, offset: start }, { offset, length });
@@ -64,7 +76,8 @@ export async function readStored(
 }
 
 /** Whether these are the bytes that were stored. */
-export function isWhole(stored: Uint8Array, { blocks, packed, isStub }: RecordForm): boolean {
+export function isWhole(stored: Uint8Array, record: RecordForm): boolean {
+  const { blocks, packed, isStub } = ownBytesOf(record);
   if (isStub) return stored.length === 0;
   return packed === undefined ? matches(stored, blocks) : crc32(stored) === packed.crc;
 }

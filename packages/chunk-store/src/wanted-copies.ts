@@ -27,11 +27,11 @@ export class WantedCopies {
     this.#noteDamage = noteDamage;
   }
 
-  /** Ignores chunks that are not here. */
+  /** Ignores chunks that are not here, and parts. */
   async set(chunks: readonly ChunkId[], copies: number): Promise<void> {
     const isOther = (chunk: ChunkId): boolean => {
       const place = this.#index.get(chunk);
-      return place !== undefined && place.copies !== copies;
+      return place !== undefined && place.part === undefined && place.copies !== copies;
     };
     const others = chunks.filter(isOther);
     if (others.length === 0) return;

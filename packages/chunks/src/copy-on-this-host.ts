@@ -4,7 +4,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { type MemoryFor, readChecked } from '@holdfast/durable/checksummed-blocks';
 import { readCached } from '@holdfast/linux/page-cache';
 import { budgeted } from '@holdfast/memory/budget';
-import { type ChunkId, type CopyOnDisk, LIMITS } from '@holdfast/protocol';
+import { type ChunkId, type CopyOnDisk, LIMITS, type PartOnDisk } from '@holdfast/protocol';
 import { Semaphore } from '@holdfast/runtime';
 import { LRUCache } from 'lru-cache';
 import { CheckedPages } from './checked-pages.ts';
@@ -40,6 +40,8 @@ export interface Range {
   readonly length: number;
 }
 
+type OnDisk = CopyOnDisk & Partial<PartOnDisk>;
+
 interface OpenFile {
   readonly handle: Promise<FileHandle>;
   /** Set once it is open. */
@@ -56,7 +58,7 @@ interface OpenFile {
 export class CopyOnThisHost {
   readonly #nowMs: () => number;
   readonly #memoryFor: MemoryFor | undefined;
-  readonly #places = new LRUCache<ChunkId, Promise<CopyOnDisk | undefined>>({ max: PLACES_MAX });
+  readonly #places = new LRUCache<ChunkId, Promise<OnDisk | undefined>>({ max: PLACES_MAX });
   readonly #pages = new LRUCache<ChunkId, CheckedPages>({
     maxSize: PAGES_BYTES_MAX,
     sizeCalculation: ({ bytes }) => bytes + PAGES_OVERHEAD_BYTES,
@@ -75,14 +77,17 @@ export class CopyOnThisHost {
 
   /** Bytes of a chunk; undefined when the peer has to be asked for them. `connection`: to this host's peer. */
   async read(connection: ChunkConnection, range: Range): Promise<Uint8Array | undefined> {
-    const { chunk, offset, length } = range;
+    const { chunk, length } = range;
     if (length < BYTES_MIN || this.#nowMs() < this.#pausedUntilMs) return undefined;
     const wasKnown = this.#places.has(chunk);
     const copy = await this.#placeOf(connection, chunk);
-    if (copy === undefined || offset + length > copy.length || this.#isStuck()) return undefined;
-    const pages = length <= LEARNED_BYTES_MAX ? this.#pagesOf(chunk, copy) : undefined;
+    const offset = range.offset - (copy?.start ?? 0);
+    if (copy === undefined || offset < 0 || offset + length > copy.length || this.#isStuck())
+      return undefined;
+    const isLearned = length <= LEARNED_BYTES_MAX && copy.start === undefined;
+    const pages = isLearned ? this.#pagesOf(chunk, copy) : undefined;
     const how = { memoryFor: this.#memoryFor, check: pages?.learn.bind(pages) };
-    const read = (file: FileHandle) => readChecked(file, copy, range, how);
+    const read = (file: FileHandle) => readChecked(file, copy, { offset, length }, how);
     const bytes = await unlessLate(this.#inTurn(() => this.#use(copy.file, read))).catch(() => {
       if (!wasKnown) this.#pausedUntilMs = this.#nowMs() + PAUSE_MS;
       return undefined;
@@ -136,7 +141,7 @@ export class CopyOnThisHost {
     return this.#busyThreads === THREADS_MAX && this.#nowMs() - this.#lastBegunAtMs >= STUCK_MS;
   }
 
-  #placeOf(connection: ChunkConnection, chunk: ChunkId): Promise<CopyOnDisk | undefined> {
+  #placeOf(connection: ChunkConnection, chunk: ChunkId): Promise<OnDisk | undefined> {
     const known = this.#places.get(chunk);
     if (known !== undefined) return known;
     const place = ask(connection, chunk);
@@ -178,15 +183,15 @@ function unlessLate<T>(read: Promise<T>): Promise<T | undefined> {
   });
 }
 
-async function ask(connection: ChunkConnection, chunk: ChunkId): Promise<CopyOnDisk | undefined> {
+async function ask(connection: ChunkConnection, chunk: ChunkId): Promise<OnDisk | undefined> {
   try {
     const options = { deadlineMs: PLACE_MS_MAX };
-    const { header } = await connection.call<{ copy?: CopyOnDisk }>(
+    const { header } = await connection.call<{ copy?: CopyOnDisk; part?: PartOnDisk }>(
       'chunk.place',
       { chunk },
       options,
     );
-    return header.copy;
+    return header.copy ?? header.part;
   } catch {
     return undefined; // the read that follows tells what is wrong
   }

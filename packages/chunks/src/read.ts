@@ -1,9 +1,20 @@
 /** Reads a chunk from its nearest replica, and asks the next one when that is slow or has a bad copy. */
 import type { MemoryFor } from '@holdfast/durable/checksummed-blocks';
-import { type ChunkId, HoldfastError, type PeerNumber } from '@holdfast/protocol';
+import {
+  type ChunkId,
+  type ChunkPart,
+  HoldfastError,
+  isDead,
+  type PeerNumber,
+  piecesOf,
+} from '@holdfast/protocol';
 import { BoundedWait } from '@holdfast/runtime';
+import { RECEIVED_BODIES } from '@holdfast/wire';
 import type { ChunkCluster, ChunkConnection } from './cluster.ts';
 import { CopyOnThisHost, type Range } from './copy-on-this-host.ts';
+import type { ChunkShare } from './parts/coding.ts';
+import { gatherParts } from './parts/gather.ts';
+import { PartGuesses } from './parts/part-guesses.ts';
 import { PeerLoad, readOrder } from './replicas.ts';
 
 /** Milliseconds for one replica to answer a read. */
@@ -20,17 +31,32 @@ const SMOOTHING = 0.1;
 /** Why others are not waited for: made once, because each read would make an error of its own, with its stack. */
 const OVER = new HoldfastError('EINTR', 'another replica has answered');
 
+/** What is probably known of an erasure-coded chunk: who has the range, or else from how many parts it is to be rebuilt. */
+interface Guess {
+  readonly holder?: PeerNumber | undefined;
+  readonly dataParts?: number;
+}
+
+/** What a peer says beside the bytes. */
+interface Told {
+  readonly copies: number;
+  readonly part?: ChunkPart;
+}
+
 /** Reads chunks from whichever replica answers first, the nearest being asked first. */
 export class ChunkReader {
   readonly #cluster: ChunkCluster;
   readonly #load = new PeerLoad();
   readonly #copies: CopyOnThisHost;
+  readonly #guesses = new PartGuesses();
+  readonly #memoryFor: MemoryFor;
   #usualMs = 20;
   /** Copies of the last chunk that a peer sent: the next one is probably of the same volume. */
   #lastCopies = 0;
 
   constructor(cluster: ChunkCluster, memoryFor?: MemoryFor) {
     this.#cluster = cluster;
+    this.#memoryFor = memoryFor ?? ((bytes) => Buffer.allocUnsafe(bytes));
     this.#copies = new CopyOnThisHost(undefined, memoryFor);
   }
 
@@ -39,21 +65,54 @@ export class ChunkReader {
    * CHUNK_MISSING when every replica says so, NO_REPLICA when the bounded wait is over, EINTR, and FORBIDDEN
    * when a restricted client lacks the ticket, BUCKET_FAILED for an archived chunk that no replica can fetch.
    */
-  async read(
-    chunk: ChunkId,
-    offset: number,
-    length: number,
-    signal?: AbortSignal,
+  read(chunk: ChunkId, offset: number, length: number, signal?: AbortSignal): Promise<Uint8Array> {
+    return this.#read({ chunk, offset, length }, signal);
+  }
+
+  /** As {@link read}. If the chunk is probably erasure-coded, each piece is asked of the peer that has it. */
+  async readOf(range: Range, chunkLength: number): Promise<Uint8Array> {
+    const { chunk } = range;
+    const code = this.#guesses.codeOf(chunk, chunkLength);
+    if (code === undefined) return this.#read(range, undefined);
+    const { map } = this.#cluster;
+    const holders = this.#guesses.holdersOf(map, chunk);
+    const pieces = piecesOf({ ...code, length: chunkLength }, range).map(
+      ({ index, offset, length }) => ({ chunk, offset, length, holder: holders[index] }),
+    );
+    const isAway = (peer: PeerNumber | undefined): boolean =>
+      peer === undefined || isDead(map, peer) || this.#load.isSlow(peer);
+    // What the other pieces need is among what the lost one is rebuilt from.
+    if (pieces.some(({ holder }) => isAway(holder)))
+      return this.#read(range, undefined, { dataParts: code.data });
+    const found = await Promise.all(
+      pieces.map(({ holder, ...piece }) => this.#read(piece, undefined, { holder })),
+    );
+    if (found.length === 1) return found[0] as Uint8Array;
+    const joined = this.#memoryFor(range.length);
+    for (const [at, bytes] of found.entries()) {
+      joined.set(bytes, (pieces[at]?.offset ?? 0) - range.offset);
+      RECEIVED_BODIES.release(bytes);
+    }
+    return joined;
+  }
+
+  async #read(
+    range: Range,
+    signal: AbortSignal | undefined,
+    guess: Guess = {},
   ): Promise<Uint8Array> {
+    const { chunk } = range;
     await this.#cluster.ready(signal);
     const wait = new BoundedWait(this.#cluster.operationWaitMs, signal);
     let refused = false;
     for (;;) {
       const { map, identity, restriction } = this.#cluster;
       const ticket = restriction?.ticketFor(chunk);
-      const peers = readOrder(map, chunk, identity.number, this.#load, this.#lastCopies);
-      const range = { chunk, offset, length };
-      const outcome = await this.#readOnce(range, peers, wait, signal);
+      const order = readOrder(map, chunk, identity.number, this.#load, this.#lastCopies);
+      const peers = guess.holder === undefined ? order : [...new Set([guess.holder, ...order])];
+      const found = await this.#fromDisks(range, peers, guess.dataParts, signal);
+      const isInBucket = !(found instanceof Uint8Array) && found.some(isArchived);
+      const outcome = isInBucket ? await this.#fromBucket(range, peers, wait, signal) : found;
       if (outcome instanceof Uint8Array) return outcome;
       const forbidden = outcome.find(({ code }) => code === 'FORBIDDEN');
       if (forbidden !== undefined && restriction !== undefined) {
@@ -81,15 +140,47 @@ export class ChunkReader {
     return this.#copies.readNow(range, memory);
   }
 
-  /** From a replica's disk, or else from the bucket, through one replica at a time: a race would download the chunk several times. */
-  async #readOnce(
+  /** From one replica that has the bytes, or else from several parts. With `dataParts`, it begins with those. */
+  async #fromDisks(
+    range: Range,
+    peers: readonly PeerNumber[],
+    dataParts: number | undefined,
+    signal: AbortSignal | undefined,
+  ): Promise<Uint8Array | readonly HoldfastError[]> {
+    if (dataParts !== undefined) return this.#gather(range, peers, dataParts, signal);
+    const raced = await this.#race(range, peers, signal);
+    const coded = raced instanceof Uint8Array ? undefined : raced.find(isCoded);
+    return coded ? this.#gather(range, peers, Number(coded.detail['data']), signal) : raced;
+  }
+
+  async #gather(
+    range: Range,
+    peers: readonly PeerNumber[],
+    atOnce: number,
+    signal: AbortSignal | undefined,
+  ): Promise<Uint8Array | readonly HoldfastError[]> {
+    const { map } = this.#cluster;
+    const isAway = (peer: PeerNumber): number =>
+      Number(isDead(map, peer) || this.#load.isSlow(peer));
+    const inOrder = new Set([...this.#guesses.holdersOf(map, range.chunk), ...peers]);
+    const beganMs = performance.now();
+    const found = await gatherParts(range, {
+      hosts: [...inOrder].sort((a, b) => isAway(a) - isAway(b)),
+      ask: (peer) => this.#call(peer, 'chunk.part', range, signal),
+      atOnce,
+      hedgeMs: this.#hedgeMs(),
+      onOvertaken: (peer) => this.#load.overtaken(peer, performance.now() - beganMs),
+    });
+    return found instanceof Uint8Array ? found : found.map(asFailure);
+  }
+
+  /** Through one replica at a time: a race would download the chunk several times. */
+  async #fromBucket(
     range: Range,
     peers: readonly PeerNumber[],
     wait: BoundedWait,
     signal: AbortSignal | undefined,
   ): Promise<Uint8Array | readonly HoldfastError[]> {
-    const raced = await this.#race(range, peers, signal);
-    if (raced instanceof Uint8Array || !raced.some(isArchived)) return raced;
     const failures: HoldfastError[] = [];
     for (const peer of peers) {
       const options = { ...(signal && { signal }), deadlineMs: wait.remainingMs(FETCH_MS_MAX) };
@@ -154,17 +245,18 @@ export class ChunkReader {
       if (peer === undefined) return;
       asked++;
       awaited.set(peer, performance.now());
-      const answered = (bytes: Uint8Array): void => {
+      const answered = (outcome: Uint8Array | readonly HoldfastError[]): void => {
         for (const [earlier, sinceMs] of awaited) {
           if (earlier === peer) break;
           this.#load.overtaken(earlier, performance.now() - sinceMs);
         }
         awaited.clear();
-        finish(bytes);
+        finish(outcome);
       };
       this.#readFrom(peer, range, signal).then(answered, (error: unknown) => {
-        awaited.delete(peer);
         failures.push(asFailure(error));
+        if (failures.some(isCoded)) return answered(failures);
+        awaited.delete(peer);
         // A replica that is silent is not waited for when the bucket has the chunk.
         const isOver = failures.length === peers.length || failures.some(isArchived);
         if (isOver || signal.aborted) finish(failures);
@@ -187,18 +279,38 @@ export class ChunkReader {
       const bytes = await this.#copies.read(connection, { chunk, offset, length });
       if (bytes !== undefined) return bytes;
     }
+    const range = { chunk, offset, length };
+    return checkedLength((await this.#call(peer, 'chunk.read', range, signal)).bytes, peer, range);
+  }
+
+  /** Also learns from the answer how the next chunks probably lie. */
+  async #call(
+    peer: PeerNumber,
+    method: 'chunk.read' | 'chunk.part',
+    range: Range,
+    signal: AbortSignal | undefined,
+  ): Promise<ChunkShare> {
+    const { chunk } = range;
     const start = performance.now();
-    const header = this.#withTicket({ chunk, offset, length });
-    const { body, header: told } = await this.#load.during(peer, () =>
-      connection.call<{ copies: number }>('chunk.read', header, {
-        signal,
-        deadlineMs: READ_MS_MAX,
-      }),
-    );
-    checkedLength(body, peer, header);
-    this.#usualMs += SMOOTHING * (performance.now() - start - this.#usualMs);
-    this.#lastCopies = told.copies;
-    return body;
+    const options = { ...(signal && { signal }), deadlineMs: READ_MS_MAX };
+    try {
+      const { body, header: told } = await this.#load.during(peer, () =>
+        this.#connectionTo(peer).call<Told>(method, this.#withTicket(range), options),
+      );
+      this.#usualMs += SMOOTHING * (performance.now() - start - this.#usualMs);
+      this.#lastCopies = told.copies;
+      if (told.part === undefined) this.#guesses.sawCopy(chunk);
+      else this.#guesses.sawPart(this.#cluster.map, { chunk, peer }, told.part);
+      return { part: told.part, bytes: body };
+    } catch (error) {
+      if (error instanceof HoldfastError && isCoded(error))
+        this.#guesses.sawPart(
+          this.#cluster.map,
+          { chunk, peer },
+          error.detail as unknown as ChunkPart,
+        );
+      throw error;
+    }
   }
 
   #hedgeMs(): number {
@@ -210,6 +322,10 @@ export class ChunkReader {
 
 function isArchived({ code }: HoldfastError): boolean {
   return code === 'ARCHIVED';
+}
+
+function isCoded({ code }: HoldfastError): boolean {
+  return code === 'ERASURE_CODED';
 }
 
 function checkedLength(body: Uint8Array, peer: PeerNumber, { chunk, length }: Range): Uint8Array {

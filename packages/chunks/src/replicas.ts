@@ -44,7 +44,8 @@ export class PeerLoad {
  * The peers that may hold a chunk, best first: this host's own peer, then peers that are up, the
  * least busy first, then those of the table before (they hold what the new ones have not fetched
  * yet), then slow ones, last the ones that are down. `copies`: how many the chunk probably has, 0 for all.
- * The replicas behind that many are not asked just because they are less busy.
+ * The replicas behind that many are not asked just because they are less busy, and in the wide rows of a cluster with parts not
+ * for being on this host either.
  */
 export function readOrder(
   map: ClusterMap,
@@ -62,7 +63,8 @@ export function readOrder(
   const rank = (peer: PeerNumber): number => {
     if (!isUp(peer)) return 4;
     if (load.isSlow(peer)) return 3;
-    if (peer === own) return 0;
+    const isSpare = placement.replicas.includes(peer) && !likely.includes(peer);
+    if (peer === own && !(isSpare && map.parityMin !== undefined)) return 0;
     return likely.includes(peer) ? 1 : 2;
   };
   const candidates = [...new Set([...placement.replicas, ...(placement.previous ?? [])])];

@@ -29,6 +29,8 @@ export function memoryForSegment(bytes: number): Buffer {
 /** Reads bytes of a chunk from where it is stored. Their memory then belongs to the caller alone. */
 export interface ChunkOrigin {
   read(chunk: ChunkId, offset: number, length: number, signal?: AbortSignal): Promise<Uint8Array>;
+  /** The same, faster, for who knows the length of the whole chunk. */
+  readOf?(range: Range, chunkLength: number): Promise<Uint8Array>;
   /** The bytes as a part of `memory`, if they can be had without waiting. */
   readNow?(range: Range, memory: Uint8Array): Uint8Array | undefined;
 }
@@ -196,7 +198,9 @@ export class SegmentCache {
     const offset = startOf(at, size);
     const length = Math.min(size, chunkLength - offset);
     // Shared by all that wait for it, so that one of them giving up must not fail the others.
-    const arrival = this.#origin.read(chunk, offset, length);
+    const arrival =
+      this.#origin.readOf?.({ chunk, offset, length }, chunkLength) ??
+      this.#origin.read(chunk, offset, length);
     const bytes = size === LONG_BYTES ? size : length;
     const segment = { key: keyOf(chunk, at, size), offset, length, bytes, arrival, readers: 0 };
     this.#makeSpace(bytes);

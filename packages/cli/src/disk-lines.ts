@@ -36,10 +36,10 @@ export function diskLines(hosts: readonly HostWithDisks[]): string[] {
 }
 
 /** For people: '3 GiB on ssd, 1 GiB on hdd; compression saves 2 GiB'. */
-export function tiersText({ ssd, hdd, saved, archived }: TierBytes): string {
+export function tiersText({ ssd, hdd, saved, coded, archived }: TierBytes): string {
   const inBucket =
     archived > 0 ? `, ${bytesText(archived)} archived, of which the bucket keeps one copy` : '';
-  return `${bytesText(ssd)} on ssd, ${bytesText(hdd)} on hdd${inBucket}; compression saves ${bytesText(saved)}`;
+  return `${bytesText(ssd)} on ssd, ${bytesText(hdd)} on hdd${inBucket}; compression saves ${bytesText(saved)}${coded > 0 ? `, and erasure coding ${bytesText(coded)}` : ''}`;
 }
 
 /** Names of the hosts that have no disk of the class that a volume is pinned to. They use what they have. */

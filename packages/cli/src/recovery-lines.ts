@@ -62,7 +62,7 @@ function risks({ shards, partitions }: RecoveryReport): string[] {
     'What only the lost hosts had, even if it was synced: usually the last moments, but more if a host that is left was behind or off.',
     withoutCopy === 0
       ? 'Data with fewer than three copies. Files that lack data are named at the end.'
-      : `Data of ${withoutCopy} of ${all} partitions (${Math.ceil((100 * withoutCopy) / all)} %), which had all three copies on the lost hosts. Files that lack data are named at the end.`,
+      : `Data of ${withoutCopy} of ${all} partitions (${Math.ceil((100 * withoutCopy) / all)} %), which had all three copies, or too many erasure-coded parts, on the lost hosts. Files that lack data are named at the end.`,
     ...(outdated === '' ? [] : [`All later changes in these volumes: ${outdated}.`]),
     ...(lost === '' ? [] : [`All of these volumes: ${lost}.`]),
   ];

@@ -11,13 +11,15 @@ const CHUNKS_IN_FLIGHT = 4;
 /** What {@link Archiver} works with. */
 export interface ArchiverParts {
   readonly self: PeerNumber;
-  readonly store: Pick<DiskSet, 'archiving' | 'read'>;
+  readonly store: Pick<DiskSet, 'archiving' | 'read' | 'entry'>;
   /** The running peers that a chunk belongs on, in the order of the map. */
   readonly replicasOf: (chunk: ChunkId) => readonly PeerNumber[];
   /** The first bytes of a chunk from another peer. Throws as `chunk.read`. */
   readonly readFrom: (peer: PeerNumber, chunk: ChunkId, length: number) => Promise<Uint8Array>;
   /** Throws unless the bucket of the pass is still that of the cluster. */
   readonly confirmBucket: () => Promise<void>;
+  /** Gives an erasure-coded chunk its copies again. */
+  readonly toCopies: (chunk: ChunkId) => Promise<void>;
   /** Told of a chunk that could not be moved. */
   readonly failed: OnFailure;
 }
@@ -84,12 +86,14 @@ export class Archiver {
 
   /** Only the first replica uploads and reads back, since a bucket charges for each download. The others follow its stub. */
   async #archive({ chunk, length }: ArchiveTask, bucket: ArchiveBucket): Promise<void> {
-    const { self, store, replicasOf, readFrom, confirmBucket } = this.#parts;
+    const { self, store, replicasOf, readFrom, confirmBucket, toCopies } = this.#parts;
     if (this.#isUnconfirmed) return;
     const [first = self] = replicasOf(chunk);
     const isLed = first !== self;
     if (isLed && (await readFrom(first, chunk, 0).then(() => undefined, stubIn)) === undefined)
       return;
+    // As many stubs are left as there are copies, and that many copies come back.
+    if (!isLed && store.entry(chunk)?.part !== undefined) await toCopies(chunk);
     if (!isLed || !(await bucket.has(chunk)))
       await bucket.keep(chunk, (await store.read(chunk, 0, length)).bytes);
     // A peer that was cut off, or an upload that took long, must leave no stub for a bucket that its owner now empties.

@@ -16,6 +16,7 @@ import { type Log, pause, type Rounds, type Workers } from '@holdfast/runtime';
 import type { WireServer } from '@holdfast/wire';
 import { Archiver } from './archiver.ts';
 import { serveBucket } from './bucket-calls.ts';
+import type { ErasureWork } from './erasure/erasure-work.ts';
 import { hostBootOf } from './host-boot.ts';
 import { markOf } from './incarnation-mark.ts';
 import type { KnownBucket } from './known-bucket.ts';
@@ -43,6 +44,7 @@ export interface BucketWorkParts {
   readonly store: DiskSet;
   readonly orphans: Pick<Orphans, 'among'>;
   readonly call: ChunkPeers['call'];
+  readonly erasure: Pick<ErasureWork, 'toCopies'>;
 }
 
 /** A peer's work with the bucket. */
@@ -76,7 +78,7 @@ function running(map: ClusterMap | undefined): PeerNumber[] {
   return (map?.peers ?? []).filter(({ state }) => state === 'up').map(({ number }) => number);
 }
 
-function archiveInRounds({ self, map, workers, known, store, call }: BucketWorkParts): {
+function archiveInRounds({ self, map, workers, known, store, call, erasure }: BucketWorkParts): {
   readonly rounds: Rounds;
   readonly pauseArchiving: () => Promise<void>;
 } {
@@ -101,7 +103,16 @@ function archiveInRounds({ self, map, workers, known, store, call }: BucketWorkP
       (await call(peer, 'chunk.read', { chunk, offset: 0, length }, options)).body;
     const confirmBucket = () => known.confirm(bucket);
     try {
-      const archiver = new Archiver({ self, store, replicasOf, readFrom, confirmBucket, failed });
+      const toCopies = (chunk: ChunkId) => erasure.toCopies(chunk, stop);
+      const archiver = new Archiver({
+        self,
+        store,
+        replicasOf,
+        readFrom,
+        confirmBucket,
+        toCopies,
+        failed,
+      });
       const pass = archiver.pass(bucket, how, stop);
       archiving = how.mayArchive ? { stop: pausing, pass } : undefined;
       return Math.max(PASS_REST.ms, PASS_REST.factor * (await pass));

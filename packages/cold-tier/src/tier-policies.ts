@@ -1,4 +1,4 @@
-/** Brings the options `class` and `archive-after` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
+/** Brings the options `class`, `erasure` and `archive-after` of each volume to this peer's copies. A chunk does not know its volume, so the shards are asked. */
 import type { DiskSet, TierPolicy } from '@holdfast/chunk-store';
 import {
   CloneFamilies,
@@ -16,7 +16,8 @@ export interface TierPoliciesParts {
   readonly registry: Pick<Registry, 'view'>;
   readonly queryShard: QueryShard;
   readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'setPolicy'>;
-  readonly hasBucket: () => boolean;
+  /** Whether the cluster has a bucket, or has ever had parts. */
+  readonly hasColdTier: () => boolean;
   readonly workers: Workers;
 }
 
@@ -40,7 +41,7 @@ export interface VolumeTierPolicy {
   readonly shared: Required<TierPolicy>;
 }
 
-/** Of all volumes that may show a chunk, the fastest class wins, and the latest archiving. Those in the trash ask for nothing. */
+/** Of all volumes that may show a chunk, the fastest class wins, the most parity or else copies, and the latest archiving. Those in the trash ask for nothing. */
 export function tierPoliciesOf(
   volumes: readonly VolumeRecord[],
 ): Map<VolumeRecord, VolumeTierPolicy> {
@@ -63,12 +64,28 @@ function agreedBy(volumes: readonly VolumeRecord[], holder: VolumeRecord): Requi
   const latest = periods.includes(0) ? 0 : Math.max(...periods);
   const archiveAfterMs =
     holder.state === 'trashed' ? latest : holder.policy.archiveAfterMs && latest;
-  return { class: classes.includes('ssd') ? 'ssd' : slowest, archiveAfterMs };
+  return {
+    class: classes.includes('ssd') ? 'ssd' : slowest,
+    archiveAfterMs,
+    ...agreedErasure(volumes, holder),
+  };
+}
+
+/** The most copies are at least as safe as the most parity, since each volume has more copies than parity parts. */
+function agreedErasure(
+  volumes: readonly VolumeRecord[],
+  holder: VolumeRecord,
+): Required<Pick<TierPolicy, 'erasure' | 'replicas'>> {
+  if ([holder, ...volumes].every(({ policy }) => policy.erasure === undefined))
+    return { erasure: undefined, replicas: undefined };
+  const parities = volumes.map(({ policy }) => policy.erasure ?? 0);
+  const replicas = Math.max(...volumes.map(({ policy }) => policy.replicas));
+  return { erasure: parities.includes(0) ? 0 : Math.max(...parities), replicas };
 }
 
 /**
  * Walks through each volume once, and when its policy changes. One that has a policy is walked again and again: writers
- * name the class, but repair does not. Nothing is recorded, and a peer with one class of disks and no bucket does nothing.
+ * name the class, but repair does not. Nothing is recorded, and a peer with one class of disks and no other tier does nothing.
  */
 export class TierPolicies {
   readonly #parts: TierPoliciesParts;
@@ -90,8 +107,8 @@ export class TierPolicies {
   }
 
   async #round(signal: AbortSignal, failed: OnFailure): Promise<number> {
-    const { tiering, hasBucket } = this.#parts;
-    if (tiering.isTiered || hasBucket()) await this.#walkAll(signal, failed);
+    const { tiering, hasColdTier } = this.#parts;
+    if (tiering.isTiered || hasColdTier()) await this.#walkAll(signal, failed);
     else this.#walks.clear();
     return LOOK_MS;
   }

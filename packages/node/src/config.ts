@@ -94,7 +94,7 @@ const KEYS = {
     'time after which a second read of data moves it to an SSD',
   ),
   'compress-after': duration(1_000, 3_660 * 86_400_000).describe(
-    'time after which data that was not read twice is compressed',
+    'time after which data that was not read twice is compressed, or erasure-coded',
   ),
 } as const;
 

@@ -234,7 +234,7 @@ async function serve(
   const { raft, groups, leadership, volumes, freezes } = core;
   const liveness = newLiveness(core);
   const chunks = await openChunks(core);
-  const { store, repair, orphans, copies, tierPolicies, bucketWork } = chunks;
+  const { store, repair, orphans, copies, tierPolicies, bucketWork, erasure } = chunks;
   const guard = newPastGuard(core);
   const heartbeat = newHeartbeat(core, { liveness, store, discovery: () => discovery });
   const facts = {
@@ -262,7 +262,7 @@ async function serve(
   serveCalls(wire, dispatcher, map);
   await takePart(core, guard);
   repair.start();
-  teardown.start({ tierPolicies, bucketWork });
+  teardown.start({ tierPolicies, bucketWork, erasure });
   const discovery: Discovery = beginDiscovery(core);
   teardown.start({ heartbeat });
   guard.start(heartbeat);

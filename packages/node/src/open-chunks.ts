@@ -2,8 +2,9 @@
 
 import { EventEmitter } from 'node:events';
 import { join } from 'node:path';
-import { DiskSet, serveChunks } from '@holdfast/chunk-store';
+import { DiskSet, serveChunks, serveConversions } from '@holdfast/chunk-store';
 import { type BucketWork, openBucketWork } from '@holdfast/cold-tier/bucket-work';
+import { ErasureWork } from '@holdfast/cold-tier/erasure/erasure-work';
 import { KnownBucket, type KnownBucketParts } from '@holdfast/cold-tier/known-bucket';
 import { TierPolicies } from '@holdfast/cold-tier/tier-policies';
 import { HostEncryption } from '@holdfast/control/space/host-encryption';
@@ -91,6 +92,7 @@ export interface OpenChunks {
   readonly encryption: HostEncryption;
   readonly bucket: KnownBucket;
   readonly bucketWork: BucketWork;
+  readonly erasure: ErasureWork;
 }
 
 /**
@@ -140,19 +142,22 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
       (await bucket.needed()).isLost(chunk, readData),
   };
   const orphans = searchOrphans(parts, store);
+  serveConversions(wire, store.conversions, () => map.current?.epoch ?? 0);
+  const erasure = new ErasureWork({ ...common, store, bulk: parts.bulk });
   return {
     store,
     repair,
     orphans,
     bucket,
-    bucketWork: openBucketWork({ ...common, wire, known: bucket, store, orphans }),
+    bucketWork: openBucketWork({ ...common, wire, known: bucket, store, orphans, erasure }),
+    erasure,
     copies: followCopies(parts, store, repair),
     tierPolicies: new TierPolicies({
       registry,
       queryShard,
       workers,
       tiering: store.tiering,
-      hasBucket: () => bucket.current !== undefined,
+      hasColdTier: () => bucket.current !== undefined || map.current?.parityMin !== undefined,
     }),
     findAbsent: absentDataFinder(fsckParts),
     fsckParts,

@@ -97,7 +97,7 @@ export function openControl(
   const replicas = { self, raft, map, peers, systemShard, replicaState, stopping };
   const space = new SpaceSurvey(
     { ...replicas, rpc, queryShard, registry, config, askHistory },
-    chunks.store,
+    chunks,
   );
   const fire: FireSurvey = new FireSurvey({ ...core, space, status });
   const source = conditionSource({ ...facts, ...jobs, ...past, chunks, workers, fire });
@@ -233,7 +233,7 @@ interface Sources extends MembershipFacts, ReturnType<typeof openJobs> {
 function conditionSource(sources: Sources): ConditionSource {
   const { hostParts, conflicts, refusal, silences, history, workers } = sources;
   const { schedules, backups, backupJobs, trash, absent, left } = sources;
-  const { store, repair, copies, encryption, bucket, bucketWork } = sources.chunks;
+  const { store, repair, copies, encryption, bucket, bucketWork, erasure } = sources.chunks;
   return {
     hostParts,
     conflicts,
@@ -243,6 +243,7 @@ function conditionSource(sources: Sources): ConditionSource {
     repair: () => repair.status(),
     repairMeter: new RepairMeter(),
     copies: () => copies.progress(),
+    conversion: () => erasure.progress,
     space: () => store.space(),
     disks: () => store.report(),
     diskFailure: () => store.failure,

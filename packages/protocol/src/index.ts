@@ -7,10 +7,11 @@ export { SEND_STREAM_MAGIC } from './backups/send-stream.ts';
 export * from './cluster/authority.ts';
 export type { BucketAccess, ChunkStub } from './cluster/bucket.ts';
 export * from './cluster/builds.ts';
+export * from './cluster/chunk-safety.ts';
 export * from './cluster/clients.ts';
 export * from './cluster/cluster.ts';
 export type { CopyGoal, CopyProgress } from './cluster/copy-goal.ts';
-export type { CopyOnDisk } from './cluster/copy-on-disk.ts';
+export type { CopyOnDisk, PartOnDisk } from './cluster/copy-on-disk.ts';
 export {
   DISK_CLASSES,
   DISK_STATES,
@@ -21,6 +22,7 @@ export {
   sumOfTiers,
   type TierBytes,
 } from './cluster/disks.ts';
+export * from './cluster/erasure.ts';
 export * from './cluster/map-updates.ts';
 export * from './cluster/peer-holdings.ts';
 export * from './cluster/recovery.ts';

@@ -36,6 +36,7 @@ import { HoldfastError } from './errors/errors.ts';
  *    Idle shards send fewer heartbeats, and Raft's messages count as signs of life.
  *    A no-cache directory without subdirectories can be delegated, and peers tell writers how full they are.
  *    Mounts follow the changes of watched files.
+ *    Cold chunks can be erasure-coded, and all places of the partition table are then balanced.
  */
 export const FEATURE_LEVEL: number = 4;
 

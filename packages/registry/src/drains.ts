@@ -1,5 +1,6 @@
 /** Peers that an administrator has emptied, before they are stopped for long or leave for good. */
 import {
+  countText,
   hasWitness,
   holdingsOf,
   isEmpty,
@@ -34,12 +35,21 @@ export function whyNeeded(records: RegistryRecords, peer: PeerRecord): string | 
     .filter((one) => one.number === number || one.state === 'down' || one.state === 'out')
     .filter((one) => mayHaveData(records, one));
   const thin = records.volumes.values().find(({ record }) => record.policy.replicas <= away.length);
-  if (thin === undefined) return whyLastKeeper(records, peer);
+  if (thin === undefined) return whyPartsNeeded(records, away) ?? whyLastKeeper(records, peer);
   const { replicas } = thin.record.policy;
   if (replicas === 1)
     return `${volumeText(thin.record)} has one copy only, and '${name}' may have a part of it; start that peer and empty it ('holdfast node drain'), or force it (--force)`;
   const names = away.map((one) => `'${one.name}'`).join(', ');
   return `${volumeText(thin.record)} has ${replicas} copies, and all copies of a part of it may be on ${names}, which are away: start one of them first, or force it (--force)`;
+}
+
+function whyPartsNeeded(records: RegistryRecords, away: readonly PeerRecord[]): string | undefined {
+  const thin = records.volumes
+    .values()
+    .find(({ record: { policy } }) => policy.erasure && policy.erasure < away.length);
+  if (thin === undefined) return undefined;
+  const names = away.map((one) => `'${one.name}'`).join(', ');
+  return `the cold data of ${volumeText(thin.record)} survives the loss of ${countText(thin.record.policy.erasure ?? 0, 'host')}, and ${names} are away: start one of them first, or force it (--force)`;
 }
 
 function whyLastKeeper(records: RegistryRecords, { number, name }: PeerRecord): string | undefined {

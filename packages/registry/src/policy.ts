@@ -34,6 +34,10 @@ export function completePolicy(
   if (typeof backups === 'string') return backups;
   const implied = asked.type === 'block' && ({ access: 'single' } as const);
   const chosen = { ...base, ...implied, ...asked };
+  const { erasure = 0, replicas } = chosen;
+  // New data has copies, and must not be less safe than cold data.
+  if (erasure >= replicas)
+    return `erasure=${erasure} needs replicas=${erasure + 1} or more, since data has copies until it is cold`;
   const policy: VolumePolicy = { ...chosen, minReplicas, ...snapshots, ...backups };
   return Object.fromEntries(
     POLICY_KEYS.filter((key) => isStored(key, policy[key])).map((key) => [key, policy[key]]),

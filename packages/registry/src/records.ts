@@ -52,6 +52,8 @@ export interface ClusterRecord {
   readonly authority?: ClusterAuthority;
   /** See ClusterMap.singleSince. Since feature level 4. */
   readonly singleSince?: Epoch;
+  /** See ClusterMap.parityMin. Since feature level 4. */
+  readonly parityMin?: number;
   /** The URL to which changes of health are posted. It is a secret. */
   readonly webhook?: string;
   /** Where cold chunks are archived. Its credentials are secrets. */
@@ -317,6 +319,7 @@ export class RegistryRecords {
       ...(this.cluster.recovery && { recovery: this.cluster.recovery }),
       ...(this.cluster.authority && { authority: this.cluster.authority }),
       ...(this.cluster.singleSince !== undefined && { singleSince: this.cluster.singleSince }),
+      ...(this.cluster.parityMin !== undefined && { parityMin: this.cluster.parityMin }),
     };
     return this.#map;
   }

@@ -29,6 +29,7 @@ import {
 import { noteDatabase } from './databases.ts';
 import { removeDefaultSchedule, resetSchedule, setDefaultSchedule } from './default-schedules.ts';
 import { activatePeer, drainPeer } from './drains.ts';
+import { tableFor } from './erasure.ts';
 import { noteHooks } from './hooks.ts';
 import { markIncomplete, unmarkIncomplete } from './incomplete-marks.ts';
 import { noteKubernetesClaim } from './kubernetes-claims.ts';
@@ -309,11 +310,12 @@ export class RegistryState {
     return peers.map(({ number, weight, zone }) => `${number}/${weight}/${zone}`).join();
   }
 
-  /** A volume that wants more replicas than any before widens the table. */
+  /** A volume that wants more replicas or parts than any before widens the table. */
   #afterPolicy(result: RegistryResult): RegistryResult {
-    const replicas = result.ok ? (result.answer.volume?.policy.replicas ?? 0) : 0;
-    if (replicas > this.#records.present.tableWidth) {
-      this.#records.setCluster({ tableWidth: replicas });
+    const policy = result.ok ? result.answer.volume?.policy : undefined;
+    const wider = policy && tableFor(this.#records.present, policy);
+    if (wider !== undefined) {
+      this.#records.setCluster(wider);
       this.#records.advanceEpoch();
       this.#placePartitions();
     }
@@ -326,8 +328,9 @@ export class RegistryState {
     // With no peer to hold anything, what there is stays where it was.
     if (peers.every((peer) => peer.weight === 0)) return;
     const present = records.partitions.map((partition) => partition.replicas);
-    const { epoch, tableWidth, tableVersion = 1 } = records.present;
-    const wanted = layeredTable(peers, present, tableWidth, tableVersion);
+    const { epoch, tableWidth, tableVersion: version = 1, parityMin } = records.present;
+    const isAllBalanced = parityMin !== undefined;
+    const wanted = layeredTable(peers, present, tableWidth, { version, isAllBalanced });
     moveTo(records, wanted, epoch, (peer) => records.peers.has(peer));
     records.forgetMap();
   }

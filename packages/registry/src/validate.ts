@@ -94,6 +94,7 @@ const policy = fieldsOf<VolumePolicy>({
   bytesPerSecond: FIELD_CHECKS.since(3, option('bytesPerSecond')),
   trashMs: option('trashMs'),
   archiveAfterMs: FIELD_CHECKS.since(2, option('archiveAfterMs')),
+  erasure: FIELD_CHECKS.since(4, option('erasure')),
   uid: option('uid'),
   gid: option('gid'),
   mode: option('mode'),

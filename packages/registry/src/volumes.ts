@@ -23,6 +23,7 @@ import { lacksBucket } from './bucket.ts';
 import { type ChangeOf, REGISTRY_LIMITS, type RegistryResult } from './commands.ts';
 import { noteCopies } from './copy-goals.ts';
 import { baseOfChange, baseOfNew, withChoices, withFirstOrigins } from './default-schedules.ts';
+import { lacksHosts } from './erasure.ts';
 import {
   cameNow,
   refuseLateCreate,
@@ -62,6 +63,7 @@ export function createVolume(
     refuseSource(records, change) ??
     unknownRepository(records, policy) ??
     lacksBucket(records, policy) ??
+    lacksHosts(records, change.policy) ??
     (change.from === undefined ? undefined : checkParent(parent, change)) ??
     refuseForType(records, policy, parent && policyOfImage(parent.record, change));
   if (refusal !== undefined) return refusal;
@@ -446,6 +448,7 @@ export function setPolicy(
     refuseForType(records, policy, volume.record.policy) ??
     unknownRepository(records, policy) ??
     lacksBucket(records, policy) ??
+    lacksHosts(records, change.policy) ??
     usedByMany(volume, policy);
   if (refusal !== undefined) return refusal;
   const chosen = withChoices(records, withPolicy(present, policy, time), change.policy);

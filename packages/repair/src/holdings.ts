@@ -111,8 +111,8 @@ export function isKept(
 }
 
 /**
- * Sorts partitions for repair. Those with the fewest peers to fetch from come first, since they are
- * closest to being lost.
+ * Sorts partitions for repair. Those that have lost most holders come first, and then those with the fewest peers to fetch from,
+ * since they are closest to being lost.
  */
 export function mostEndangeredFirst(
   holdings: Holdings,
@@ -123,7 +123,12 @@ export function mostEndangeredFirst(
       .filter((peer) => peer.state === 'up' || peer.state === 'draining')
       .map((peer) => peer.number),
   );
+  // Not by the replicas of a partition that moves: the new ones have nothing yet.
+  const lost = (partition: PartitionId): number => {
+    const { replicas = [], previous = replicas } = holdings.map.partitions[partition] ?? {};
+    return previous.filter((peer) => !up.has(peer)).length;
+  };
   const sources = (partition: PartitionId): number =>
     holdings.held.get(partition)?.others.filter((peer) => up.has(peer)).length ?? 0;
-  return [...partitions].sort((a, b) => sources(a) - sources(b) || a - b);
+  return [...partitions].sort((a, b) => lost(b) - lost(a) || sources(a) - sources(b) || a - b);
 }

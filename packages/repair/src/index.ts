@@ -4,6 +4,8 @@ export { serveFsck } from './fsck/service.ts';
 export { FreedChunkReview } from './gc/freed-chunk-review.ts';
 export { Orphans } from './gc/orphan-chunks.ts';
 export { OrphanMetrics, RepairMetrics, type RepairStatus } from './metrics.ts';
+export { surveyChunks } from './parts/coverage.ts';
+export { wholeChunk } from './parts/rebuilding.ts';
 export {
   type AbsentData,
   absentDataFinder,

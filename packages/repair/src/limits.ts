@@ -54,6 +54,8 @@ export const REPAIR_LIMITS = {
   orphanIntervalMsMax: 6 * 3_600_000,
   /** The most milliseconds until the first search, and until the retry of a failed one. */
   orphanRetryMs: 60_000,
+  /** The most peers that a repair is told to fetch from. */
+  holdersMax: 64,
   /** Chunks that one call undeletes. Their bytes are written again. */
   undeleteCount: 16,
   /** Milliseconds between the queries of a search, to leave the shards time for their clients. */

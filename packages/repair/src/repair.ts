@@ -12,6 +12,7 @@ import {
 } from '@holdfast/protocol';
 import {
   BulkGate,
+  forEachOf,
   type Log,
   type OnFailure,
   pause,
@@ -21,12 +22,14 @@ import {
 import type { Registry } from 'prom-client';
 import { CatchUp } from './anti-entropy/catch-up.ts';
 import { type Difference, lasting, ReplicaComparison } from './anti-entropy/comparison.ts';
+import { listing } from './anti-entropy/listings.ts';
 import { PeerDigests } from './anti-entropy/peer-digests.ts';
 import { DamageNotes } from './damage-notes.ts';
 import type { Review } from './gc/freed-chunk-review.ts';
 import { type Holdings, holdingsOf, isNamed, mostEndangeredFirst } from './holdings.ts';
 import { REPAIR_DEFAULTS, REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import { RepairMetrics, type RepairStatus } from './metrics.ts';
+import { coveredChunks } from './parts/coverage.ts';
 import type { PeerCall } from './peers.ts';
 import { HandOver } from './rebalance/hand-over.ts';
 import { type Settled, Settlement } from './rebalance/settlement.ts';
@@ -93,7 +96,8 @@ export class Repair {
     const { signal } = this.#stop;
     const metrics = new RepairMetrics(options.registry, () => this.status());
     const peers = new PeerDigests(call);
-    const transfer = new ChunkTransfer({ store, call, peers, metrics, limits, signal, bulk });
+    const common = { self, map, store, call, peers, metrics, signal };
+    const transfer = new ChunkTransfer({ ...common, limits, bulk });
     const comparison = new ReplicaComparison(store.digests, this.#settlement);
     this.#replacing = new SlicedWork(limits.sliceMs, limits.chunksInFlight, signal);
     this.#copying = new SlicedWork(limits.sliceMs, REPAIR_LIMITS.partitionsInFlight, signal);
@@ -111,17 +115,7 @@ export class Repair {
       log,
       signal,
     });
-    this.#handOver = new HandOver({
-      self,
-      map,
-      store,
-      call,
-      peers,
-      transfer,
-      metrics,
-      log,
-      signal,
-    });
+    this.#handOver = new HandOver({ ...common, transfer, log });
   }
 
   /** Begins the rounds. */
@@ -302,16 +296,39 @@ export class Repair {
         inParts(partitions).map((part) => ({ epoch, partitions: part })),
       );
     if (due.length === 0) return;
-    this.#reporting = this.#report(due).finally(() => {
+    this.#reporting = this.#report(due, holdings).finally(() => {
       this.#reporting = undefined;
       if (this.#isReportWaiting) this.wake();
     });
   }
 
-  async #report(due: readonly Settled[]): Promise<void> {
+  /** A partition settles when all its replicas have reported it. So it is enough that the first one waits while leaving hosts have parts that are needed. */
+  async #withoutNeededParts(
+    partitions: readonly PartitionId[],
+    { map, held }: Holdings,
+  ): Promise<readonly PartitionId[]> {
+    if (map.parityMin === undefined) return partitions;
+    const { store, call } = this.#options;
+    const { signal } = this.#stop;
+    const open = new Set<PartitionId>();
+    const check = async (partition: PartitionId): Promise<void> => {
+      const { place, move } = held.get(partition) ?? {};
+      if (place !== 0 || move === undefined || store.digests.of(partition).count === 0) return;
+      const own = listing((after) => store.list(partition, after, REPAIR_LIMITS.pageCount));
+      const parts = (await Array.fromAsync(own)).flatMap((one) => (one.isPart ? one.chunk : []));
+      const covered = await coveredChunks(parts, map, { call, signal, leaving: move.from });
+      if (covered.length < parts.length) open.add(partition);
+    };
+    await forEachOf(partitions, REPAIR_LIMITS.partitionsInFlight, check, () => signal.aborted);
+    return signal.aborted ? [] : partitions.filter((partition) => !open.has(partition));
+  }
+
+  async #report(due: readonly Settled[], holdings: Holdings): Promise<void> {
     const { report, log } = this.#options;
-    for (const settled of due) {
+    for (const { epoch, partitions } of due) {
       try {
+        const settled = { epoch, partitions: await this.#withoutNeededParts(partitions, holdings) };
+        if (settled.partitions.length === 0) continue;
         await report(settled);
         this.#settlement.reported(settled, performance.now());
         log.info({

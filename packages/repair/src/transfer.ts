@@ -1,10 +1,28 @@
 /** Copies single chunks between peers, throttled to leave bandwidth for clients. */
-import { type ListedChunk, type PeerStore, stubIn, type Verified } from '@holdfast/chunk-store';
-import { type ChunkId, type ChunkStub, codeOf, LIMITS, type PeerNumber } from '@holdfast/protocol';
+import {
+  type ListedChunk,
+  type PeerStore,
+  partIn,
+  stubIn,
+  type Verified,
+} from '@holdfast/chunk-store';
+import {
+  type ChunkId,
+  type ChunkPart,
+  type ChunkStub,
+  type ClusterMap,
+  codeOf,
+  isDead,
+  LIMITS,
+  type PeerNumber,
+  partitionOf,
+} from '@holdfast/protocol';
 import { type BulkGate, pause, RateLimiter, Semaphore } from '@holdfast/runtime';
 import type { PeerDigests } from './anti-entropy/peer-digests.ts';
+import { isFor } from './holdings.ts';
 import { REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import type { RepairMetrics, RepairReason } from './metrics.ts';
+import { bytesOfPart, partFor } from './parts/rebuilding.ts';
 import type { PeerCall } from './peers.ts';
 
 /** stored: it is where it should be; gone: nobody has it any more; failed: try again later. */
@@ -18,6 +36,11 @@ interface Copy {
 /** What a peer has of a chunk: its bytes, or its stub. */
 type Kept = Copy | ChunkStub;
 
+interface OwnPart {
+  readonly part: ChunkPart;
+  readonly bytes: Uint8Array;
+}
+
 type NoCopy = 'absent' | 'damaged' | 'failed';
 
 interface Range {
@@ -28,6 +51,8 @@ interface Range {
 
 /** What {@link ChunkTransfer} works with. */
 export interface TransferParts {
+  readonly self: PeerNumber;
+  readonly map: () => ClusterMap | undefined;
   readonly store: PeerStore;
   readonly call: PeerCall;
   readonly peers: PeerDigests;
@@ -52,18 +77,22 @@ export class ChunkTransfer {
 
   /**
    * Copies a chunk from the first holder that returns good bytes, or from the good blocks of all. An archived
-   * chunk is not downloaded: its stub is copied, if no holder has the bytes.
+   * chunk is not downloaded: its stub is copied, if no holder has the bytes. Of an erasure-coded chunk, this peer's part is rebuilt.
+   * With `place`, this peer's in the row, it takes no copy of a chunk that has too few to reach it.
    * Throws the local store's ENOSPC and DISK_FAILED, since no other chunk would fare better.
    */
   fetch(
     { chunk, length }: Pick<ListedChunk, 'chunk' | 'length'>,
     holders: readonly PeerNumber[],
     reason: RepairReason,
+    place = 0,
   ): Promise<TransferOutcome> {
     return this.#within(length, async () => {
       const { metrics } = this.#parts;
       const copy = await this.#find({ chunk, offset: 0, length }, holders, reason);
       if (copy === 'stored') return copy;
+      if (typeof copy !== 'string' && 'copies' in copy && !isFor(place, copy.copies))
+        return 'stored';
       const outcome = typeof copy === 'string' ? copy : await this.#keep(chunk, copy);
       if (outcome === 'failed') metrics.failedCopies.inc();
       if (outcome !== 'stored') return outcome;
@@ -77,9 +106,10 @@ export class ChunkTransfer {
     whole: Range,
     holders: readonly PeerNumber[],
     reason: RepairReason,
-  ): Promise<Kept | TransferOutcome> {
+  ): Promise<Kept | OwnPart | TransferOutcome> {
     const { store } = this.#parts;
     const damaged: PeerNumber[] = [];
+    const parts = new Map<PeerNumber, ChunkPart>();
     let absent = 0;
     let stub: ChunkStub | undefined;
     for (const holder of holders) {
@@ -88,7 +118,8 @@ export class ChunkTransfer {
       if (reason === 'missing' && store.length(whole.chunk) !== undefined) return 'stored';
       const copy = await this.#read(holder, whole);
       if (hasBytes(copy)) return copy;
-      if (typeof copy !== 'string') stub = copy;
+      if (typeof copy !== 'string' && 'index' in copy) parts.set(holder, copy);
+      else if (typeof copy !== 'string') stub = copy;
       if (copy === 'absent') absent += 1;
       if (copy === 'damaged') damaged.push(holder);
     }
@@ -96,8 +127,24 @@ export class ChunkTransfer {
     if (reason === 'damaged')
       stub ??= await store.read(whole.chunk, 0, 0).then(() => undefined, stubIn);
     if (stub !== undefined) return stub;
+    if (parts.size > 0) return this.#rebuild(whole, parts);
     if (reason === 'damaged' || damaged.length > 1) return this.#pieceTogether(whole, damaged);
     return absent === holders.length && absent > 0 && reason === 'missing' ? 'gone' : 'failed';
+  }
+
+  /** A damaged part becomes the same part again. */
+  async #rebuild(
+    { chunk, length }: Range,
+    told: ReadonlyMap<PeerNumber, ChunkPart>,
+  ): Promise<OwnPart | TransferOutcome> {
+    const { self, map, store, call, signal } = this.#parts;
+    const row = map()?.partitions[partitionOf(chunk)]?.replicas ?? [];
+    const own = await store.read(chunk, 0, 0).then(() => undefined, partIn);
+    const part = own ?? partFor(self, row, told);
+    // A damaged copy beyond the parts is dropped by the chunk's first replica.
+    if (part === undefined) return store.length(chunk) === undefined ? 'stored' : 'failed';
+    const bytes = await bytesOfPart({ chunk, length, call, signal }, part, told);
+    return bytes === undefined ? 'failed' : { part, bytes };
   }
 
   /**
@@ -109,8 +156,9 @@ export class ChunkTransfer {
     const blocks: Copy[] = [];
     for (let offset = 0; offset < whole.length; offset += LIMITS.checksumBlockBytes) {
       const length = Math.min(LIMITS.checksumBlockBytes, whole.length - offset);
-      let block: Kept | NoCopy = await this.#parts.store
+      let block: Kept | ChunkPart | NoCopy = await this.#parts.store
         .read(chunk, offset, length)
+        .then(({ bytes, copies }) => ({ bytes, copies }))
         .catch(() => 'failed' as const);
       for (const holder of holders)
         if (!hasBytes(block)) block = await this.#read(holder, { chunk, offset, length });
@@ -124,11 +172,9 @@ export class ChunkTransfer {
   }
 
   /** Sends a local chunk to another peer. */
-  push(
-    { chunk, length, copies }: ListedChunk,
-    to: PeerNumber,
-    epoch: number,
-  ): Promise<TransferOutcome> {
+  push(listed: ListedChunk, to: PeerNumber, epoch: number): Promise<TransferOutcome> {
+    const { chunk, length, copies, isPart } = listed;
+    if (isPart) return this.#haveRebuilt(listed, to);
     return this.#within(length, async () => {
       const { store, call, metrics, signal } = this.#parts;
       try {
@@ -149,6 +195,24 @@ export class ChunkTransfer {
         return 'failed';
       }
     });
+  }
+
+  /** The other peer finds out which part it is to have. Peers that the map no longer names may have those that it needs. */
+  async #haveRebuilt({ chunk, length }: ListedChunk, to: PeerNumber): Promise<TransferOutcome> {
+    const { call, map, self, signal } = this.#parts;
+    const running = (map()?.peers ?? []).flatMap(({ number }) =>
+      isDead(map(), number) ? [] : number,
+    );
+    const row = map()?.partitions[partitionOf(chunk)]?.replicas ?? [];
+    const all = [...new Set([...row, self, ...running])].filter((peer) => peer !== to);
+    const chunks = [{ chunk, length, holders: all.slice(0, REPAIR_LIMITS.holdersMax) }];
+    try {
+      await call(to, 'chunk.repair', { chunks }, { signal, deadlineMs: REPAIR_LIMITS.chunkMsMax });
+      return 'stored';
+    } catch (error) {
+      this.#noteFailure(to, error);
+      return 'failed';
+    }
   }
 
   /**
@@ -184,7 +248,7 @@ export class ChunkTransfer {
     return this.#budget.run(paced, { bytes: length });
   }
 
-  async #read(holder: PeerNumber, range: Range): Promise<Kept | NoCopy> {
+  async #read(holder: PeerNumber, range: Range): Promise<Kept | ChunkPart | NoCopy> {
     const { call, signal, peers } = this.#parts;
     if (!peers.isReachable(holder)) return 'failed';
     try {
@@ -195,7 +259,7 @@ export class ChunkTransfer {
       if (codeOf(error) === 'CHUNK_MISSING') return 'absent';
       if (codeOf(error) === 'CORRUPT') return 'damaged';
       this.#noteFailure(holder, error);
-      return stubIn(error) ?? 'failed';
+      return stubIn(error) ?? partIn(error) ?? 'failed';
     }
   }
 
@@ -205,13 +269,13 @@ export class ChunkTransfer {
   }
 
   /** Waits while the store is overloaded: clients come first. */
-  async #keep(chunk: ChunkId, kept: Kept): Promise<TransferOutcome> {
+  async #keep(chunk: ChunkId, kept: Kept | OwnPart): Promise<TransferOutcome> {
     const { store, signal } = this.#parts;
     for (;;) {
       try {
-        await (hasBytes(kept)
-          ? store.write(chunk, kept.bytes, kept.copies)
-          : store.writeStub(chunk, kept));
+        if ('part' in kept) await store.writePart(chunk, kept.part, kept.bytes);
+        else if (hasBytes(kept)) await store.write(chunk, kept.bytes, kept.copies);
+        else await store.writeStub(chunk, kept);
         return 'stored';
       } catch (error) {
         const code = codeOf(error);
@@ -225,7 +289,7 @@ export class ChunkTransfer {
   }
 }
 
-function hasBytes(found: Kept | NoCopy): found is Copy {
+function hasBytes(found: Kept | ChunkPart | NoCopy): found is Copy {
   return typeof found !== 'string' && 'bytes' in found;
 }
 

@@ -67,6 +67,7 @@ export function policyElsewhere(fields: Readonly<Record<string, unknown>>): Part
     backupSchedule: _,
     backupRepository: _into,
     backupKeep: _keep,
+    erasure: _erasure,
     ...rest
   } = policyIn(fields);
   return rest;

@@ -23,6 +23,7 @@ const WRITTEN: Readonly<Record<PolicyKey, readonly [string, unknown]>> = {
   iops: ['500', 500],
   bytesPerSecond: ['50M', 52_428_800],
   archiveAfterMs: ['30d', 2_592_000_000],
+  erasure: ['2', 2],
   uid: ['0', 0],
   gid: ['999', 999],
   mode: ['02750', 0o2750],
@@ -66,7 +67,7 @@ describe('an option of a volume', () => {
   it('is shown to people as they would write it', () => {
     const shown = POLICY_KEYS.map((key) => valueText(key, DEFAULT_POLICY[key])).join(' ');
     expect(shown).toBe(
-      'file none none 3 2 many strict auto none none 1w none 0 0 0755 none none none none none none all',
+      'file none none 3 2 many strict auto none none 1w none none 0 0 0755 none none none none none none all',
     );
     expect(valueText('backupSchedule', '0 0 * * *')).toBe("'0 0 * * *'");
     expect(valueText('backupPeriodMs', 86_400_000)).toBe('1d');

@@ -40,6 +40,7 @@ export const DISK = z
     usedBytes: COUNT.describe('by chunks that are in use'),
     savedBytes: COUNT.describe('by compression'),
     archivedBytes: COUNT.describe('that the bucket stands in for'),
+    codedBytes: COUNT.optional().describe('saved by erasure coding'),
   })
   .meta({ id: 'Disk' });
 
@@ -75,6 +76,16 @@ export const PARTS = z
   .readonly()
   .optional()
   .describe("what 'holdfast run' runs beside the peer to serve volumes");
+
+/** What is still to be erasure-coded, or to get its copies again. */
+export const CONVERSION = z
+  .object({
+    toPartsBytes: COUNT,
+    toCopiesBytes: COUNT,
+    degradedBytes: COUNT.describe('among the latter: with more parts than hosts are left for them'),
+  })
+  .describe('bytes of one copy that are still to be converted; absent if there are none')
+  .meta({ id: 'Conversion' });
 
 /** A peer with what is known of it now. */
 export const NODE_STATUS = z
@@ -116,6 +127,7 @@ export const NODE_STATUS = z
       .object({ partitions: COUNT, shards: COUNT })
       .optional()
       .describe('of one that is emptied: what others are still to get'),
+    conversion: CONVERSION.optional(),
     disks: z.array(DISK).readonly().optional(),
     diskFailure: z.string().optional().describe('why its chunk store takes nothing any more'),
     encryption: z.enum(['fscrypt', 'luks']).optional().describe('what encrypts all its data'),

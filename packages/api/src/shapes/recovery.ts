@@ -29,7 +29,11 @@ export const RECOVERY_REPORT = z
       .readonly(),
     partitions: z.object({
       all: z.int(),
-      withoutCopy: z.int().describe('no survivor is among their first three replicas'),
+      withoutCopy: z
+        .int()
+        .describe(
+          'no survivor is among their first three replicas, or too few for erasure-coded data',
+        ),
     }),
   })
   .meta({ id: 'RecoveryReport' });

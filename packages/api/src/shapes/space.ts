@@ -1,6 +1,7 @@
 /** What takes the disks. */
 import { z } from 'zod';
 import { COUNT, NAMES } from './fields.ts';
+import { CONVERSION } from './peer.ts';
 import type { Received } from './received.ts';
 
 const DIVIDED_FIELDS = {
@@ -10,7 +11,7 @@ const DIVIDED_FIELDS = {
       files: COUNT.describe('one copy of the files as they are now'),
       snapshots: COUNT.describe('one copy of what only snapshots show'),
       trash: COUNT.describe('one copy of removed volumes'),
-      copies: COUNT.describe('all further copies'),
+      copies: COUNT.describe('all further copies, and parity'),
       overwritten: COUNT.describe('one copy of the unused parts of chunks that are in use'),
       freed: COUNT.describe('deleted chunks, kept for a day or until they are compacted'),
       metadata: COUNT.describe(
@@ -33,6 +34,7 @@ const TIER_FIELDS = {
   ssd: COUNT.describe('bytes that all copies take on SSDs'),
   hdd: COUNT.describe('likewise on HDDs'),
   saved: COUNT.describe('bytes that they would take more without compression'),
+  coded: COUNT.describe('likewise without erasure coding'),
   archived: COUNT.describe(
     'bytes that they would take more without the bucket, which keeps one copy',
   ),
@@ -49,6 +51,7 @@ export const SPACE = z
   .object({
     ...DIVIDED_FIELDS,
     tiers: z.object(TIER_FIELDS).meta({ id: 'TierBytes' }),
+    conversion: CONVERSION.optional(),
     hosts: z
       .array(
         z.object({

@@ -46,6 +46,7 @@ export const WORK_KINDS = [
   'rebalance',
   'drain',
   'copies',
+  'erasure',
   'backup',
   'prune',
   'verify',

@@ -28,6 +28,8 @@ export const REASON_CODES = [
   'disk.hanging',
   'disk.missing',
   'disk.stuck',
+  'erasure.degraded',
+  'erasure.impossible',
   'group.apart',
   'history.forked',
   'hook.failed',

@@ -94,9 +94,12 @@ export class CopyPlaces {
       // The copy on the emptier disk stays, so that a disk that is back gets its share again.
       const order = this.targets(undefined, 0);
       const rank = (disk: OpenDisk) => (order.includes(disk) ? order.indexOf(disk) : order.length);
-      // But bytes win over a stub, whose bucket may have been given up while its disk was out.
-      const stubs = ({ store }: OpenDisk) => Number(store.entry(chunk)?.isStub === true);
-      const disks = holders().sort((a, b) => stubs(a) - stubs(b) || rank(a) - rank(b));
+      // But bytes win over a stub, whose bucket may have been given up while its disk was out. And a copy wins over a part.
+      const lack = ({ store }: OpenDisk): number => {
+        const { isStub, part } = store.entry(chunk) ?? {};
+        return isStub ? 2 : Number(part !== undefined);
+      };
+      const disks = holders().sort((a, b) => lack(a) - lack(b) || rank(a) - rank(b));
       for (const kept of disks) {
         const [found] = await kept.run((store) => store.check.of([chunk], true));
         if (found?.condition !== 'good') continue;
@@ -126,7 +129,7 @@ export class CopyPlaces {
 
 /** The same record, perhaps with new notes, if it has that form or cannot get it. */
 async function inForm(copy: NewRecord, form: CopyForm | undefined): Promise<NewRecord> {
-  const { packed, isStub, ...plainHead } = copy.head;
+  const { packed, isStub, part, ...plainHead } = copy.head;
   if (isStub) {
     if (typeof form !== 'object') return copy;
     const { fetched: bytes } = form;
@@ -135,6 +138,7 @@ async function inForm(copy: NewRecord, form: CopyForm | undefined): Promise<NewR
     throw new HoldfastError('CORRUPT', `chunk ${plainHead.chunk} has come back with other bytes`);
   }
   if (form === 'stub') return { ...copy, ...stubRecord(plainHead.chunk, plainHead) };
+  if (part !== undefined) return copy;
   if (form === 'plain' && packed !== undefined) {
     const bytes = unpack(copy.bytes, copy.head);
     return bytes === undefined ? copy : { ...copy, head: plainHead, bytes };

@@ -1,20 +1,22 @@
 /** Makes the disks of a peer look like one chunk store. */
 import {
   type ChunkId,
+  type ChunkPart,
   type ChunkStub,
-  type CopyOnDisk,
   codeOf,
   type DiskClass,
   type DiskReport,
   HoldfastError,
   type PartitionId,
 } from '@holdfast/protocol';
+import type { ChunkPlace, ListedChunk } from '../chunk-index.ts';
 import type { CopyCondition } from '../copy-check.ts';
 import type { PartitionDigests } from '../digests.ts';
 import type { StoreDisk, StoreSpace } from '../free-space.ts';
+import { Conversions } from '../parts/conversions.ts';
 import type { PeerStore } from '../peer-store.ts';
 import type { ReservationClaim } from '../space-reservations.ts';
-import type { ChunkStore, ListedChunk } from '../store.ts';
+import type { ChunkStore } from '../store.ts';
 import { Archiving } from '../tiers/archiving.ts';
 import type { CopyNotes } from '../tiers/heat.ts';
 import { Mover, type MoverOptions } from '../tiers/mover.ts';
@@ -34,6 +36,7 @@ export class DiskSet implements PeerStore {
   readonly disks: Disks;
   readonly mover: Mover;
   readonly archiving: Archiving;
+  readonly conversions: Conversions;
   readonly check: PeerStore['check'] = {
     of: (chunks, readData) => this.#conditions(chunks, readData),
   };
@@ -52,6 +55,7 @@ export class DiskSet implements PeerStore {
     this.#places = new CopyPlaces(disks);
     this.mover = new Mover(disks, this.#places, options);
     this.archiving = new Archiving(disks, this.#places);
+    this.conversions = new Conversions(disks, this.#places, this);
     disks.onChange = (disk) => {
       this.#overflow = undefined;
       this.mover.diskChanged(disk);
@@ -92,6 +96,11 @@ export class DiskSet implements PeerStore {
     return this.#writeSomewhere(chunk, (store) => store.writeStub(chunk, stub), 'ssd', 0);
   }
 
+  writePart(chunk: ChunkId, part: ChunkPart, bytes: Uint8Array): Promise<void> {
+    const write = (store: ChunkStore) => store.writePart(chunk, part, bytes);
+    return this.#writeSomewhere(chunk, write, 'hdd', bytes.length);
+  }
+
   #writeSomewhere(
     chunk: ChunkId,
     write: (store: ChunkStore) => Promise<void>,
@@ -124,8 +133,9 @@ export class DiskSet implements PeerStore {
   }
 
   /** A disk that has failed is asked last: it may have the only copy. */
-  async read(chunk: ChunkId, offset: number, length: number): ReturnType<ChunkStore['read']> {
-    const read = (store: ChunkStore) => store.read(chunk, offset, length);
+  async read(...what: Parameters<ChunkStore['read']>): ReturnType<ChunkStore['read']> {
+    const [chunk] = what;
+    const read = (store: ChunkStore) => store.read(...what);
     if (this.disks.all.length === 1) return read(this.disks.home.store);
     const failures: unknown[] = [];
     const asked = new Set<Disk>();
@@ -164,12 +174,16 @@ export class DiskSet implements PeerStore {
     }
   }
 
-  release(chunks: readonly ChunkId[]): Promise<void> {
-    return this.#onEach(chunks, (store) => store.release(chunks));
+  release(...what: Parameters<ChunkStore['release']>): Promise<void> {
+    return this.#onEach(what[0], (store) => store.release(...what));
+  }
+
+  entry(chunk: ChunkId): ChunkPlace | undefined {
+    return this.#places.holderOf(chunk)?.store.entry(chunk);
   }
 
   /** Only for a copy on an SSD: a reader keeps the place, and would not follow a copy that moves up. */
-  place(chunk: ChunkId): CopyOnDisk | undefined {
+  place(chunk: ChunkId): ReturnType<ChunkStore['place']> {
     const { members } = this.disks;
     const disk = members.length === 1 ? members[0] : this.#places.holderOf(chunk);
     const isSlow = disk?.settings.class === 'hdd' && members.length > 1;

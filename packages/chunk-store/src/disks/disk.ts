@@ -72,5 +72,6 @@ export function reportOf(disk: Disk): DiskReport {
     usedBytes: liveBytes,
     savedBytes,
     archivedBytes: store?.lastDisk.archivedBytes ?? 0,
+    codedBytes: store?.lastDisk.codedBytes ?? 0,
   };
 }

@@ -31,6 +31,11 @@ function archiveTaskOf(
   return isUnused && length >= TIER_LIMITS.archivedBytesMin ? 'archive' : undefined;
 }
 
+/** Whether a copy or a part is to go to the bucket. `now`: seconds since the epoch. */
+export function isDueForArchive(chunk: ChunkId, place: ChunkPlace, now: number): boolean {
+  return archiveTaskOf(chunk, place, { now, hasSpace: false }) === 'archive';
+}
+
 /** Each exchange is one record that replaces another, so after a crash the chunk has one of the two forms. */
 export class Archiving {
   readonly #disks: Disks;

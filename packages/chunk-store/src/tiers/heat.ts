@@ -10,6 +10,10 @@ export interface TierPolicy {
   readonly class?: DiskClass | undefined;
   /** Milliseconds without use after which it is archived. 0: it comes back. Absent: it stays as it is. */
   readonly archiveAfterMs?: number | undefined;
+  /** Parity parts that it gets when it is cold. 0: it has copies. Absent: it stays as it is. Since feature level 4. */
+  readonly erasure?: number | undefined;
+  /** With `erasure`: the copies that it has without parts. */
+  readonly replicas?: number | undefined;
 }
 
 /** What only the index knows of a copy. Losing it costs some moves. */

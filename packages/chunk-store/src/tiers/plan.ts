@@ -25,7 +25,7 @@ export interface Circumstances {
 
 /** Undefined if the copy is as it should be. */
 export function taskOf(
-  { chunk, place: { notes = {}, packed, isStub }, on }: PlacedCopy,
+  { chunk, place: { notes = {}, packed, isStub, part }, on }: PlacedCopy,
   { now, compressAfterSeconds, isTiered }: Circumstances,
 ): TierTask | undefined {
   if (isStub) return undefined;
@@ -34,7 +34,7 @@ export function taskOf(
   const wanted = notes.class ?? (isHot ? 'ssd' : on);
   if (isTiered && wanted !== on) return wanted === 'ssd' ? 'up' : 'down';
   if (packed !== undefined) return isHot && on === 'ssd' ? 'decompress' : undefined;
-  return isCold && notes.isIncompressible !== true ? 'compress' : undefined;
+  return isCold && part === undefined && notes.isIncompressible !== true ? 'compress' : undefined;
 }
 
 /** Bytes of the SSDs of a peer: those of chunks in use, and those that they could have. */

@@ -152,6 +152,7 @@ describe('a small SSD beside a large HDD', () => {
       ssd: 2 * 100_864,
       hdd: 0,
       saved: 0,
+      coded: 0,
       archived: 0,
     });
     await bench.checkHolds(samples);

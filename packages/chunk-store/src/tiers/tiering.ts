@@ -4,7 +4,7 @@ import { pause } from '@holdfast/runtime';
 import type { CopyPlaces } from '../disks/copy-places.ts';
 import { type OpenDisk, reportOf } from '../disks/disk.ts';
 import type { Disks } from '../disks/disks.ts';
-import { archivedBytes, recordSize, savedBytes } from '../record.ts';
+import { archivedBytes, codedBytes, recordSize, savedBytes } from '../record.ts';
 import { afterRead, type CopyNotes, type TierPolicy } from './heat.ts';
 import { TIER_LIMITS } from './limits.ts';
 import type { Pace } from './pace.ts';
@@ -73,13 +73,14 @@ export class Tiering {
 
   /** What the copies of these chunks take here. */
   bytesOf(chunks: readonly ChunkId[]): TierBytes {
-    const sum = { ssd: 0, hdd: 0, saved: 0, archived: 0 };
+    const sum = { ssd: 0, hdd: 0, saved: 0, coded: 0, archived: 0 };
     for (const { place, on } of chunks.flatMap((chunk) => this.#copyOf(chunk) ?? [])) {
       sum[on] += recordSize(place);
       sum.saved += savedBytes(place);
+      sum.coded += codedBytes(place);
       sum.archived += archivedBytes(place);
     }
-    return sum;
+    return { ...sum, coded: Math.max(0, sum.coded) };
   }
 
   /** Moves what is due between the classes. Throws as CopyPlaces.move. */

@@ -1,5 +1,5 @@
 import type { ShownSpace } from '@holdfast/api/shapes/space';
-import { bytesText, countText, durationText } from '@holdfast/protocol';
+import { bytesText, conversionText, countText, durationText } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { tiersText } from '../disk-lines.ts';
@@ -15,7 +15,7 @@ const MEANINGS: Readonly<Record<Part, string>> = {
   files: 'one copy of the files as they are now',
   snapshots: 'one copy of what only snapshots show',
   trash: "one copy of removed volumes; 'holdfast trash empty' frees what no clone shares",
-  copies: 'all further copies',
+  copies: 'all further copies, and parity',
   overwritten: 'unused parts of chunks that are in use',
   freed: 'deleted chunks, kept for a day unless space is short',
   metadata: 'logs, state, and small writes that are not packed yet',
@@ -65,6 +65,7 @@ function spaceLines(space: ShownSpace, isAll: boolean, nowMs: number): string[] 
     ),
     '',
     `all copies: ${tiersText(space.tiers)}`,
+    ...(space.conversion === undefined ? [] : [conversionText(space.conversion)]),
     '',
     ...partsTable(
       'HOST',
@@ -112,8 +113,8 @@ function notes({ hosts, volumes, countedAt, tiers }: ShownSpace, nowMs: number):
     ...(uncounted > 0
       ? [`unexplained until counted: ${countText(uncounted, 'volume')}; ask again in a while`]
       : []),
-    ...(tiers.saved + tiers.archived > 0
-      ? ['the figures of volumes are those before compression and archiving']
+    ...(tiers.saved + tiers.coded + tiers.archived > 0
+      ? ['the figures of volumes are those before compression, erasure coding and archiving']
       : []),
     ...(ageMs >= OLD_MS ? [`the volumes were counted ${durationText(ageMs)} ago`] : []),
   ];

@@ -31,7 +31,8 @@ const FLAGS = {
   '--orphan-age <duration>':
     'time after which chunks of uncommitted writes are freed (default: 1d)',
   '--warm-after <duration>': 'time after which a second read moves data to an SSD (default: 2m)',
-  '--compress-after <duration>': 'time after which cold data is compressed (default: 7d)',
+  '--compress-after <duration>':
+    'time after which cold data is compressed or erasure-coded (default: 7d)',
   '--seeds <host[:port],...>': 'where to look for peers when the known addresses do not answer',
   '--no-discovery': 'do not use kad-dht; find peers only by the addresses on disk',
 } as const;

@@ -1,6 +1,7 @@
 import { POLICY_KEYS, type PolicyKey, policyField, valueText } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
+import { tellOfErasure } from '../erasure-lines.ts';
 import { parseSettings } from '../policy-options.ts';
 import { tellOfTooFewPeers } from '../too-few-peers.ts';
 import { changePolicy } from '../volume-schedules.ts';
@@ -29,6 +30,7 @@ export function addVolumeSet(volume: Command): void {
           "its file system grows within seconds where it is attached, or else at the next attach; 'holdfast events' tells",
         );
       await tellOfTooFewPeers({ admin, output }, asked);
+      await tellOfErasure({ admin, output }, asked, changed.policy);
     });
 }
 

@@ -9,6 +9,7 @@ import {
   backupSourceText,
   bytesText,
   countText,
+  DEFAULT_POLICY,
   databaseAdvice,
   durationText,
   groupsAmong,
@@ -29,6 +30,7 @@ import { type BackupCover, backupCover } from '@holdfast/schedule';
 import type { Command } from 'commander';
 import { contextOf } from '../context.ts';
 import { hostsWithout, tiersText } from '../disk-lines.ts';
+import { tellOfErasure } from '../erasure-lines.ts';
 import { type Completeness, completenessOf, withCompleteness } from '../incomplete-volume.ts';
 import { activityFacts, type VolumeActivity, volumeActivities } from '../load-lines.ts';
 import { table } from '../output.ts';
@@ -260,6 +262,7 @@ function addCreate(volume: Command): void {
         `volume ${made.name} is ready (number ${made.number}, shard ${made.shard})`,
       ]);
       await tellOfTooFewPeers({ admin, output }, policy);
+      await tellOfErasure({ admin, output }, policy, { ...DEFAULT_POLICY, ...policy });
     },
   );
 }

@@ -71,7 +71,9 @@ export function uncheckedData(
 ): StatusReason[] {
   const down = peers.filter(({ state, isWitness }) => state === 'down' && isWitness !== true);
   const volumes = known.flatMap(({ name, policy }) =>
-    policy.minReplicas <= down.length ? name : [],
+    Math.min(policy.minReplicas, (policy.erasure || policy.replicas) + 1) <= down.length
+      ? name
+      : [],
   );
   if (volumes.length === 0) return [];
   const message = `reads of ${volumesText(volumes)} may fail: the running peers are still being asked whether they have all data`;

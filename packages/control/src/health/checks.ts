@@ -33,7 +33,7 @@ import { silentPeers } from './reachability.ts';
 import { forkedHosts, unfinishedRecovery } from './recovery-reasons.ts';
 import { addingShards, growingShards, laggingMember, thinLogs } from './shard-reasons.ts';
 import type { Health, StatusInput } from './status.ts';
-import { impossibleCopies, missingClasses, withoutSpace } from './unmet-policies.ts';
+import { impossibleCopies, missingClasses, unmetErasure, withoutSpace } from './unmet-policies.ts';
 import {
   blockedVolumes,
   endingLocks,
@@ -99,6 +99,7 @@ const WARNINGS: readonly Check[] = [
   ({ map, shards }) => fewCopies(map, shards),
   ({ known, peers }) => impossibleCopies(known, peers).warnings,
   ({ troubledImages: all = [], known }) => troubledImages(all, known).warnings,
+  ({ known, peers }) => unmetErasure(known, peers),
   ({ known, peers }) => missingClasses(known, peers),
   ({ peers }) => failedDisks(peers),
   ({ peers }) => failingBucket(peers),

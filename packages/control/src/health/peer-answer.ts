@@ -12,6 +12,7 @@ import type {
   WorkerOnHost,
 } from '@holdfast/history/reports/report';
 import {
+  type ConversionProgress,
   type CopyGoal,
   type CopyProgress,
   type DiskReport,
@@ -103,6 +104,7 @@ export interface PeerCondition {
   readonly metadata: MetadataCondition;
   /** Of volumes whose number of copies was changed. */
   readonly copies: readonly CopyProgress[];
+  readonly conversion?: ConversionProgress;
   /** Why its chunk store takes nothing any more. */
   readonly diskFailure?: string;
   /** Absent when there are none. */
@@ -278,6 +280,7 @@ export interface ConditionSource {
   readonly refusedServers: () => readonly RefusedOnHost[];
   readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
+  readonly conversion: () => ConversionProgress | undefined;
 }
 
 /** A peer that went back in time has no shard open, and is late in all of which it is a member. */
@@ -323,7 +326,7 @@ export async function answerHere(
   const diskSpace = await parts.leaderDiskSpace().catch(() => undefined);
   const [volumes, epoch] = [volumeCountHere(parts), parts.map.current?.epoch ?? 0];
   const [trash, backupLook] = [source.trash(), isBrief ? undefined : source.goneBackups()];
-  const failure = source.diskFailure()?.message;
+  const [failure, conversion] = [source.diskFailure()?.message, source.conversion()];
   const [encryption, bucketFailure] = [source.encryption(), source.bucketFailure()];
   const [repair, failingWorkers] = [source.repair(), source.failingWorkers()];
   const repairProgress = source.repairMeter.note(repair.behindPartitions, performance.now());
@@ -357,6 +360,7 @@ export async function answerHere(
             disks: source.disks(),
             metadata: parts.stateGuard.condition(),
             copies: isBrief ? [] : source.copies(),
+            ...(conversion && { conversion }),
             ...(failure && { diskFailure: failure }),
             ...(bucketFailure && { bucketFailure }),
             ...(failingWorkers.length > 0 && { failingWorkers }),
@@ -366,23 +370,23 @@ export async function answerHere(
         }),
     ...(diskSpace === undefined ? {} : { leaderDiskSpace: diskSpace }),
     ...(trash === undefined ? {} : { trash }),
-    ...(parts.registry.isLeader && !isBrief
-      ? {
-          silences: source.silences(),
-          forgottenSnapshots: source.forgottenSnapshots().slice(0, TOLD_MAX),
-          tooFewPeers: tooFewPeers(
-            parts.registry.applied().volumes,
-            parts.map.current?.peers ?? [],
-          ),
-          lostVolumes: lostVolumes(parts.registry.applied().volumes),
-          schedules: source.schedules().slice(0, TOLD_MAX),
-          backups: source.backups().slice(0, TOLD_MAX),
-          repositories: source.repositories().slice(0, TOLD_MAX),
-          // All of them: only with each peer's progress can anybody tell which are open.
-          copyGoals: copyGoals(parts.registry.applied().volumes),
-          restores: restoreStatuses(parts.registry.applied().volumes).slice(0, TOLD_MAX),
-        }
-      : {}),
+    ...(parts.registry.isLeader && !isBrief && knownToLeader(parts, source)),
+  };
+}
+
+function knownToLeader(parts: StatusParts, source: ConditionSource): Partial<PeerAnswer> {
+  const volumes = [...parts.registry.applied().volumes];
+  return {
+    silences: source.silences(),
+    forgottenSnapshots: source.forgottenSnapshots().slice(0, TOLD_MAX),
+    tooFewPeers: tooFewPeers(volumes, parts.map.current?.peers ?? []),
+    lostVolumes: lostVolumes(volumes),
+    schedules: source.schedules().slice(0, TOLD_MAX),
+    backups: source.backups().slice(0, TOLD_MAX),
+    repositories: source.repositories().slice(0, TOLD_MAX),
+    // All of them: only with each peer's progress can anybody tell which are open.
+    copyGoals: copyGoals(volumes),
+    restores: restoreStatuses(volumes).slice(0, TOLD_MAX),
   };
 }
 

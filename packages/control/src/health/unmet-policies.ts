@@ -1,24 +1,23 @@
-/** Finds volumes that ask for more than the peers can give: copies, a class of disks, or space. */
+/** Finds volumes that ask for more than the peers can give: copies, parts, a class of disks, or space. */
 import { type StatusReason, shortened, volumesText } from '@holdfast/api/status/reason';
 import { volumeNamed } from '@holdfast/api/status/subject';
 import {
+  bytesText,
   countText,
   DEFAULT_POLICY,
   DISK_CLASSES,
+  dataPeers,
   hasWitness,
   LIMITS,
   type PeerRecord,
+  sumOfConversions,
   takesData,
+  whyNoCode,
 } from '@holdfast/protocol';
 import type { KnownVolume } from './concerned-volumes.ts';
 import type { PeerCondition } from './peer-answer.ts';
 
 type Peer = PeerRecord & Partial<PeerCondition>;
-
-/** Peers that have failed count: other reasons tell of them. */
-function keepersOf(peers: readonly Peer[]): Peer[] {
-  return peers.filter(({ isDrained, isWitness }) => isDrained !== true && isWitness !== true);
-}
 
 /**
  * Volumes that ask for more copies than peers keep data. It is an error when `fsync` returns with fewer than it should.
@@ -29,7 +28,7 @@ export function impossibleCopies(
   peers: readonly Peer[],
 ): Record<'errors' | 'warnings', readonly StatusReason[]> {
   const code = 'copies.impossible';
-  const count = keepersOf(peers).length;
+  const count = dataPeers(peers).length;
   // Beside a witness, min-replicas=3 is the way to ask that no host writes alone.
   const durableMax = Math.max(count, hasWitness(peers) ? 3 : DEFAULT_POLICY.minReplicas);
   const isBroken = ({ policy }: KnownVolume): boolean => policy.minReplicas > durableMax;
@@ -59,6 +58,36 @@ export function impossibleCopies(
   };
 }
 
+/** Volumes whose parts have too few hosts: for good, or until they are converted. */
+export function unmetErasure(
+  known: readonly KnownVolume[],
+  peers: readonly Peer[],
+): StatusReason[] {
+  const coded = known.filter(({ policy }) => policy.erasure !== undefined);
+  const byWhy = Map.groupBy(coded, ({ policy }) =>
+    whyNoCode(dataPeers(peers), policy.erasure ?? 0),
+  );
+  const reasons = [...byWhy].flatMap(([why, some]): StatusReason | [] => {
+    if (why === undefined) return [];
+    const volumes = some.map(({ name }) => name);
+    return {
+      code: 'erasure.impossible',
+      message: `the cold data of ${volumesText(volumes)} is kept as copies: ${why}`,
+      fix: "add hosts, or run 'holdfast volume set VOLUME erasure=none'",
+      volumes,
+    };
+  });
+  const { degradedBytes = 0 } = sumOfConversions(peers.map(({ conversion }) => conversion)) ?? {};
+  if (degradedBytes > 0)
+    reasons.push({
+      code: 'erasure.degraded',
+      message: `${bytesText(degradedBytes)} of cold data have more parts than hosts are left for them, and are being stored anew`,
+      fix: 'bring the hosts back; or else it ends by itself while the others run and have space',
+      volumes: coded.map(({ name }) => name),
+    });
+  return reasons;
+}
+
 /** One reason for each class that volumes are pinned to, and of which some peer has no disk. */
 export function missingClasses(
   known: readonly KnownVolume[],
@@ -66,7 +95,7 @@ export function missingClasses(
 ): StatusReason[] {
   return DISK_CLASSES.flatMap((wanted) => {
     const volumes = known.flatMap(({ name, policy }) => (policy.class === wanted ? name : []));
-    const hosts = keepersOf(peers)
+    const hosts = dataPeers(peers)
       .filter(({ disks }) => disks?.every((one) => one.class !== wanted || one.state === 'drained'))
       .map(({ name }) => name)
       .join(', ');

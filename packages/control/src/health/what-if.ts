@@ -6,18 +6,24 @@ import {
   bytesText,
   type ClusterMap,
   countText,
+  dataPeers,
   durationText,
+  type ErasureCode,
   HoldfastError,
   hasWitness,
   LIMITS,
   lonePeer,
+  lossesTolerated,
   type PartitionPlacement,
   type PeerNumber,
   type PeerRecord,
+  partsOnRow,
   type ShardId,
   SYSTEM_SHARD,
+  sumOfConversions,
   type VolumePolicy,
   type VolumeRecord,
+  widestCode,
 } from '@holdfast/protocol';
 import type { ShardStatus } from './peer-answer.ts';
 import type { PeerStatus } from './status.ts';
@@ -125,7 +131,7 @@ export function whatIf(input: WhatIfInput): Forecast {
   const inUse = input.volumes.filter(({ state }) => state === 'ready');
   const volumes = inUse.map((volume) => {
     const { policy, shard } = volume;
-    const key = `${policy.replicas}/${policy.minReplicas}`;
+    const key = `${policy.replicas}/${policy.minReplicas}/${policy.erasure}`;
     const chunks = chunkFates.getOrInsertComputed(key, () => chunkFate(scene, rows, policy));
     return volumeFate(scene, volume, chunks, stopped.get(shard) ?? stopped.get(SYSTEM_SHARD));
   });
@@ -194,10 +200,17 @@ type ChunkFate = Pick<VolumeFate, 'copies' | 'copiesLeft' | 'unreadableShare' | 
 
 /** The chunks of every volume are spread over all partitions, so volumes with the same policy fare alike. */
 function chunkFate(
-  { map, running }: Scene,
+  scene: Scene,
   rows: readonly Row[],
-  { replicas: wanted, minReplicas }: VolumePolicy,
+  { replicas: wanted, minReplicas, erasure }: VolumePolicy,
 ): ChunkFate {
+  const { map, running } = scene;
+  const code = codeInUse(scene, erasure);
+  // A peer that is behind may lack any part.
+  const hasParts = (holder: PeerNumber): boolean => {
+    const peer = running.get(holder);
+    return peer !== undefined && !peer.diskFailure && (peer.repair?.missingChunks ?? 0) === 0;
+  };
   const copiesOn = (holders: readonly PeerNumber[], written: number): number => {
     const left = holders
       .flatMap((holder) => running.get(holder) ?? [])
@@ -216,8 +229,10 @@ function chunkFate(
     const left = Math.min(
       copiesOn(holders, written),
       copiesOn((previous ?? replicas).slice(0, wanted), written),
+      code ? lossesTolerated(partsOnRow(code, previous ?? replicas, hasParts)) + 1 : wanted,
     );
-    fate.copies = Math.max(fate.copies, holders.length);
+    // Parts count as the copies that would survive as many losses.
+    fate.copies = Math.max(fate.copies, code ? code.parity + 1 : holders.length);
     fate.copiesLeft = Math.min(fate.copiesLeft, left);
     if (left === 0) fate.unreadableShare += share;
     // A writer chooses the partition of a new chunk, so one that has enough peers will do.
@@ -226,6 +241,17 @@ function chunkFate(
     );
   }
   return fate;
+}
+
+/** The widest code that the cold data of a volume may have, which fares worst. */
+function codeInUse({ map, nodes }: Scene, erasure: number | undefined): ErasureCode | undefined {
+  const left = sumOfConversions(nodes.map(({ conversion }) => conversion));
+  // Parts that an earlier choice has left are still there.
+  const parity = erasure !== undefined && left?.toCopiesBytes ? map.parityMin : erasure;
+  const hosts = left?.degradedBytes
+    ? dataPeers(map.peers)
+    : map.peers.filter(({ weight }) => weight > 0);
+  return widestCode(hosts, parity ?? 0);
 }
 
 function volumeFate(
@@ -244,7 +270,9 @@ function volumeFate(
   }
   if (copiesLeft === 0) {
     const percent = Math.max(1, Math.round(100 * unreadableShare));
-    const why = single ?? `about ${percent} % of its data may have no other copy`;
+    const why =
+      single ??
+      `about ${percent} % of its data may have ${policy.erasure ? 'too few parts left' : 'no other copy'}`;
     return { ...facts, fate: 'unreadable-data', why };
   }
   const heals = keepersOf(scene).length >= copies;
@@ -252,7 +280,9 @@ function volumeFate(
     const why = `too few peers with space, or zones, are left for min-replicas ${policy.minReplicas}; it can be read`;
     return { ...facts, heals, fate: 'stops-writing', why };
   }
-  const left = `${copiesLeft} of ${countText(copies, 'copy', 'copies')} left`;
+  const left = policy.erasure
+    ? `its cold data survives the loss of ${copiesLeft === 1 ? 'no further host' : countText(copiesLeft - 1, 'more host')}`
+    : `${copiesLeft} of ${countText(copies, 'copy', 'copies')} left`;
   const lone = lonePeer(scene.map.peers, policy.minReplicas);
   if (lone === undefined)
     return { ...facts, heals, fate: copiesLeft < copies ? 'fewer-copies' : 'safe', why: left };

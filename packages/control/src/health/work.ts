@@ -9,11 +9,13 @@ import {
 } from '@holdfast/api/status/subject';
 import {
   bytesText,
+  conversionText,
   countText,
   holdingsText,
   isEmpty,
   type PeerHoldings,
   type PeerRecord,
+  sumOfConversions,
 } from '@holdfast/protocol';
 import type { JobStatus, RepositoryStatus } from '../jobs/job-status.ts';
 import type { BackupStatus } from '../jobs/overdue-backups.ts';
@@ -60,6 +62,7 @@ export function runningWork(input: WorkInput, moving: number, nowMs: number): Ru
     ...copying(input.peers, moving),
     ...input.peers.flatMap(drainingDisks),
     ...input.copyChanges.map(changingCopies),
+    ...converting(input.peers),
     ...input.backups.flatMap(({ volume, job }) => running('backup', volumeNamed(volume), job)),
     ...input.repositories.flatMap(({ name, prune, verify }) => [
       ...running('prune', repositoryNamed(name), prune),
@@ -131,6 +134,13 @@ function changingCopies({ volume, copies, missingBytes, surplusBytes }: CopyChan
     subject: volumeNamed(volume),
     message: `volume '${volume}' changes to ${countText(copies, 'copy', 'copies')}${left > 0 ? `: ${bytesText(left)} left` : ''}`,
   };
+}
+
+function converting(peers: readonly Peer[]): RunningWork[] {
+  const left = sumOfConversions(peers.map(({ conversion }) => conversion));
+  return left === undefined
+    ? []
+    : [{ kind: 'erasure', subject: CLUSTER, message: conversionText(left) }];
 }
 
 function drainingDisks({ name, disks = [] }: Peer): RunningWork[] {

@@ -31,7 +31,10 @@ const LATER: readonly PolicyKey[] = [
   'backupPeriodMs',
   'archiveAfterMs',
 ];
-const FOLLOWING = POLICY_KEYS.filter((key) => !LATER.includes(key) && !policyField(key).fixed);
+/** Whether to use erasure coding depends on a cluster's hosts, so each side chooses for itself. */
+const FOLLOWING = POLICY_KEYS.filter(
+  (key) => !LATER.includes(key) && !policyField(key).fixed && key !== 'erasure',
+);
 
 function picked(options: Options, keys: readonly PolicyKey[]): Options {
   const given = keys.filter((key) => options[key] !== undefined);

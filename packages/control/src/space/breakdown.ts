@@ -1,8 +1,10 @@
 /** Divides the disks of a cluster into what takes them. No part is negative, and the parts add up to the byte. */
 import type { ChunkContents } from '@holdfast/metadata';
 import {
+  type ConversionProgress,
   type PeerNumber,
   type PeerRecord,
+  sumOfConversions,
   sumOfTiers,
   type TierBytes,
   type VolumeNumber,
@@ -47,6 +49,7 @@ export interface SpaceBreakdown extends DividedSpace {
   })[];
   /** Where the chunks lie that are in use. */
   readonly tiers: TierBytes;
+  readonly conversion?: ConversionProgress;
   /** When the oldest count of chunks began, ISO 8601. What was written since is unexplained. */
   readonly countedAt?: string;
 }
@@ -95,6 +98,7 @@ export function breakDown(input: BreakdownInput): SpaceBreakdown {
   for (const [volume, bytes] of freed)
     if (!contents.has(volume)) expected.freed += Math.round(bytes * (seen[copiesMax] ?? 0));
   const tiers = sumOfTiers(hosts.map(({ disk }) => disk?.tiers));
+  expected.copies = Math.max(0, expected.copies - tiers.coded);
   const onDisks = new Budget(
     hosts.reduce((sum, { disk }) => sum + (disk?.liveBytes ?? 0), tiers.saved + tiers.archived),
   );
@@ -108,7 +112,8 @@ export function breakDown(input: BreakdownInput): SpaceBreakdown {
     ...(disk && { space: divided(hostParts(isWitness ? withoutFree(disk) : disk, pool)) }),
   }));
   const whole = divided(sumOf(ofHosts.map(({ space }) => space)));
-  return { ...whole, tiers, hosts: ofHosts, volumes: ofVolumes };
+  const conversion = sumOfConversions(hosts.map(({ disk }) => disk?.conversion));
+  return { ...whole, tiers, ...(conversion && { conversion }), hosts: ofHosts, volumes: ofVolumes };
 }
 
 /** By the number of copies that a chunk has: how many of them lie on hosts that answer, on average. */
@@ -155,10 +160,8 @@ function hostParts(disk: HostDisk, pool: Record<Part, number>): SpaceParts {
   const reserve = budget.take(disk.reserveBytes);
   const storedBytes = budget.take(disk.liveBytes);
   // Compression and the bucket shrink all parts alike.
-  const chunks = draw(
-    { ...draw(pool, storedBytes + disk.tiers.saved + disk.tiers.archived) },
-    storedBytes,
-  );
+  const { saved, archived } = sumOfTiers([disk.tiers]);
+  const chunks = draw({ ...draw(pool, storedBytes + saved + archived) }, storedBytes);
   const metadata = chunks.metadata + budget.take(disk.metadataBytes);
   const freed = chunks.freed + budget.take(disk.deadBytes);
   return { ...chunks, free, reserve, metadata, freed, other: budget.left };

@@ -4,10 +4,11 @@ import { lstat, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { type DiskSet, isSegmentName, type StoreDisk } from '@holdfast/chunk-store';
 import { DATA_NAMES } from '@holdfast/data-directory/names';
-import { sumOfTiers, type TierBytes } from '@holdfast/protocol';
+import { type ConversionProgress, sumOfTiers, type TierBytes } from '@holdfast/protocol';
 
 /** Bytes of the disks that have a peer's chunks. */
-export interface HostDisk extends Omit<StoreDisk, 'savedBytes' | 'archivedBytes'> {
+export interface HostDisk extends Omit<StoreDisk, 'savedBytes' | 'codedBytes' | 'archivedBytes'> {
+  readonly conversion?: ConversionProgress | undefined;
   readonly tiers: TierBytes;
   /** Of all other files of the data directory on that disk: the Raft log, the shards' state, the index of chunks. */
   readonly metadataBytes: number;
@@ -24,6 +25,7 @@ export async function hostDisk(store: DiskSet, dataDirectory: string): Promise<H
       hdd: 0,
       [disk.class]: disk.usedBytes,
       saved: disk.savedBytes,
+      coded: disk.codedBytes ?? 0,
       archived: disk.archivedBytes,
     })),
   );

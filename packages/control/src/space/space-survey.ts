@@ -1,5 +1,6 @@
 /** Tells what volumes use and what takes the disks. It works without a quorum, and recalls no delegation. */
 import type { DiskSet } from '@holdfast/chunk-store';
+import type { ErasureWork } from '@holdfast/cold-tier/erasure/erasure-work';
 import type { AskHistory } from '@holdfast/history/questions';
 import type { VolumeUsage } from '@holdfast/metadata';
 import {
@@ -65,10 +66,19 @@ export class SpaceSurvey {
   readonly #replicas: ReplicaFigures;
   readonly #diskHere: () => Promise<HostDisk>;
 
-  constructor(parts: SpaceSurveyParts, store: DiskSet) {
+  constructor(
+    parts: SpaceSurveyParts,
+    {
+      store,
+      erasure,
+    }: { readonly store: DiskSet; readonly erasure: Pick<ErasureWork, 'progress'> },
+  ) {
     this.#parts = parts;
     this.#replicas = new ReplicaFigures(parts);
-    this.#diskHere = sharingRuns(() => hostDisk(store, parts.config.dataDirectory));
+    this.#diskHere = sharingRuns(async () => ({
+      ...(await hostDisk(store, parts.config.dataDirectory)),
+      conversion: erasure.progress,
+    }));
     this.tiers = new VolumeTiers(parts, store.tiering);
     this.#replicas.serve(parts.rpc);
     parts.rpc.handle(RPC.disk, ['node'], nothing, this.#diskHere);

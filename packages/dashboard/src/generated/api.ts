@@ -1375,6 +1375,8 @@ export interface paths {
                             trashMs?: number;
                             /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
+                            /** @description keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts; 0: none */
+                            erasure?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
                             /** @description group of the volume's root */
@@ -1601,6 +1603,8 @@ export interface paths {
                             trashMs?: number;
                             /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
+                            /** @description keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts; 0: none */
+                            erasure?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
                             /** @description group of the volume's root */
@@ -1763,6 +1767,8 @@ export interface paths {
                             hdd: number;
                             /** @description bytes that they would take more without compression */
                             saved: number;
+                            /** @description likewise without erasure coding */
+                            coded: number;
                             /** @description bytes that they would take more without the bucket, which keeps one copy */
                             archived: number;
                             /** @description hosts that do not answer, or are still counting */
@@ -6114,6 +6120,8 @@ export interface paths {
                             trashMs?: number;
                             /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                             archiveAfterMs?: number;
+                            /** @description keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts; 0: none */
+                            erasure?: number;
                             /** @description owner of the volume's root */
                             uid?: number;
                             /** @description group of the volume's root */
@@ -6480,6 +6488,8 @@ export interface components {
             savedBytes: number;
             /** @description that the bucket stands in for */
             archivedBytes: number;
+            /** @description saved by erasure coding */
+            codedBytes?: number;
         };
         PartInput: {
             /** @description such as mount or volume-driver */
@@ -6493,6 +6503,13 @@ export interface components {
             error?: string;
             /** @description of a mount that 'holdfast mount' has made by itself */
             path?: string;
+        };
+        /** @description bytes of one copy that are still to be converted; absent if there are none */
+        ConversionInput: {
+            toPartsBytes: number;
+            toCopiesBytes: number;
+            /** @description among the latter: with more parts than hosts are left for them */
+            degradedBytes: number;
         };
         /** @description what nobody could tell is absent */
         NodeStatusInput: {
@@ -6558,6 +6575,7 @@ export interface components {
                 partitions: number;
                 shards: number;
             };
+            conversion?: components["schemas"]["ConversionInput"];
             readonly disks?: components["schemas"]["DiskInput"][];
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
@@ -6592,7 +6610,7 @@ export interface components {
         };
         WorkInput: {
             /** @enum {string} */
-            kind: "repair" | "rebalance" | "drain" | "copies" | "backup" | "prune" | "verify" | "restore";
+            kind: "repair" | "rebalance" | "drain" | "copies" | "erasure" | "backup" | "prune" | "verify" | "restore";
             subject: components["schemas"]["SubjectInput"];
             message: string;
             /** @description the share that is done, 0 to 1; absent if not known */
@@ -6866,6 +6884,8 @@ export interface components {
                 trashMs?: number;
                 /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                 archiveAfterMs?: number;
+                /** @description keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts; 0: none */
+                erasure?: number;
                 /** @description owner of the volume's root */
                 uid: number;
                 /** @description group of the volume's root */
@@ -7005,6 +7025,8 @@ export interface components {
                     trashMs?: number;
                     /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                     archiveAfterMs?: number;
+                    /** @description keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts; 0: none */
+                    erasure?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
                     /** @description group of the volume's root */
@@ -7212,7 +7234,7 @@ export interface components {
             snapshots: number;
             /** @description one copy of removed volumes */
             trash: number;
-            /** @description all further copies */
+            /** @description all further copies, and parity */
             copies: number;
             /** @description one copy of the unused parts of chunks that are in use */
             overwritten: number;
@@ -7241,6 +7263,8 @@ export interface components {
             hdd: number;
             /** @description bytes that they would take more without compression */
             saved: number;
+            /** @description likewise without erasure coding */
+            coded: number;
             /** @description bytes that they would take more without the bucket, which keeps one copy */
             archived: number;
         };
@@ -7250,6 +7274,7 @@ export interface components {
             totalBytes: number;
             parts: components["schemas"]["SpacePartsInput"];
             tiers: components["schemas"]["TierBytesInput"];
+            conversion?: components["schemas"]["ConversionInput"];
             readonly hosts: {
                 number: number;
                 name: string;
@@ -7442,7 +7467,7 @@ export interface components {
             }[];
             partitions: {
                 all: number;
-                /** @description no survivor is among their first three replicas */
+                /** @description no survivor is among their first three replicas, or too few for erasure-coded data */
                 withoutCopy: number;
             };
         };
@@ -7772,6 +7797,8 @@ export interface components {
             savedBytes: number;
             /** @description that the bucket stands in for */
             archivedBytes: number;
+            /** @description saved by erasure coding */
+            codedBytes?: number;
         };
         Part: {
             /** @description such as mount or volume-driver */
@@ -7785,6 +7812,13 @@ export interface components {
             error?: string;
             /** @description of a mount that 'holdfast mount' has made by itself */
             path?: string;
+        };
+        /** @description bytes of one copy that are still to be converted; absent if there are none */
+        Conversion: {
+            toPartsBytes: number;
+            toCopiesBytes: number;
+            /** @description among the latter: with more parts than hosts are left for them */
+            degradedBytes: number;
         };
         /** @description what nobody could tell is absent */
         NodeStatus: {
@@ -7850,6 +7884,7 @@ export interface components {
                 partitions: number;
                 shards: number;
             };
+            conversion?: components["schemas"]["Conversion"];
             readonly disks?: components["schemas"]["Disk"][];
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
@@ -7884,7 +7919,7 @@ export interface components {
         };
         Work: {
             /** @enum {string} */
-            kind: "repair" | "rebalance" | "drain" | "copies" | "backup" | "prune" | "verify" | "restore";
+            kind: "repair" | "rebalance" | "drain" | "copies" | "erasure" | "backup" | "prune" | "verify" | "restore";
             subject: components["schemas"]["Subject"];
             message: string;
             /** @description the share that is done, 0 to 1; absent if not known */
@@ -8158,6 +8193,8 @@ export interface components {
                 trashMs?: number;
                 /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                 archiveAfterMs?: number;
+                /** @description keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts; 0: none */
+                erasure?: number;
                 /** @description owner of the volume's root */
                 uid: number;
                 /** @description group of the volume's root */
@@ -8297,6 +8334,8 @@ export interface components {
                     trashMs?: number;
                     /** @description milliseconds: how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back; 0: none */
                     archiveAfterMs?: number;
+                    /** @description keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts; 0: none */
+                    erasure?: number;
                     /** @description owner of the volume's root */
                     uid?: number;
                     /** @description group of the volume's root */
@@ -8504,7 +8543,7 @@ export interface components {
             snapshots: number;
             /** @description one copy of removed volumes */
             trash: number;
-            /** @description all further copies */
+            /** @description all further copies, and parity */
             copies: number;
             /** @description one copy of the unused parts of chunks that are in use */
             overwritten: number;
@@ -8533,6 +8572,8 @@ export interface components {
             hdd: number;
             /** @description bytes that they would take more without compression */
             saved: number;
+            /** @description likewise without erasure coding */
+            coded: number;
             /** @description bytes that they would take more without the bucket, which keeps one copy */
             archived: number;
         };
@@ -8542,6 +8583,7 @@ export interface components {
             totalBytes: number;
             parts: components["schemas"]["SpaceParts"];
             tiers: components["schemas"]["TierBytes"];
+            conversion?: components["schemas"]["Conversion"];
             readonly hosts: {
                 number: number;
                 name: string;
@@ -8734,7 +8776,7 @@ export interface components {
             }[];
             partitions: {
                 all: number;
-                /** @description no survivor is among their first three replicas */
+                /** @description no survivor is among their first three replicas, or too few for erasure-coded data */
                 withoutCopy: number;
             };
         };

@@ -120,7 +120,7 @@ export function SpacePage() {
               </Figure>
               <UntilFull />
             </SimpleGrid>
-            <TierFigures tiers={space.tiers} />
+            <TierFigures tiers={space.tiers} conversion={space.conversion} />
             <AllDisks space={space} />
             <Trash />
             <Volumes space={space} />

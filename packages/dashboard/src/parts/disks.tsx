@@ -69,8 +69,16 @@ export function DiskTable({ hosts }: { hosts: readonly Shapes['NodeStatus'][] })
 }
 
 /** Nothing while all lies uncompressed on SSDs. */
-export function TierFigures({ tiers }: { tiers: Shapes['TierBytes'] | undefined }) {
-  if (tiers === undefined || tiers.hdd + tiers.saved + tiers.archived === 0) return null;
+export function TierFigures({
+  tiers,
+  conversion,
+}: {
+  tiers: Shapes['TierBytes'] | undefined;
+  conversion?: Shapes['Conversion'] | undefined;
+}) {
+  const left = (conversion?.toPartsBytes ?? 0) + (conversion?.toCopiesBytes ?? 0);
+  if (tiers === undefined || tiers.hdd + tiers.saved + tiers.coded + tiers.archived + left === 0)
+    return null;
   return (
     <SimpleGrid cols={{ base: 2, md: 4 }}>
       <Figure label="On SSD" value={bytesText(tiers.ssd)}>
@@ -87,6 +95,11 @@ export function TierFigures({ tiers }: { tiers: Shapes['TierBytes'] | undefined 
       <Figure label="Saved" value={bytesText(tiers.saved)}>
         by compressing cold data
       </Figure>
+      {tiers.coded + left > 0 && (
+        <Figure label="Erasure coding saves" value={bytesText(tiers.coded)}>
+          {left > 0 ? `${bytesText(left)} still to convert` : 'beside copies of cold data'}
+        </Figure>
+      )}
     </SimpleGrid>
   );
 }

@@ -2,7 +2,8 @@
 import { mkdtemp, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { StoppedStore } from '@holdfast/chunk-store';
+import { StoppedStore, type StoppedStoreOptions } from '@holdfast/chunk-store';
+import { ShareCollector } from '@holdfast/chunks';
 import { shardLogs } from '@holdfast/consensus';
 import { unlockDirectory } from '@holdfast/encryption';
 import {
@@ -211,26 +212,35 @@ export class StoppedCluster {
     return viewWithBase(base, { session: INTERNAL_SESSION, volume, view });
   }
 
-  /** Verified bytes of a chunk, from the first directory that has all of them, or from the bucket; else undefined. */
+  /** Verified bytes of a chunk, from the first directory that has all of them, from the parts of several, or from the bucket; else undefined. */
   async readChunk(chunk: ChunkId, offset: number, length: number): Promise<Uint8Array | undefined> {
-    const { onProgress, signal } = this.#options;
-    for (const directory of this.#directories) {
-      const store = await directory.chunks({
-        signal,
-        onProgress: (done, all) =>
-          onProgress(`searching ${directory.path}: ${done} of ${all} segments`),
-      });
+    for await (const store of this.#stores()) {
       const bytes = await store.read(chunk, offset, length);
       if (bytes !== undefined) return bytes;
     }
-    this.#chunksOfDisks ??= StoppedStore.open(this.#disks.map(stoppedDisk), {
-      signal,
-      onProgress: (done, all) =>
-        onProgress(`searching the other disks: ${done} of ${all} segments`),
-    });
-    const onDisk = await (await this.#chunksOfDisks).read(chunk, offset, length);
-    const bytes = onDisk ?? (await this.#bucket.read(chunk))?.subarray(offset, offset + length);
+    const collector = new ShareCollector({ offset, length });
+    for await (const store of this.#stores())
+      for await (const share of store.stripes(chunk, { offset, length })) {
+        const bytes = collector.add(share);
+        if (bytes !== undefined) return bytes;
+      }
+    const bytes = (await this.#bucket.read(chunk))?.subarray(offset, offset + length);
     return bytes?.length === length ? bytes : undefined;
+  }
+
+  /** Each is searched when it is first needed. */
+  async *#stores(): AsyncGenerator<StoppedStore> {
+    const { onProgress, signal } = this.#options;
+    const searching = (what: string): StoppedStoreOptions => ({
+      signal,
+      onProgress: (done, all) => onProgress(`searching ${what}: ${done} of ${all} segments`),
+    });
+    for (const directory of this.#directories) yield directory.chunks(searching(directory.path));
+    this.#chunksOfDisks ??= StoppedStore.open(
+      this.#disks.map(stoppedDisk),
+      searching('the other disks'),
+    );
+    yield this.#chunksOfDisks;
   }
 
   /** Why archived data may be missing from what was read. */

@@ -2,9 +2,13 @@
 import type { RecoveryReport } from '@holdfast/api/shapes/recovery';
 import {
   type ClusterIncarnation,
+  dataPeers,
+  isReadable,
   type PeerNumber,
+  partsOnRow,
   type ShardId,
   SYSTEM_SHARD,
+  widestCode,
 } from '@holdfast/protocol';
 import {
   isUnfinished,
@@ -24,8 +28,13 @@ export function reportOf(found: RecoveryFindings, cluster: ClusterIncarnation): 
   const peers = map.peers.map(({ number, name }) => ({ number, name }));
   const isInMap = map.recovery?.incarnation === cluster.incarnation;
   const isNew = latest?.incarnation !== cluster.incarnation;
-  const withoutCopy = map.partitions.filter(({ replicas, previous = [] }) =>
-    [...replicas.slice(0, USUAL_COPIES), ...previous].every((peer) => !isSurvivor(peer)),
+  const code = widestCode(dataPeers(map.peers), map.parityMin ?? 0);
+  const withoutCopy = map.partitions.filter(
+    ({ replicas, previous }) =>
+      [...replicas.slice(0, USUAL_COPIES), ...(previous ?? [])].every(
+        (peer) => !isSurvivor(peer),
+      ) ||
+      (code !== undefined && !isReadable(partsOnRow(code, previous ?? replicas, isSurvivor))),
   );
   const plans = storedPlan(found, cluster)?.shards ?? shardPlans(found);
   return {

@@ -278,6 +278,8 @@ export interface ClusterMap {
    * can be copied has its second copy. Since feature level 4.
    */
   readonly singleSince?: Epoch;
+  /** The fewest parity parts that a volume has ever asked for. Absent: no chunk has parts. Since feature level 4. */
+  readonly parityMin?: number;
 }
 
 /**
@@ -342,6 +344,13 @@ export function hasPeerFailed({ state, isDrained, isWitness }: PeerRecord): bool
 /** Whether a peer takes new chunks: it is up, and no witness. */
 export function takesData({ state, isWitness }: Pick<PeerRecord, 'state' | 'isWitness'>): boolean {
   return state === 'up' && isWitness !== true;
+}
+
+/** The peers that are meant to keep data, whether they run or not. */
+export function dataPeers<Peer extends Pick<PeerRecord, 'isDrained' | 'isWitness'>>(
+  peers: readonly Peer[],
+): Peer[] {
+  return peers.filter(({ isDrained, isWitness }) => isDrained !== true && isWitness !== true);
 }
 
 /** Whether the cluster has a witness that is to stay. */

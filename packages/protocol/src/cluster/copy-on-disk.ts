@@ -9,3 +9,9 @@ export interface CopyOnDisk {
   /** CRC-32 (IEEE) of each LIMITS.checksumBlockBytes. */
   readonly blocks: readonly number[];
 }
+
+/** The same for a data part of an erasure-coded chunk. Its length and checksums are those of the part. */
+export interface PartOnDisk extends CopyOnDisk {
+  /** The offset of the part's first byte in the chunk. */
+  readonly start: number;
+}

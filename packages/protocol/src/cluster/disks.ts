@@ -33,15 +33,18 @@ export interface DiskReport {
   readonly savedBytes: number;
   /** Bytes that they would take more if none were archived. */
   readonly archivedBytes: number;
+  /** Bytes that they would take more if none were erasure-coded. Absent from a peer of feature level 3. */
+  readonly codedBytes?: number | undefined;
 }
 
-/** Bytes that copies take on the disks of each class, those that compression has saved, and those that the bucket stands in for. */
-export type TierBytes = Readonly<Record<DiskClass | 'saved' | 'archived', number>>;
+/** Bytes that copies take on the disks of each class, those that compression and erasure coding have saved, and those that the bucket stands in for. */
+export type TierBytes = Readonly<Record<DiskClass | 'saved' | 'coded' | 'archived', number>>;
 
 /** Adds up those that are known. */
 export function sumOfTiers(all: readonly (TierBytes | undefined)[]): TierBytes {
   const sum = (tier: keyof TierBytes) => all.reduce((bytes, one) => bytes + (one?.[tier] ?? 0), 0);
-  return { ssd: sum('ssd'), hdd: sum('hdd'), saved: sum('saved'), archived: sum('archived') };
+  const [ssd, hdd] = [sum('ssd'), sum('hdd')];
+  return { ssd, hdd, saved: sum('saved'), coded: sum('coded'), archived: sum('archived') };
 }
 
 /** Whether a disk's copies do not count now. */

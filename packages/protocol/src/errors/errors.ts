@@ -134,6 +134,14 @@ export const ERROR_TABLE = {
     'never',
     'the replica has only a stub; the chunk lies in the bucket',
   ),
+  ERASURE_CODED: row(
+    'refusal',
+    'EIO',
+    409,
+    9,
+    'never',
+    'the replica has only a part of the chunk; the other replicas have the rest',
+  ),
   ROLLED_BACK: row(
     'refusal',
     'ESTALE',

@@ -3,6 +3,7 @@
  * validation, the options of `docker volume create -o`, `holdfast volume create` and `volume set`,
  * the schema of the admin API, and their help are derived from it.
  */
+import { PARITY_PARTS_MAX } from '../cluster/erasure.ts';
 import { LIMITS } from '../limits.ts';
 import { periodText } from '../text/period.ts';
 import { bytesText } from '../text/texts.ts';
@@ -204,6 +205,19 @@ export const POLICY_FIELDS = {
     value: 'period',
     help: "how long data must be unused before it moves to the cluster's bucket, such as 30d; none brings it back",
     range: [1_000, 366 * 86_400_000],
+    absent: 0,
+    isChoiceKept: true,
+    none: 'none',
+    usually: 'none',
+  },
+  /** Parity parts of each cold chunk. 0: those that have parts get copies again. Since feature level 4. */
+  erasure: {
+    option: 'erasure',
+    aliases: ['parity', 'redundancy'],
+    kind: 'count',
+    value: 'hosts',
+    help: 'keep cold data erasure-coded, which takes about half the space, so that it survives the loss of 1 or 2 hosts',
+    range: [1, PARITY_PARTS_MAX],
     absent: 0,
     isChoiceKept: true,
     none: 'none',

@@ -111,7 +111,7 @@ export class CatchUp {
         chunks,
         chunks.length,
         async (listed) => {
-          const outcome = await transfer.fetch(listed, holders, 'missing');
+          const outcome = await transfer.fetch(listed, holders, 'missing', place);
           if (outcome === 'failed') failed += 1;
           else this.#less(partition);
         },

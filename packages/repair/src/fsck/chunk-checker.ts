@@ -4,19 +4,23 @@ import {
   type CheckedChunks,
   type ChunkId,
   type ClusterMap,
+  type CopyOrPart,
   codeOf,
   describeFailure,
   hasPeerFailed,
+  isReadable,
   LIMITS,
+  lossesTolerated,
   madeAtOf,
   type PeerNumber,
   type PeerRecord,
   partitionOf,
   placementOf,
+  rulingCode,
 } from '@holdfast/protocol';
 import { mapInParallel, pause } from '@holdfast/runtime';
 import { isFor, isNamed } from '../holdings.ts';
-import { REPAIR_DEFAULTS } from '../limits.ts';
+import { REPAIR_DEFAULTS, REPAIR_LIMITS } from '../limits.ts';
 import type { PeerCall } from '../peers.ts';
 import type { CheckAnswer } from './service.ts';
 
@@ -26,8 +30,6 @@ const BATCH_MS_MAX = 120_000;
 const YOUNG_SECONDS = 60;
 /** Objects of the bucket that are checked at a time. */
 const OBJECTS_IN_FLIGHT = 8;
-/** The most peers that a repair is told to fetch from. */
-const HOLDERS_MAX = 64;
 
 /** A chunk and its length in bytes. */
 export interface SizedChunk {
@@ -117,9 +119,9 @@ export class ChunkChecker {
     for (const [at, { good }] of last.entries())
       counts.repairedCopies += suspects[at]?.bad.filter((peer) => good.includes(peer)).length ?? 0;
     for (const left of await stillInUse(batch, last.filter(isSuspect))) {
-      const blocks = left.good.length > 0 ? new Set<number>() : await this.#lostBlocks(left);
+      const blocks = isReadable(soundOf(left)) ? new Set<number>() : await this.#lostBlocks(left);
       if (blocks.size === 0) {
-        counts.unrepairedCopies += left.bad.length;
+        counts.unrepairedCopies += Math.max(left.bad.length, Number(hasPartTwice(left)));
         continue;
       }
       findings.lost.set(left.chunk, blocks);
@@ -224,9 +226,12 @@ export class ChunkChecker {
     for (const peer of running) {
       const chunks = suspects
         .filter(({ bad }) => bad.includes(peer))
-        .map(({ chunk, length, good, answers }) => {
-          const all = good.length > 0 ? good : [...new Set([...answers.keys(), ...running])];
-          const holders = all.filter((other) => other !== peer).slice(0, HOLDERS_MAX);
+        .map((suspect) => {
+          const { chunk, length, good, answers } = suspect;
+          // Which part a peer is to get depends on what all others have.
+          const hasCopy = soundOf(suspect).some(({ part }) => part === undefined);
+          const all = hasCopy ? good : [...new Set([...answers.keys(), ...running])];
+          const holders = all.filter((other) => other !== peer).slice(0, REPAIR_LIMITS.holdersMax);
           return { chunk, length, holders };
         });
       if (chunks.length === 0) continue;
@@ -239,26 +244,32 @@ export class ChunkChecker {
 
   /** Many small files share a chunk, and only those in its lost blocks are damaged. */
   async #lostBlocks({ chunk, length, answers }: Surveyed): Promise<Set<number>> {
-    const holders = [...answers].filter(([, { condition }]) => condition === 'damaged');
+    const holders = [...answers].filter(([, { condition }]) => condition !== 'missing');
     const lost = new Set<number>();
     for (let offset = 0; offset < length; offset += LIMITS.checksumBlockBytes) {
       const range = { chunk, offset, length: Math.min(LIMITS.checksumBlockBytes, length - offset) };
-      const reads = await Promise.all(holders.map(([peer]) => this.#canRead(peer, range)));
-      if (!reads.includes(true)) lost.add(offset / LIMITS.checksumBlockBytes);
+      const reads = holders.map(async ([peer, copy]): Promise<CopyOrPart | []> => {
+        if (await this.#canRead(peer, 'chunk.read', range)) return {};
+        const part = 'part' in copy ? copy.part : undefined;
+        return part && (await this.#canRead(peer, 'chunk.part', range)) ? { part } : [];
+      });
+      if (!isReadable((await Promise.all(reads)).flat()))
+        lost.add(offset / LIMITS.checksumBlockBytes);
     }
     return lost;
   }
 
-  async #canRead(peer: PeerNumber, range: object): Promise<boolean> {
+  async #canRead(peer: PeerNumber, method: string, range: object): Promise<boolean> {
     const { call, signal } = this.#parts;
     if (this.#silent.has(peer)) return false;
     try {
-      await call(peer, 'chunk.read', range, { signal, deadlineMs: BATCH_MS_MAX });
+      await call(peer, method, range, { signal, deadlineMs: BATCH_MS_MAX });
       return true;
     } catch (error) {
       signal.throwIfAborted();
       if (codeOf(error) === 'ARCHIVED') return true;
-      if (codeOf(error) !== 'CORRUPT' && codeOf(error) !== 'CHUNK_MISSING') this.#silent.add(peer);
+      const isAnswer = ['CORRUPT', 'CHUNK_MISSING', 'ERASURE_CODED'].includes(codeOf(error) ?? '');
+      if (!isAnswer) this.#silent.add(peer);
       return false;
     }
   }
@@ -296,8 +307,20 @@ function isOnlyInBucket({ answers }: Surveyed): boolean {
   );
 }
 
-function isSuspect({ good, bad }: Surveyed): boolean {
-  return good.length === 0 || bad.length > 0;
+function soundOf({ answers }: Surveyed): CopyOrPart[] {
+  return [...answers.values()].flatMap((copy) => (copy.condition === 'good' ? copy : []));
+}
+
+/** Whether all replicas have something, and it is less safe than its code asks: its first replica has yet to put that right. */
+function hasPartTwice(surveyed: Surveyed): boolean {
+  const sound = soundOf(surveyed);
+  return (
+    surveyed.unchecked.length === 0 && lossesTolerated(sound) < (rulingCode(sound)?.parity ?? 0)
+  );
+}
+
+function isSuspect(surveyed: Surveyed): boolean {
+  return !isReadable(soundOf(surveyed)) || surveyed.bad.length > 0 || hasPartTwice(surveyed);
 }
 
 function isEmptied({ state, isDrained }: PeerRecord): boolean {

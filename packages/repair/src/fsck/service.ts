@@ -6,7 +6,7 @@ import type { WireServer } from '@holdfast/wire';
 import { shapeOf } from '@holdfast/wire/shape';
 import { z } from 'zod';
 import type { Review } from '../gc/freed-chunk-review.ts';
-import { REPAIR_DEFAULTS } from '../limits.ts';
+import { REPAIR_DEFAULTS, REPAIR_LIMITS } from '../limits.ts';
 import type { ChunkTransfer } from '../transfer.ts';
 
 const CHUNK = z.custom<ChunkId>(isChunkId, 'a chunk has an id of 32 hexadecimal digits');
@@ -18,7 +18,7 @@ const CHECK = z.strictObject({
 const WANTED = z.strictObject({
   chunk: CHUNK,
   length: z.int().min(1).max(LIMITS.chunkBytesMax),
-  holders: z.array(PEER).max(64),
+  holders: z.array(PEER).max(REPAIR_LIMITS.holdersMax),
 });
 const REPAIR = z.strictObject({ chunks: z.array(WANTED).max(LIMITS.knownChunksMax) });
 

@@ -2,13 +2,16 @@
  * Finds data that volumes refer to but no running peer has. The map cannot show this, because a
  * replica may have missed writes.
  */
+import type { KeptAnswer } from '@holdfast/chunk-store';
 import {
   bytesText,
   type ChunkId,
   type ClusterMap,
+  type CopyOrPart,
   codeOf,
   countText,
   HoldfastError,
+  isReadable,
   LIMITS,
   type PeerNumber,
   type PeerRecord,
@@ -63,13 +66,6 @@ interface Search extends AbsentDataParts {
   readonly leaving: PeerNumber | undefined;
   /** Peers that did not reply. They are not asked again, or each page would wait for them. */
   readonly silent: Set<PeerNumber>;
-}
-
-/** Answer of `chunk.kept`. */
-interface Kept {
-  readonly chunks: readonly ChunkId[];
-  /** The other chunks may lie on that disk. */
-  readonly hasDiskOut?: true;
 }
 
 /** Volumes that a message names. */
@@ -161,19 +157,23 @@ async function absentAmong(
   );
   const others = running.filter(({ number }) => number !== search.leaving);
   const leaving = running.find(({ number }) => number === search.leaving);
-  const left = new Set(listed);
+  /** The chunks that cannot be read from what was found so far, with that. */
+  const left = new Map(listed.map((chunk) => [chunk, new Map<PeerNumber, CopyOrPart>()]));
   const askOthers = (isAsked: (peer: PeerNumber, chunk: ChunkId) => boolean): Promise<unknown> =>
     Promise.all(
       others.map(async (peer) => {
-        const asked = [...left].filter((chunk) => isAsked(peer.number, chunk));
-        for (const chunk of (await keptBy(search, peer, asked))?.chunks ?? []) left.delete(chunk);
+        const asked = [...left.keys()].filter((chunk) => isAsked(peer.number, chunk));
+        for (const [chunk, held] of heldBy(await keptBy(search, peer, asked))) {
+          const found = left.get(chunk)?.set(peer.number, held);
+          if (found !== undefined && isReadable([...found.values()])) left.delete(chunk);
+        }
       }),
     );
   await askOthers((peer, chunk) => isNamed(map, partitionOf(chunk), peer));
   // The rest may wait elsewhere to be handed over, or have moved between two answers.
   await askOthers(() => true);
-  const kept = leaving && (await keptBy(search, leaving, [...left]));
-  const chunks = kept === undefined || kept.hasDiskOut ? [...left] : kept.chunks;
+  const kept = leaving && (await keptBy(search, leaving, [...left.keys()]));
+  const chunks = [...(kept === undefined || kept.hasDiskOut ? left : heldBy(kept)).keys()];
   if (chunks.length === 0) return new Set();
   // Ask the shard last: it frees a chunk before any peer deletes it.
   const { inUse } = await search.queryShard(shard, ROOT_VOLUME, { view: 'known-chunks', chunks });
@@ -183,17 +183,24 @@ async function absentAmong(
   return new Set(inUse);
 }
 
+function heldBy(kept: KeptAnswer | undefined): Map<ChunkId, CopyOrPart> {
+  return new Map([
+    ...(kept?.chunks ?? []).map((chunk): [ChunkId, CopyOrPart] => [chunk, {}]),
+    ...(kept?.parts ?? []).map(([chunk, part]): [ChunkId, CopyOrPart] => [chunk, { part }]),
+  ]);
+}
+
 /** Those of the chunks that a peer has; undefined when it does not say. */
 async function keptBy(
   { call, signal, silent }: Search,
   { number }: PeerRecord,
   chunks: readonly ChunkId[],
-): Promise<Kept | undefined> {
+): Promise<KeptAnswer | undefined> {
   if (chunks.length === 0) return { chunks };
   if (silent.has(number)) return undefined;
   const options = { signal, deadlineMs: REPAIR_LIMITS.answerMsMax };
   try {
-    return (await call<Kept>(number, 'chunk.kept', { chunks }, options)).header;
+    return (await call<KeptAnswer>(number, 'chunk.kept', { chunks }, options)).header;
   } catch {
     silent.add(number);
     return undefined;

@@ -192,6 +192,7 @@ it('gives up the spare copies of one volume while there is no free space for the
     self: 3,
     map: () => ({ peers: [], partitions: [{ replicas: [1, 2, 3] }] }),
     store: {
+      entry: () => undefined,
       length: (chunk: ChunkId) => (chunk === spare ? BYTES : undefined),
       isFreed: () => false,
       wantedCopies: { set: async () => {} },

@@ -24,7 +24,7 @@ type Chunk = Pick<ListedChunk, 'chunk' | 'length'> & { readonly copies: number }
 export interface ChangedCopiesParts {
   readonly self: PeerNumber;
   readonly map: () => ClusterMap | undefined;
-  readonly store: Pick<PeerStore, 'length' | 'isFreed' | 'wantedCopies'>;
+  readonly store: Pick<PeerStore, 'length' | 'entry' | 'isFreed' | 'wantedCopies'>;
   /** Volumes whose number of copies was changed at any time. */
   readonly goals: () => Promise<readonly CopyGoal[]>;
   /** A page of a volume's chunks, as its shard knows them. */
@@ -200,7 +200,8 @@ export class ChangedCopies {
     if (placement === undefined || place < 0) return undefined;
     if (store.length(chunk) === undefined)
       return place < copies && !store.isFreed(chunk) ? 'missing' : undefined;
-    return place >= copies && placement.previous === undefined ? 'surplus' : undefined;
+    const isSurplus = place >= copies && placement.previous === undefined;
+    return isSurplus && store.entry(chunk)?.part === undefined ? 'surplus' : undefined;
   }
 
   async #fetch({ copies, ...listed }: Chunk): Promise<boolean> {

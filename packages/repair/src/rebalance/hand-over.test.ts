@@ -70,7 +70,7 @@ it.each(['list', 'push', 'verify', 'the other copy', 'the other number'])(
     failing = '';
     hasAnswered = true;
     await handOver.run(partition, map, () => false);
-    expect(release).toHaveBeenLastCalledWith([chunk]);
+    expect(release).toHaveBeenLastCalledWith([chunk], expect.any(Function));
     expect(handOver.strays(holdingsOf(map, self))).toEqual([]);
   },
 );

@@ -14,6 +14,7 @@ import type { PeerDigests } from '../anti-entropy/peer-digests.ts';
 import { type Holdings, isFor, isKept, isNamed } from '../holdings.ts';
 import { REPAIR_LIMITS } from '../limits.ts';
 import type { RepairMetrics } from '../metrics.ts';
+import { coveredChunks } from '../parts/coverage.ts';
 import type { PeerCall } from '../peers.ts';
 import type { ChunkTransfer } from '../transfer.ts';
 
@@ -184,15 +185,27 @@ export class HandOver {
     const strays = given.filter(({ copies }) => !isKept(present, partition, self, copies));
     const staysHere = isNamed(present, partition, self);
     if (!staysHere && mayReturn(present, partition, self)) return 0;
+    const unneeded = await this.#unneeded(strays, present);
     const drop = staysHere
-      ? await this.#verified(strays, present, isOver)
-      : await this.#spare(strays, present, isOver);
+      ? await this.#verified(unneeded, present, isOver)
+      : await this.#spare(unneeded, present, isOver);
     // Verifying took time, and the partition may be ours again.
     if (placementText(this.#parts.map() ?? map, partition) !== placementText(present, partition))
       return 0;
-    await store.release(drop);
+    // A conversion may have put a part in the place of a copy.
+    await store.release(drop, (copies) => !isKept(present, partition, self, copies));
     metrics.droppedChunks.inc(drop.length);
     return drop.length;
+  }
+
+  /** Without the chunks whose parts cannot do without this peer. */
+  async #unneeded(chunks: readonly ListedChunk[], map: ClusterMap): Promise<ListedChunk[]> {
+    const { self, call, signal } = this.#parts;
+    const ids = chunks.map(({ chunk }) => chunk);
+    const covered = new Set(
+      await coveredChunks(ids, map, { call, signal, leaving: [self], verifiesFor: self }),
+    );
+    return chunks.filter(({ chunk }) => covered.has(chunk));
   }
 
   /**

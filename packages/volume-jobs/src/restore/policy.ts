@@ -13,7 +13,7 @@ export interface PolicyOfThen {
 /**
  * The policy of then but for what is asked for now. As many durable copies as go with the copies that are
  * asked for; a schedule of backups when the cluster knows a repository of the name that they went into. Never
- * `archive-after`: a new cluster has no bucket yet, and a restore must not fail for that. Under
+ * `archive-after` or `erasure`: a new cluster has no bucket and few hosts yet, and a restore must not fail for that. Under
  * another `name` it is a copy, which does not join the group.
  */
 export async function policyOfThen(
@@ -21,7 +21,12 @@ export async function policyOfThen(
   { record, name }: { readonly record: VolumeInBackup | undefined; readonly name: string },
   asked: Partial<VolumePolicy>,
 ): Promise<PolicyOfThen> {
-  const { archiveAfterMs: _archive, group, ...kept } = forType(record?.policy ?? {}, asked);
+  const {
+    archiveAfterMs: _archive,
+    erasure: _erasure,
+    group,
+    ...kept
+  } = forType(record?.policy ?? {}, asked);
   const then = record?.name === name && group !== undefined ? { ...kept, group } : kept;
   const { minReplicas: _, ...rest } = then;
   const policy = without(asked.replicas === undefined ? then : rest, asked);

@@ -90,6 +90,7 @@ export function chunkRules(signer: TicketSigner): Record<string, WireRule> {
   };
   return {
     'chunk.read': read,
+    'chunk.part': read,
     'chunk.fetch': read,
     'chunk.write': ({ header, peer, rights, pass }: RestrictedCall<Write>) => {
       if (!rights.allowsAny('write')) throw closed('writing');
