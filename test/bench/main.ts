@@ -17,6 +17,7 @@ import { compareSystems, SYSTEMS } from './against/main.ts';
 import { measureFragmented } from './block-volume.ts';
 import { withCluster } from './cluster.ts';
 import { DEARER, measureCpu, ratiosOf, rowsOf } from './cpu.ts';
+import { erasureTable } from './erasure.ts';
 import { CURVES } from './growth.ts';
 import { type Build, measureIdle, THIS_BUILD } from './idle.ts';
 import { inotifyTable } from './inotify.ts';
@@ -54,6 +55,7 @@ const { values: options } = parseArgs({
     idle: { type: 'boolean', default: false },
     fragmented: { type: 'boolean', default: false },
     'move-in': { type: 'boolean', default: false },
+    erasure: { type: 'boolean', default: false },
     inotify: { type: 'boolean', default: false },
     files: { type: 'string', default: '100000' },
     beside: { type: 'string' },
@@ -93,6 +95,7 @@ if (options.help) {
   console.log(
     'pnpm bench --move-in [--files N] [--only file,block]: the stop of a shop that leaves GlusterFS with N uploads, beside that of rsync',
   );
+  console.log('pnpm bench --erasure [--quick]: cold data as parts, beside copies');
   console.log('pnpm bench --inotify: what a watcher on another host costs a writer, and its delay');
   console.log(
     `pnpm bench --growth [--files N] [--only NAME,...]: how costs grow. Names: ${Object.keys(CURVES).join(', ')}`,
@@ -110,6 +113,7 @@ if (options.help) {
     else if (options.fragmented) console.log(await measureFragmented(options.quick));
     else if (options['move-in']) await mainMoveIn();
     else if (options.inotify) console.log(await withCluster(3, inotifyTable));
+    else if (options.erasure) console.log(await erasureTable(options.quick ? 256 : 1_024));
     else if (options.growth) await mainGrowth();
     else await (options.cpu ? mainCpu() : options.against === undefined ? main() : mainAgainst());
   } catch (error) {

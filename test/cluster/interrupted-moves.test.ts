@@ -6,15 +6,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DiskSet } from '../../packages/chunk-store/src/index.ts';
 import { stubIn } from '../../packages/chunk-store/src/stubs.ts';
 import { openTestDisks } from '../../packages/chunk-store/src/testing/disk-bench.ts';
-import { BYTES, CHUNK, KINDS, MADE_AT, type MoveKind, move } from './move-kinds.ts';
+import { BYTES, CHUNK, KINDS, MADE_AT, type MoveKind, move, PARITY } from './move-kinds.ts';
 import { VolatileDisk } from './power/volatile-disk.ts';
 
 const MOVE = join(import.meta.dirname, 'interrupted-move.main.ts');
 
-/** Whether the chunk reads as it was written. Only an exchange with the bucket may have left a stub. */
+/** Whether the chunk reads as it was written. Only an exchange with the bucket may have left a stub, and only a conversion a part. */
 function isWhole(set: DiskSet, { exchange }: MoveKind): Promise<boolean> {
-  return set.read(CHUNK, 0, BYTES.length).then(
-    ({ bytes }) => BYTES.equals(bytes),
+  return set.read(CHUNK, 0, BYTES.length, true).then(
+    ({ bytes, part }) => Buffer.compare(part && exchange ? PARITY : BYTES, bytes) === 0,
     (error: unknown) => exchange !== undefined && stubIn(error)?.length === BYTES.length,
   );
 }
@@ -55,8 +55,8 @@ describe.each(['is killed', 'loses its power'])('a peer that %s', (how) => {
       expect(await isWhole(set, kind), `after step ${step}`).toBe(true);
       await set.mover.round();
       await move(set, kind);
-      const { ssd, saved, archived } = set.tiering.bytesOf([CHUNK]);
-      const form = archived > 0 ? 'stub' : saved > 0 ? 'compressed' : 'plain';
+      const { ssd, saved, coded, archived } = set.tiering.bytesOf([CHUNK]);
+      const form = archived > 0 ? 'stub' : coded > 0 ? 'part' : saved > 0 ? 'compressed' : 'plain';
       const found = [await isWhole(set, kind), set.digests.total, ssd > 0 ? 'ssd' : 'hdd', form];
       expect(found, `after step ${step}`).toEqual([true, 1, ...kind.end]);
       expect(set.report().map(({ state }) => state)).toEqual(

@@ -2,6 +2,10 @@
 import { createHash } from 'node:crypto';
 import { type DiskClass, makeChunkId, type PartitionId } from '@holdfast/protocol';
 import type { DiskSet } from '../../packages/chunk-store/src/index.ts';
+import { partRecord } from '../../packages/chunk-store/src/parts/part-records.ts';
+import type { NewRecord } from '../../packages/chunk-store/src/segment-writer.ts';
+import { splitChunk } from '../../packages/chunks/src/index.ts';
+import { blockChecksums } from '../../packages/durable/src/checksummed-blocks.ts';
 
 /** Seconds since the epoch. */
 export const MADE_AT = 1_800_000_000;
@@ -23,14 +27,26 @@ export interface MoveKind {
   /** Begins with a plain copy on the SSD of the data directory, and makes the move due. */
   readonly prepare: (scene: Scene) => Promise<unknown>;
   readonly second: number;
-  /** What the peer asks for beside the mover's rounds, once it has talked to the bucket. */
+  /** What the peer asks for beside the mover's rounds, once it has talked to the bucket or the other replicas. */
   readonly exchange?: (set: DiskSet) => Promise<void>;
   /** Where the copy is in the end, and in which form. */
-  readonly end: readonly [DiskClass, 'plain' | 'compressed' | 'stub'];
+  readonly end: readonly [DiskClass, 'plain' | 'compressed' | 'stub' | 'part'];
 }
 
 const pin = ({ set }: Scene, wanted: DiskClass) =>
   set.tiering.setPolicy([CHUNK], { class: wanted });
+
+/** The sum of the code 2+1, which the chunk has two blocks for. */
+export const PARITY = splitChunk(BYTES, { data: 2, parity: 1 })[2] as Uint8Array;
+const WHOLE = { length: BYTES.length, blocks: blockChecksums(BYTES) };
+const PART = partRecord(CHUNK, { index: 2, data: 2, parity: 1, replicas: 3, ...WHOLE }, PARITY);
+
+/** One step of a conversion, as the chunk's first replica asks for it. */
+async function convert({ conversions }: DiskSet, record: NewRecord): Promise<void> {
+  const claim = { chunk: CHUNK, token: 'run', checkEpoch() {} };
+  await conversions.claim(claim, true);
+  await conversions.exchange(claim, record);
+}
 
 /** By their names. */
 export const KINDS: Readonly<Record<string, MoveKind>> = {
@@ -76,6 +92,19 @@ export const KINDS: Readonly<Record<string, MoveKind>> = {
       if (set.tiering.bytesOf([CHUNK]).archived > 0) await set.archiving.takeBytes(CHUNK, BYTES);
     },
     end: ['hdd', 'plain'],
+  },
+  'to a part': {
+    prepare: async () => {},
+    second: MADE_AT,
+    exchange: (set) => convert(set, PART),
+    end: ['ssd', 'part'],
+  },
+  'from a part': {
+    prepare: ({ set }) => convert(set, PART),
+    second: MADE_AT,
+    exchange: (set) =>
+      convert(set, { head: { kind: 'chunk', chunk: CHUNK, copies: 3, ...WHOLE }, bytes: BYTES }),
+    end: ['ssd', 'plain'],
   },
 };
 

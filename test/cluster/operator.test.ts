@@ -13,7 +13,7 @@ test.each([10, 61])('16 commands of seed %i do what the manual says', (seed) =>
   expectNoFault(seed, 16),
 );
 
-test.each([3, 7, 15, 18, 24, 27])(
+test.each([3, 15, 18, 24, 27, 53])(
   '40 commands of seed %i do what the manual says',
   { tags: 'long' },
   (seed) => expectNoFault(seed, 40),

@@ -426,11 +426,11 @@ export class LocalCluster {
     });
   }
 
-  /** Resolves when each shard has three members. Before that, a peer that dies may take the quorum with it. */
+  /** Resolves when each shard has three members at least. Before that, a peer that dies may take the quorum with it. */
   untilThreeMembers(): Promise<void> {
     return until('three members of each shard', async () => {
       const { shards } = await this.peer(0).status();
-      return shards.every(({ members }) => members.length === 3);
+      return shards.every(({ members }) => members.length >= 3);
     });
   }
 

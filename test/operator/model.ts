@@ -1,6 +1,9 @@
 /** What a cluster must hold after some commands, going by the manual. It is plain data, and shares no code with the product. Pure. */
 import type { Files } from './content.ts';
 
+/** Hosts of a seed that uses erasure coding: enough for the widest code. */
+export const CODED_PEERS = 6;
+
 /** The options that the operator sets, with the values of a volume that was given none. */
 export const DEFAULT_OPTIONS = {
   type: 'file',

@@ -3,7 +3,7 @@ import { Random } from '../simulation/random.ts';
 import { Chooser } from './chooser.ts';
 import type { Command } from './command.ts';
 import { AUDIT } from './commands/audit.ts';
-import { emptyModel, Inapplicable, type Model } from './model.ts';
+import { CODED_PEERS, emptyModel, Inapplicable, type Model } from './model.ts';
 import { expectationOf, type Script, type Step, victimsDuring } from './script.ts';
 import { TOPICS } from './topics.ts';
 
@@ -21,7 +21,8 @@ export function plan(seed: number, length: number): Script {
     topics.flatMap(({ commands }) => commands.map((one) => [one, one.weight ?? 1] as const)),
   );
   // One peer is ready in a third of the time, and most commands do not care.
-  const peers = topics.includes(TOPICS.hosts) ? 3 : 1;
+  const fewest = topics.includes(TOPICS.hosts) ? 3 : 1;
+  const peers = topics.includes(TOPICS.erasure) ? CODED_PEERS : fewest;
   const steps: Step[] = [];
   for (let model = emptyModel(peers); steps.length < length;) {
     const command = weighted(weights, random);

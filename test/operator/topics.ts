@@ -2,6 +2,7 @@
 import type { Command } from './command.ts';
 import { AUDIT } from './commands/audit.ts';
 import { BACKUP_BASICS, BACKUP_COMMANDS } from './commands/backups.ts';
+import { ERASURE_COMMANDS } from './commands/erasure.ts';
 import { FILE_COMMANDS } from './commands/files.ts';
 import { FIRE_COMMANDS } from './commands/fire.ts';
 import { HOST_COMMANDS, KILL_COMMANDS, TIER_COMMANDS } from './commands/hosts.ts';
@@ -31,6 +32,7 @@ export const TOPICS = {
   hosts: { share: 0.25, commands: HOST_COMMANDS },
   tiers: { share: 0.2, commands: TIER_COMMANDS },
   moves: { share: 0.3, commands: MOVE_COMMANDS },
+  erasure: { share: 0.12, commands: [...ERASURE_COMMANDS, ...HOST_COMMANDS] },
 } satisfies Record<string, Topic>;
 
 /** The longer templates come first, so the first that fits a line is the most exact one. */

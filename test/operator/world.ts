@@ -5,6 +5,7 @@ import type { Files } from './content.ts';
 import { expectRefusal } from './documented-errors.ts';
 import {
   backupNamed,
+  CODED_PEERS,
   emptyModel,
   existing,
   KEPT,
@@ -87,6 +88,8 @@ export class World {
   async startAnew(peers: number): Promise<void> {
     await this.#closeSites();
     this.#standby = undefined;
+    // Only cold data is erasure-coded.
+    process.env['HOLDFAST_COMPRESS_AFTER'] = peers === CODED_PEERS ? '1s' : '7d';
     this.#home = await Site.start('cluster', peers);
   }
 
