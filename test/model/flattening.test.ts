@@ -166,7 +166,8 @@ async function compareFamilies(options: RunOptions, step: fc.Arbitrary<Step>): P
   const steps = fc.array(one, { minLength: 100, maxLength: 500, size: 'max' });
   await fc.assert(
     fc.property(steps, (list) => new Family(options).run(list)),
-    { numRuns: RUNS },
+    // To shrink hundreds of steps takes longer than a run of all tests may.
+    { numRuns: RUNS, endOnFailure: true },
   );
 }
 

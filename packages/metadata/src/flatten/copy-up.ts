@@ -111,7 +111,15 @@ function deathOf(context: Context, key: Uint8Array, record: HeadRecord): number 
   const { kind, ino, volume } = parseKey(key);
   if (kind === KIND.region) return deathOfRegion(context, key, record as RegionRecord);
   if (kind !== KIND.xattrs) return ALIVE;
-  return inherited(context, INODE, inodeKey(volume, ino)) === undefined ? FIRST_GENERATION : ALIVE;
+  return isNeverShown(context, inodeKey(volume, ino)) ? FIRST_GENERATION : ALIVE;
+}
+
+/** Whether an inode was an orphan in the base, or in one that is flattened already and has left its whiteout. */
+function isNeverShown(context: Context, key: Uint8Array): boolean {
+  if (inherited(context, INODE, key) === undefined) return true;
+  const { transaction } = context;
+  const isHidden = transaction.read(WHITEOUT, whiteoutKey(key))?.birth === FIRST_GENERATION;
+  return isHidden && !transaction.isStored(key) && !transaction.isStored(versionsKey(key));
 }
 
 function deathOfRegion(context: Context, key: Uint8Array, region: RegionRecord): number {

@@ -15,7 +15,7 @@ import { freedChunks } from '../gc/background.ts';
 import type { StateSource } from '../state/state.ts';
 import { chunkExtent, chunkId, TestShard } from '../test-shard.ts';
 import { view } from '../views.ts';
-import { FlattenPlanner } from './flatten-planner.ts';
+import { FlattenPlanner, flattenStep } from './flatten-planner.ts';
 
 const FILES = 10;
 const BOUNDS = { quotaBytes: 0, quotaInodes: 0 };
@@ -159,6 +159,22 @@ describe('a volume is like a new one', () => {
     for (let round = 0; round < 10; round++) shard.forget(round);
     await shard.expectLikeNew();
   });
+});
+
+it("leaves out the extended attributes of an origin's removed file that was still open", async () => {
+  const shard = new Shard().raise();
+  const { ino } = shard.create('open');
+  shard.do({ op: 'set-xattr', ino, name: 'user.a', value: new Uint8Array(1), mode: 'set' });
+  shard.clone(0);
+  shard.do({ op: 'unlink', parent: ROOT_INODE, name: 'open' }, { volume: shard.present });
+  shard.clone(1);
+  const tree = shard.present;
+  for (const base of [tree - 1, tree - 2] as VolumeNumber[]) {
+    shard.internal({ op: 'begin-flatten', tree, base });
+    const next = () => flattenStep(shard.state, tree, 100);
+    for (let step = await next(); step; step = await next()) shard.internal(step);
+  }
+  expect(await check(shard.state)).toEqual([]);
 });
 
 it('lets a rollback wait while flattening is far behind', async () => {
