@@ -110,6 +110,12 @@ export function isKept(
   return place >= 0 && isFor(place, copies);
 }
 
+/** How many of the peers that had a partition no longer run. Not by the replicas of one that moves: the new ones have nothing yet. */
+export function lostHolders({ map }: Holdings, partition: PartitionId): number {
+  const { replicas = [], previous = replicas } = map.partitions[partition] ?? {};
+  return previous.filter((peer) => !isRunning(map, peer)).length;
+}
+
 /**
  * Sorts partitions for repair. Those that have lost most holders come first, and then those with the fewest peers to fetch from,
  * since they are closest to being lost.
@@ -118,17 +124,17 @@ export function mostEndangeredFirst(
   holdings: Holdings,
   partitions: Iterable<PartitionId>,
 ): PartitionId[] {
-  const up = new Set(
-    holdings.map.peers
-      .filter((peer) => peer.state === 'up' || peer.state === 'draining')
-      .map((peer) => peer.number),
-  );
-  // Not by the replicas of a partition that moves: the new ones have nothing yet.
-  const lost = (partition: PartitionId): number => {
-    const { replicas = [], previous = replicas } = holdings.map.partitions[partition] ?? {};
-    return previous.filter((peer) => !up.has(peer)).length;
-  };
-  const sources = (partition: PartitionId): number =>
-    holdings.held.get(partition)?.others.filter((peer) => up.has(peer)).length ?? 0;
-  return [...partitions].sort((a, b) => lost(b) - lost(a) || sources(a) - sources(b) || a - b);
+  const { map, held } = holdings;
+  return Array.from(partitions, (partition) => ({
+    partition,
+    lost: lostHolders(holdings, partition),
+    sources: held.get(partition)?.others.filter((peer) => isRunning(map, peer)).length ?? 0,
+  }))
+    .sort((a, b) => b.lost - a.lost || a.sources - b.sources || a.partition - b.partition)
+    .map(({ partition }) => partition);
+}
+
+function isRunning({ peers }: ClusterMap, peer: PeerNumber): boolean {
+  const state = peers.find(({ number }) => number === peer)?.state;
+  return state === 'up' || state === 'draining';
 }

@@ -2,7 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { type ChunkId, type PartitionId, type PeerNumber, partitionOf } from '@holdfast/protocol';
+import { splitChunk } from '@holdfast/chunks';
+import {
+  type ChunkId,
+  LIMITS,
+  type PartitionId,
+  type PeerNumber,
+  partitionOf,
+} from '@holdfast/protocol';
 import { WireClient } from '@holdfast/wire';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type ChunkPeer, TestChunkPeers } from './testing/chunk-cluster.ts';
@@ -76,6 +83,34 @@ describe('repair', () => {
       expect(three.repair.status()).toEqual({ behindPartitions: 0, missingChunks: 0 }),
     );
     expect(await metric(three, 'holdfast_repair_chunks_total', 'missing')).toBe(210);
+  });
+
+  it('rebuilds parts of a code with one parity part before it fetches third copies', async () => {
+    const all = [await cluster.add(), await cluster.add(), await cluster.add({ repairs: false })];
+    const empty = all.pop() as ChunkPeer;
+    const copies = await write(all, 20, (index) => index);
+    const bytes = randomBytes(2 * LIMITS.checksumBlockBytes);
+    const code = { data: 2, parity: 1 };
+    const parts = splitChunk(bytes, code);
+    const blocks = parts.slice(0, 2).map((part) => crc32(part));
+    const coded = Array.from({ length: 20 }, (_, index) => cluster.chunkIn(100 + index));
+    for (const chunk of coded)
+      for (const [index, { store }] of all.entries()) {
+        const part = { ...code, index, length: bytes.length, blocks, replicas: 3 };
+        await store.writePart(chunk, part, parts[index] as Uint8Array);
+      }
+    const has = (chunk: ChunkId): boolean => empty.store.length(chunk) !== undefined;
+    const partsAtEachCopy: number[] = [];
+    const writeCopy = empty.store.write.bind(empty.store);
+    vi.spyOn(empty.store, 'write').mockImplementation((...args) => {
+      partsAtEachCopy.push(coded.filter(has).length);
+      return writeCopy(...args);
+    });
+    empty.isListening = false;
+    empty.map = { ...cluster.map, parityMin: 1 };
+    empty.repair.start();
+    await until(() => expect([...copies.keys()].every(has)).toBe(true));
+    expect(new Set(partsAtEachCopy)).toEqual(new Set([coded.length]));
   });
 
   it('says that it has no space for the copies that it lacks', async () => {

@@ -26,7 +26,13 @@ import { listing } from './anti-entropy/listings.ts';
 import { PeerDigests } from './anti-entropy/peer-digests.ts';
 import { DamageNotes } from './damage-notes.ts';
 import type { Review } from './gc/freed-chunk-review.ts';
-import { type Holdings, holdingsOf, isNamed, mostEndangeredFirst } from './holdings.ts';
+import {
+  type Holdings,
+  holdingsOf,
+  isNamed,
+  lostHolders,
+  mostEndangeredFirst,
+} from './holdings.ts';
 import { REPAIR_DEFAULTS, REPAIR_LIMITS, type RepairLimits } from './limits.ts';
 import { RepairMetrics, type RepairStatus } from './metrics.ts';
 import { coveredChunks } from './parts/coverage.ts';
@@ -72,6 +78,8 @@ export class Repair {
   readonly #dropping: SlicedWork<PartitionId>;
   /** Differences that a second comparison confirmed, as `partition/peer`. */
   #confirmed = new Set<string>();
+  /** Among the partitions that differ: those whose most endangered chunks have been fetched, or tried. */
+  #hadFirstPass = new Set<PartitionId>();
   #holdings: Holdings | undefined;
   readonly #rounds: Rounds;
   #notes: DamageNotes | undefined;
@@ -254,17 +262,27 @@ export class Repair {
     return found;
   }
 
-  #copyMissing(
+  async #copyMissing(
     holdings: Holdings,
     differences: ReadonlyMap<PartitionId, Difference>,
   ): Promise<boolean> {
     const partitions = mostEndangeredFirst(holdings, differences.keys());
-    return this.#copying.run(partitions, async (partition, isOver) => {
-      const present = this.#options.map();
-      // Skip a partition that has moved away since.
-      if (present === undefined || !isNamed(present, partition, this.#options.self)) return;
-      await this.#catchUp.run(differences.get(partition)!, holdings, isOver);
-    });
+    const copy = (some: readonly PartitionId[], isFirstPass: boolean): Promise<boolean> =>
+      this.#copying.run(some, async (partition, isOver) => {
+        const present = this.#options.map();
+        // Skip a partition that has moved away since.
+        if (present === undefined || !isNamed(present, partition, this.#options.self)) return;
+        const difference = differences.get(partition)!;
+        if (!isFirstPass || lostHolders(holdings, partition) > 1)
+          await this.#catchUp.run(difference, holdings, isOver);
+        else await this.#catchUp.runForParts(difference, isOver);
+        if (isFirstPass && !isOver()) this.#hadFirstPass.add(partition);
+      });
+    // One loss leaves a chunk with one parity part as close to being lost as two leave three copies.
+    this.#hadFirstPass = this.#hadFirstPass.intersection(differences);
+    const urgent = partitions.filter((partition) => !this.#hadFirstPass.has(partition));
+    if (holdings.map.parityMin === 1 && (await copy(urgent, true))) return true;
+    return copy(partitions, false);
   }
 
   #dropStrays(strays: readonly PartitionId[], map: ClusterMap): Promise<boolean> {

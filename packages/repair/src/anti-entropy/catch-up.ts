@@ -91,11 +91,21 @@ export class CatchUp {
     if (!isOver() && !isUnknown) this.#note(partition, left);
   }
 
+  /** Fetches only the parts that one of the holders lists. What fails is left to {@link run}. */
+  async runForParts({ holding, peers: [peer] }: Difference, isOver: () => boolean): Promise<void> {
+    if (peer === undefined) return;
+    await this.#drain(holding, peer, isOver, { isForParts: true }).catch((error: unknown) => {
+      if (!isOfPeer(error)) throw error;
+      this.#parts.peers.failed(peer, error.cause);
+    });
+  }
+
   /** Fetches all that a peer lists and this one lacks. */
   async #drain(
     { partition, place, others }: Holding,
     peer: PeerNumber,
     isOver: () => boolean,
+    { isForParts = false } = {},
   ): Promise<{ failed: number; isWhole: boolean }> {
     const { store, transfer } = this.#parts;
     const holders = [peer, ...others.filter((other) => other !== peer)];
@@ -119,7 +129,8 @@ export class CatchUp {
       );
     };
     for await (const listed of missingFrom(own, theirs)) {
-      const { chunk, copies } = listed;
+      const { chunk, copies, isPart } = listed;
+      if (isForParts && !isPart) continue;
       if (store.isFreed(chunk)) freed.push(chunk);
       if (store.isFreed(chunk) || !isFor(place, copies) || store.length(chunk) !== undefined)
         continue;
