@@ -13,7 +13,7 @@ import {
 
 const PATIENCE_MS = 240_000;
 
-/** Only the first peer is mounted. Each check mounts it anew, so that no cache answers. */
+/** Only the first peer is mounted. Each check mounts it again, so that no cache answers. */
 export class CodedCluster {
   readonly cluster: LocalCluster;
   readonly files = new Map<string, Buffer>();

@@ -206,8 +206,15 @@ export const BACKUP_COMMANDS = [
     async run({ world }, { backup, name, remedy }) {
       const { home } = world;
       const restore = `backup restore ${backup} --repo nightly --to ${name} --overwrite --delete`;
-      const killed = world.holdfast(`${restore} --limit-download 100K`).catch(() => {});
-      await eventually(`a mark on '${name}'`, async () => (await home.volume(name)).mark);
+      let ending: string | undefined;
+      const killed = world.holdfast(`${restore} --limit-download 100K`).then(
+        () => (ending = 'it succeeded'),
+        (error: unknown) => (ending = String(error)),
+      );
+      await eventually(`a mark on '${name}'`, async () => {
+        expectThat(ending === undefined, `the restore ended before it could be killed: ${ending}`);
+        return (await home.volume(name)).mark;
+      });
       expectThat(home.killCommand(), 'the restore ended before it could be killed');
       await killed;
       const advice = await home.untilReason('volume.incomplete');

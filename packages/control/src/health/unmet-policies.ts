@@ -81,7 +81,7 @@ export function unmetErasure(
   if (degradedBytes > 0)
     reasons.push({
       code: 'erasure.degraded',
-      message: `${bytesText(degradedBytes)} of cold data have more parts than hosts are left for them, and are being stored anew`,
+      message: `${bytesText(degradedBytes)} of cold data have more parts than hosts are left for them, and are being stored again`,
       fix: 'bring the hosts back; or else it ends by itself while the others run and have space',
       volumes: coded.map(({ name }) => name),
     });
