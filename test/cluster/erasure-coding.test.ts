@@ -46,8 +46,27 @@ it('keeps cold data in half the space, and reads it also without a host', async 
   ]);
   await site.cluster.peer(2).killNode();
   expect(await site.differing()).toEqual([]);
+  await until('the warning', async () =>
+    (await run('status')).stdout.includes(
+      "of volume 'photos' survives the loss of no further host",
+    ),
+  );
   await site.restart([site.cluster.peer(2)]);
 });
+
+it(
+  'counts on no copies before they are back, and gets them when the host returns',
+  LONG,
+  async () => {
+    await site.cluster.peer(2).killNode();
+    await site.holdfast('volume', 'set', 'photos', 'erasure=none');
+    expect((await run('what-if')).stdout).toContain('survives the loss of no further host');
+    await site.restart([site.cluster.peer(2)]);
+    await site.untilTimes('photos', 3);
+    await site.holdfast('volume', 'set', 'photos', 'erasure=1');
+    await site.untilTimes('photos', 1.5);
+  },
+);
 
 it('reads around a damaged part, and rebuilds it', LONG, async () => {
   const large = site.files.get('photos/large') as Buffer;

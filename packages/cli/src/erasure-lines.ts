@@ -18,7 +18,7 @@ function erasureLines(code: ErasureCode, replicas: number): string[] {
   return [
     `cold data gets ${codeText(code)} parts on ${widthOf(code)} hosts, and takes ${times} times its size instead of ${replicas}`,
     `it survives ${lost(code.parity)}${copies}; with ${code.parity + 1} lost, it cannot be read`,
-    "data is cold after a week without use (--compress-after); 'holdfast df' shows the progress",
+    "data is cold after the peers' --compress-after, a week by default; 'holdfast df' shows the progress",
   ];
 }
 

@@ -18,6 +18,8 @@ export interface TierPoliciesParts {
   readonly tiering: Pick<DiskSet['tiering'], 'isTiered' | 'setPolicy'>;
   /** Whether the cluster has a bucket, or has ever had parts. */
   readonly hasColdTier: () => boolean;
+  /** Called when a volume's new policy has reached all its chunks here. */
+  readonly onApplied: () => void;
   readonly workers: Workers;
 }
 
@@ -139,6 +141,7 @@ export class TierPolicies {
           some.map(({ chunk }) => chunk),
           isShared ? shared : own,
         );
+    if (last?.policy !== text) this.#parts.onApplied();
     const nowMs = performance.now();
     const firstMs = last?.policy === text ? last.firstMs : beganMs;
     const restMs = Math.max(

@@ -144,6 +144,10 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
   const orphans = searchOrphans(parts, store);
   serveConversions(wire, store.conversions, () => map.current?.epoch ?? 0);
   const erasure = new ErasureWork({ ...common, store, bulk: parts.bulk });
+  teardown.add(
+    'erasure maps',
+    map.onChange(() => erasure.wake()),
+  );
   return {
     store,
     repair,
@@ -158,6 +162,7 @@ export async function openChunks(parts: ChunkParts): Promise<OpenChunks> {
       workers,
       tiering: store.tiering,
       hasColdTier: () => bucket.current !== undefined || map.current?.parityMin !== undefined,
+      onApplied: () => erasure.wake(),
     }),
     findAbsent: absentDataFinder(fsckParts),
     fsckParts,

@@ -83,6 +83,7 @@ export const CONVERSION = z
     toPartsBytes: COUNT,
     toCopiesBytes: COUNT,
     degradedBytes: COUNT.describe('among the latter: with more parts than hosts are left for them'),
+    warmBytes: COUNT.optional().describe('to be erasure-coded when they are cold'),
   })
   .describe('bytes of one copy that are still to be converted; absent if there are none')
   .meta({ id: 'Conversion' });

@@ -379,11 +379,15 @@ function usedCell({ usedBytes, fileSystem: space }: ShownVolume): string {
   return `${bytesText(space.totalBytes - space.freeBytes)} (${bytesText(space.freeBytes)} free)`;
 }
 
+function copiesText({ replicas, erasure }: ShownVolume['policy']): string {
+  return erasure ? `${replicas},erasure=${erasure}` : String(replicas);
+}
+
 function row(volume: ShownVolume & Completeness): string[] {
   return [
     volume.name,
     String(volume.shard),
-    String(volume.policy.replicas),
+    copiesText(volume.policy),
     usedCell(volume),
     bytesText(volume.policy.quotaBytes, 'none'),
     String(volume.usedInodes ?? '-'),

@@ -5,6 +5,7 @@ import {
   type ClusterMap,
   type ConversionProgress,
   codeOf,
+  dueBytesOf,
   HoldfastError,
   sumOfConversions,
 } from '@holdfast/protocol';
@@ -25,6 +26,10 @@ import { fitsRow, goalOf, nextPhase } from './plan.ts';
 const PASS_REST = { ms: 5_000, factor: 50 };
 /** The same between two audits, while the peers stay as they are. */
 const AUDIT_REST = { ms: 600_000, factor: 50 };
+/** The share of a long rest after a pass with failures. All of it fails while the peers are starting. */
+const RETRY_SHARE = 0.1;
+/** Milliseconds between two passes while changes keep coming. */
+const WAKE_GAP_MS = 2_000;
 /** As fast as a peer moves copies between its disks. */
 const BYTES_PER_SECOND = 32 * 2 ** 20;
 const CHUNKS_IN_FLIGHT = 4;
@@ -76,6 +81,11 @@ export class ErasureWork {
     this.#rounds.start();
   }
 
+  /** Call when a volume's policy has reached the records, or the map has changed. The rest after a pass can be minutes long. */
+  wake(): void {
+    this.#rounds.wake(WAKE_GAP_MS);
+  }
+
   close(): Promise<void> {
     return this.#rounds.stop();
   }
@@ -108,13 +118,14 @@ export class ErasureWork {
     this.#progress = await this.#count(new Converter(this.#parts, map, signal), signal);
     const restMs = Math.max(PASS_REST.ms, PASS_REST.factor * (performance.now() - beganMs));
     const isAudit = this.#audited?.epoch !== map.epoch || beganMs >= this.#audited.nextMs;
-    if (!isAudit && this.progress === undefined) return restMs;
+    if (!isAudit && dueBytesOf(this.#progress) === 0) return restMs;
     const before = this.#progress;
     const { isWhole, askingMs } = await this.#pass(isAudit, signal, failed);
     const nextMs = performance.now() + Math.max(AUDIT_REST.ms, AUDIT_REST.factor * askingMs);
     if (!isWhole) this.#audited = undefined;
     else if (isAudit) this.#audited = { epoch: map.epoch, nextMs };
-    return before === this.#progress ? Math.max(restMs, askingMs) : PASS_REST.ms;
+    if (before !== this.#progress) return PASS_REST.ms;
+    return Math.max(isWhole ? restMs : PASS_REST.ms + restMs * RETRY_SHARE, askingMs);
   }
 
   async #count(converter: Converter, signal: AbortSignal): Promise<ConversionProgress> {
@@ -151,7 +162,7 @@ export class ErasureWork {
       const converter = converterNow();
       const led = page.filter(([chunk]) => converter.leads(chunk) && converter.canRun(chunk));
       const [due, others] = [true, false].map((isDue) =>
-        led.filter((entry) => (dueOf(converter, entry) !== undefined) === isDue),
+        led.filter((entry) => (dueBytesOf(dueOf(converter, entry)) !== 0) === isDue),
       );
       const askedMs = performance.now();
       const odd = isAudit ? await this.#audit(converter, others ?? [], signal) : [];
@@ -194,9 +205,11 @@ function dueOf(converter: Converter, [chunk, own]: Entry): ConversionProgress | 
   if (isStub || (part === undefined && !notes?.erasure) || !converter.leads(chunk))
     return undefined;
   const hosts = converter.hostsOf(chunk);
-  const goal = goalOf(converter.wishOf(chunk, own), [own], hosts);
+  const wish = converter.wishOf(chunk, own);
+  const goal = goalOf({ ...wish, isCold: true }, [own], hosts);
   if ((goal === 'copies') === (part === undefined)) return undefined;
-  if (part === undefined) return { ...NOTHING, toPartsBytes: length };
+  if (part === undefined)
+    return { ...NOTHING, [wish.isCold ? 'toPartsBytes' : 'warmBytes']: length };
   const degradedBytes = fitsRow(part, hosts.row, hosts.cluster) ? 0 : length;
   return { ...NOTHING, toCopiesBytes: length, degradedBytes };
 }
@@ -207,10 +220,12 @@ function added(
   sign: 1 | -1,
 ): ConversionProgress {
   if (one === undefined) return sum;
-  const of = (key: keyof ConversionProgress): number => Math.max(0, sum[key] + sign * one[key]);
+  const of = (key: keyof ConversionProgress): number =>
+    Math.max(0, (sum[key] ?? 0) + sign * (one[key] ?? 0));
   return {
     toPartsBytes: of('toPartsBytes'),
     toCopiesBytes: of('toCopiesBytes'),
     degradedBytes: of('degradedBytes'),
+    warmBytes: of('warmBytes'),
   };
 }

@@ -64,16 +64,15 @@ export function unmetErasure(
   peers: readonly Peer[],
 ): StatusReason[] {
   const coded = known.filter(({ policy }) => policy.erasure !== undefined);
-  const byWhy = Map.groupBy(coded, ({ policy }) =>
-    whyNoCode(dataPeers(peers), policy.erasure ?? 0),
-  );
+  const hosts = dataPeers(peers).filter(({ state }) => state !== 'out');
+  const byWhy = Map.groupBy(coded, ({ policy }) => whyNoCode(hosts, policy.erasure ?? 0));
   const reasons = [...byWhy].flatMap(([why, some]): StatusReason | [] => {
     if (why === undefined) return [];
     const volumes = some.map(({ name }) => name);
     return {
       code: 'erasure.impossible',
       message: `the cold data of ${volumesText(volumes)} is kept as copies: ${why}`,
-      fix: "add hosts, or run 'holdfast volume set VOLUME erasure=none'",
+      fix: "add hosts or bring them back, or run 'holdfast volume set VOLUME erasure=none'",
       volumes,
     };
   });
@@ -84,6 +83,16 @@ export function unmetErasure(
       message: `${bytesText(degradedBytes)} of cold data have more parts than hosts are left for them, and are being stored again`,
       fix: 'bring the hosts back; or else it ends by itself while the others run and have space',
       volumes: coded.map(({ name }) => name),
+    });
+  const down = hosts.flatMap(({ name, state }) => (state === 'down' ? name : []));
+  const thin = byWhy.get(undefined)?.filter(({ policy }) => policy.erasure === down.length) ?? [];
+  const volumes = thin.map(({ name }) => name);
+  if (down.length > 0 && volumes.length > 0)
+    reasons.push({
+      code: 'erasure.degraded',
+      message: `without ${down.join(', ')}, the cold data of ${volumesText(volumes)} survives the loss of no further host`,
+      fix: 'bring the hosts back before you stop another',
+      volumes,
     });
   return reasons;
 }

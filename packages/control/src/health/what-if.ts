@@ -244,10 +244,17 @@ function chunkFate(
 }
 
 /** The widest code that the cold data of a volume may have, which fares worst. */
-function codeInUse({ map, nodes }: Scene, erasure: number | undefined): ErasureCode | undefined {
+function codeInUse(
+  { map, nodes, volumes }: Scene,
+  erasure: number | undefined,
+): ErasureCode | undefined {
+  if (erasure === undefined) return undefined;
   const left = sumOfConversions(nodes.map(({ conversion }) => conversion));
-  // Parts that an earlier choice has left are still there.
-  const parity = erasure !== undefined && left?.toCopiesBytes ? map.parityMin : erasure;
+  // Parts that an earlier choice has left are still there, though the peers may not have counted them yet.
+  const hasUnwantedParts =
+    nodes.some(({ disks }) => disks?.some(({ codedBytes }) => codedBytes)) &&
+    !volumes.some(({ policy }) => policy.erasure);
+  const parity = left?.toCopiesBytes || hasUnwantedParts ? map.parityMin : erasure;
   const hosts = left?.degradedBytes
     ? dataPeers(map.peers)
     : map.peers.filter(({ weight }) => weight > 0);
@@ -264,6 +271,7 @@ function volumeFate(
   const { containers = [], services = [] } = scene.users.get(name) ?? {};
   const facts = { name, ...chunks, attachedTo, containers, services, heals: false };
   const single = singleCopies(scene, policy);
+  const hasParts = codeInUse(scene, policy.erasure) !== undefined;
   if (whyStill !== undefined) {
     const why = single === undefined ? whyStill : `${whyStill}; ${single}`;
     return { ...facts, fate: 'stands-still', why, canWrite: false };
@@ -272,7 +280,7 @@ function volumeFate(
     const percent = Math.max(1, Math.round(100 * unreadableShare));
     const why =
       single ??
-      `about ${percent} % of its data may have ${policy.erasure ? 'too few parts left' : 'no other copy'}`;
+      `about ${percent} % of its data may have ${hasParts ? 'too few parts left' : 'no other copy'}`;
     return { ...facts, fate: 'unreadable-data', why };
   }
   const heals = keepersOf(scene).length >= copies;
@@ -280,7 +288,7 @@ function volumeFate(
     const why = `too few peers with space, or zones, are left for min-replicas ${policy.minReplicas}; it can be read`;
     return { ...facts, heals, fate: 'stops-writing', why };
   }
-  const left = policy.erasure
+  const left = hasParts
     ? `its cold data survives the loss of ${copiesLeft === 1 ? 'no further host' : countText(copiesLeft - 1, 'more host')}`
     : `${copiesLeft} of ${countText(copies, 'copy', 'copies')} left`;
   const lone = lonePeer(scene.map.peers, policy.minReplicas);

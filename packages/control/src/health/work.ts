@@ -11,6 +11,7 @@ import {
   bytesText,
   conversionText,
   countText,
+  dueBytesOf,
   holdingsText,
   isEmpty,
   type PeerHoldings,
@@ -138,9 +139,10 @@ function changingCopies({ volume, copies, missingBytes, surplusBytes }: CopyChan
 
 function converting(peers: readonly Peer[]): RunningWork[] {
   const left = sumOfConversions(peers.map(({ conversion }) => conversion));
-  return left === undefined
-    ? []
-    : [{ kind: 'erasure', subject: CLUSTER, message: conversionText(left) }];
+  if (left === undefined || dueBytesOf(left) === 0) return [];
+  return [
+    { kind: 'erasure', subject: CLUSTER, message: conversionText({ ...left, warmBytes: 0 }) },
+  ];
 }
 
 function drainingDisks({ name, disks = [] }: Peer): RunningWork[] {

@@ -6510,6 +6510,8 @@ export interface components {
             toCopiesBytes: number;
             /** @description among the latter: with more parts than hosts are left for them */
             degradedBytes: number;
+            /** @description to be erasure-coded when they are cold */
+            warmBytes?: number;
         };
         /** @description what nobody could tell is absent */
         NodeStatusInput: {
@@ -7819,6 +7821,8 @@ export interface components {
             toCopiesBytes: number;
             /** @description among the latter: with more parts than hosts are left for them */
             degradedBytes: number;
+            /** @description to be erasure-coded when they are cold */
+            warmBytes?: number;
         };
         /** @description what nobody could tell is absent */
         NodeStatus: {

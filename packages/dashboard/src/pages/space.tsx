@@ -270,7 +270,7 @@ function Volumes({ space: { volumes, countedAt } }: { space: Space }) {
       isFlush
       aside={
         <Muted>
-          before compression, <Counted at={countedAt} />
+          before compression and erasure coding, <Counted at={countedAt} />
         </Muted>
       }
     >

@@ -163,6 +163,9 @@ function Figures({ volume, activity }: { volume: Volume; activity: VolumeActivit
       <Figure label="Copies" value={Math.min(policy.replicas, hosts)}>
         {hosts < policy.replicas && `${policy.replicas} once there are so many hosts; `}
         fsync waits for {Math.min(policy.minReplicas, hosts)}
+        {policy.erasure
+          ? `; cold data has parts that survive ${countText(policy.erasure, 'lost host')}`
+          : ''}
       </Figure>
       <Figure label="Last backup" value={<LastBackup volume={volume} />}>
         {lastBackup

@@ -48,7 +48,8 @@ const COLUMNS: TableColumn<Row>[] = [
     from: 'sm',
     isNumber: true,
     sortBy: ({ policy }) => policy.replicas,
-    cell: ({ policy }) => policy.replicas,
+    cell: ({ policy: { replicas, erasure } }) =>
+      erasure ? `${replicas}, erasure=${erasure}` : replicas,
   },
   {
     title: 'Used by',

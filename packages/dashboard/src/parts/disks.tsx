@@ -76,7 +76,9 @@ export function TierFigures({
   tiers: Shapes['TierBytes'] | undefined;
   conversion?: Shapes['Conversion'] | undefined;
 }) {
-  const left = (conversion?.toPartsBytes ?? 0) + (conversion?.toCopiesBytes ?? 0);
+  const { toPartsBytes = 0, toCopiesBytes = 0, warmBytes = 0 } = conversion ?? {};
+  const left = toPartsBytes + toCopiesBytes + warmBytes;
+  const waiting = warmBytes > 0 ? `, ${bytesText(warmBytes)} of it when cold` : '';
   if (tiers === undefined || tiers.hdd + tiers.saved + tiers.coded + tiers.archived + left === 0)
     return null;
   return (
@@ -97,7 +99,9 @@ export function TierFigures({
       </Figure>
       {tiers.coded + left > 0 && (
         <Figure label="Erasure coding saves" value={bytesText(tiers.coded)}>
-          {left > 0 ? `${bytesText(left)} still to convert` : 'beside copies of cold data'}
+          {left > 0
+            ? `${bytesText(left)} still to convert${waiting}`
+            : 'beside copies of cold data'}
         </Figure>
       )}
     </SimpleGrid>

@@ -36,6 +36,8 @@ export interface ConversionProgress {
   readonly toCopiesBytes: number;
   /** Among the latter: those that have more parts than hosts are left for them. */
   readonly degradedBytes: number;
+  /** Those that will get parts when they are cold. */
+  readonly warmBytes?: number | undefined;
 }
 
 /** Some bytes of a chunk, or of a part. */
@@ -129,14 +131,22 @@ export function sumOfConversions(
   const sum = (key: keyof ConversionProgress) =>
     all.reduce((bytes, one) => bytes + (one?.[key] ?? 0), 0);
   const [toPartsBytes, toCopiesBytes] = [sum('toPartsBytes'), sum('toCopiesBytes')];
-  if (toPartsBytes + toCopiesBytes === 0) return undefined;
-  return { toPartsBytes, toCopiesBytes, degradedBytes: sum('degradedBytes') };
+  const [degradedBytes, warmBytes] = [sum('degradedBytes'), sum('warmBytes')];
+  if (toPartsBytes + toCopiesBytes + warmBytes === 0) return undefined;
+  return { toPartsBytes, toCopiesBytes, degradedBytes, warmBytes };
+}
+
+/** The bytes that can be converted now. */
+export function dueBytesOf(progress: ConversionProgress | undefined): number {
+  return progress === undefined ? 0 : progress.toPartsBytes + progress.toCopiesBytes;
 }
 
 /** For people: '3 GiB are still to be erasure-coded'. */
-export function conversionText({ toPartsBytes, toCopiesBytes }: ConversionProgress): string {
+export function conversionText(progress: ConversionProgress): string {
+  const { toPartsBytes, toCopiesBytes, warmBytes = 0 } = progress;
   return [
     ...(toPartsBytes > 0 ? [`${bytesText(toPartsBytes)} are still to be erasure-coded`] : []),
     ...(toCopiesBytes > 0 ? [`${bytesText(toCopiesBytes)} are to get their copies again`] : []),
+    ...(warmBytes > 0 ? [`${bytesText(warmBytes)} will be erasure-coded when they are cold`] : []),
   ].join(', and ');
 }
