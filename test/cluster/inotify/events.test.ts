@@ -175,6 +175,9 @@ describe('inotify, for the changes of another host', () => {
     await elsewhere('echo 3 >new; mv new g');
     await watcher.take('DELETE_SELF .');
     expect(fs.readFileSync(join(here, 'g'), 'utf8')).toBe('3\n');
+    const next = await Inotifywait.start(join(here, 'g'));
+    await elsewhere('echo 4 >new; mv new g');
+    await next.take('DELETE_SELF .');
   });
 
   it('reaches fs.watch of Node.js, which finds the new content at the first event', async () => {

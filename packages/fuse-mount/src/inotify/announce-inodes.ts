@@ -26,7 +26,7 @@ export async function announceInode(
   if (!mustWait && !isRemoved) await changed(files, replay, pending, now);
   // After a removal on this host, the kernel ends the watch by itself.
   else if (!mustWait && watch !== undefined && events.has('remove'))
-    await remove(replay, watch, pending);
+    await remove(files, replay, watch, pending);
   files.pendingInodes.delete(ino);
   if (mustWait) files.pendingInodes.set(ino, pending);
 }
@@ -88,9 +88,31 @@ function ownRole(replay: ReplayRound, { ino, kind }: Attributes): ReplayedName {
 }
 
 /** Raises IN_DELETE_SELF, with which the kernel ends the watch. */
-async function remove(replay: ReplayRound, watch: Watch, pending: PendingInode): Promise<void> {
+async function remove(
+  files: WatchedFiles,
+  replay: ReplayRound,
+  watch: Watch,
+  pending: PendingInode,
+): Promise<void> {
+  if (pending.kind !== 'directory') await dropOtherNames(files, replay, watch);
   if (watch.attributes !== undefined) replay.learn(watch.attributes);
   replay.learnRemoved(pending);
   const role = { at: { name: 'removed' }, show: () => replay.node(watch.ino) };
   await replay.call({ call: 'remove', isDirectory: pending.kind === 'directory' }, role);
+}
+
+/**
+ * Some kernels, such as Debian's 6.1, raise that event only when the inode has no other name in their cache (`dentry_unlink_inode`).
+ * A lookup makes them drop one that is no longer true. Names in watched directories have gone with their own events.
+ */
+async function dropOtherNames(
+  files: WatchedFiles,
+  replay: ReplayRound,
+  watch: Watch,
+): Promise<void> {
+  for (const name of ['from', 'to'])
+    await replay.call({ call: 'find' }, { at: { name }, show: () => 'absent' });
+  for (const at of watch.leftNames?.values() ?? [])
+    if (!files.isListed(at.parent) && !(await replay.isMounted(at.name)))
+      await replay.call({ call: 'find' }, { at, show: () => undefined });
 }

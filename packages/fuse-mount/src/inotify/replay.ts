@@ -37,9 +37,11 @@ export interface ReplayParts {
 export interface ReplayedName {
   /** Without a directory, it is on the stage. */
   readonly at: EntryName | { readonly parent?: undefined; readonly name: string };
-  /** Called when the kernel asks for it. 'busy' is like 'refused', but the call is tried again. */
-  readonly show: () => ShownInode | 'busy';
+  /** Called when the kernel asks for it. 'busy' is like 'refused', but the call is tried again. Undefined: the truth. */
+  readonly show: () => ShownInode | 'busy' | undefined;
 }
+
+type Shown = ReturnType<ReplayedName['show']>;
 
 /** The calls of one round. */
 export class ReplayRound {
@@ -104,7 +106,7 @@ export class ReplayRound {
     const call = { ...what, at, to } as MountCall;
     this.#hasCalled = true;
     for (let tries = 1; tries <= BUSY.tries; tries++) {
-      const shown = new Map<ReplayedName, ShownInode | 'busy'>();
+      const shown = new Map<ReplayedName, Shown>();
       const { code, unnamed } = await this.#parts.replayer.call(call, this.#scriptOf(roles, shown));
       if (unnamed !== undefined) await this.#reach(unnamed);
       else if (code === undefined) return true;
@@ -127,7 +129,7 @@ export class ReplayRound {
     return parent === undefined ? STAGE : this.node(parent);
   }
 
-  #scriptOf(roles: readonly ReplayedName[], shown: Map<ReplayedName, ShownInode | 'busy'>): Script {
+  #scriptOf(roles: readonly ReplayedName[], shown: Map<ReplayedName, Shown>): Script {
     return {
       show: (parent, name) => {
         const role = roles.find(

@@ -2,6 +2,9 @@
 import type { Attributes, EntryName, InodeChange, InodeNumber } from '@holdfast/protocol';
 import type { NamedInode } from './name-events.ts';
 
+/** Of a file that is renamed again and again, its first names and the last one are remembered. */
+const LEFT_NAMES_MAX = 16;
+
 /** An inode that a program on this host watches. */
 export interface Watch {
   readonly ino: InodeNumber;
@@ -16,6 +19,8 @@ export interface Watch {
   changedWhileListed?: Map<string, NamedInode | undefined> | undefined;
   /** How many of its names are pending. */
   pendingNames: number;
+  /** Of a file: the names that other hosts have taken from it, and that the kernel may still have. By {@link keyOf}. */
+  leftNames?: Map<string, EntryName>;
 }
 
 /** A name that watchers know of. */
@@ -165,6 +170,7 @@ export class WatchedFiles {
     };
     const nameAt = (at: EntryName, was?: NamedInode): PendingName | undefined =>
       isNewsTo(at.parent) ? this.#touched(at, was, change) : undefined;
+    if (change.what === 'remove' || change.what === 'rename') this.#left(inode, change.at);
     switch (change.what) {
       case 'create':
       case 'link':
@@ -193,6 +199,15 @@ export class WatchedFiles {
         return true;
       }
     }
+  }
+
+  #left({ ino, kind }: NamedInode, at: EntryName): void {
+    const watch = this.watches.get(ino);
+    if (watch === undefined || kind === 'directory') return;
+    watch.leftNames ??= new Map();
+    if (watch.leftNames.size >= LEFT_NAMES_MAX)
+      watch.leftNames.delete(Array.from(watch.leftNames.keys()).at(-1) as string);
+    watch.leftNames.set(keyOf(at), at);
   }
 
   /** The pending name for a change. A new watch's listing already shows the change, so the name goes back to what it `was`. */

@@ -47,8 +47,8 @@ export type ShownInode = 'absent' | 'file' | 'directory' | 'refused' | NodeRefer
 
 /** The part that the daemon plays during one call. */
 export interface Script {
-  /** Called for each lookup. Without it, the replayer finds what any program would. */
-  readonly show?: (parent: NodeReference, name: string) => ShownInode;
+  /** Called for each lookup. Without it or its answer, the replayer finds what any program would. */
+  readonly show?: (parent: NodeReference, name: string) => ShownInode | undefined;
   /** Whether the kernel has asked for each name. A name from its cache would lead to an inode that is in use. */
   readonly hasAskedAll: () => boolean;
   /** The last attributes that are known of an inode without recalling a delegation. */
