@@ -166,7 +166,7 @@ export class ChunkReader {
     const beganMs = performance.now();
     const found = await gatherParts(range, {
       hosts: [...inOrder].sort((a, b) => isAway(a) - isAway(b)),
-      ask: (peer) => this.#call(peer, 'chunk.part', range, signal),
+      ask: (peer, some) => this.#call(peer, 'chunk.part', some, signal),
       atOnce,
       hedgeMs: this.#hedgeMs(),
       onOvertaken: (peer) => this.#load.overtaken(peer, performance.now() - beganMs),

@@ -143,7 +143,9 @@ export class ChunkTransfer {
     const part = own ?? partFor(self, row, told);
     // A damaged copy beyond the parts is dropped by the chunk's first replica.
     if (part === undefined) return store.length(chunk) === undefined ? 'stored' : 'failed';
-    const bytes = await bytesOfPart({ chunk, length, call, signal }, part, told);
+    // Its sound blocks may be needed where another part is damaged too.
+    const holders = own === undefined ? told : new Map([...told, [self, own]]);
+    const bytes = await bytesOfPart({ chunk, length, call, signal }, part, holders);
     return bytes === undefined ? 'failed' : { part, bytes };
   }
 

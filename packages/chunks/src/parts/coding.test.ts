@@ -1,6 +1,12 @@
 import { createHash } from 'node:crypto';
 import { blockChecksums } from '@holdfast/durable/checksummed-blocks';
-import { type ChunkId, codeForLength, type ErasureCode, stripeOf } from '@holdfast/protocol';
+import {
+  type ChunkId,
+  codeForLength,
+  type ErasureCode,
+  HoldfastError,
+  stripeOf,
+} from '@holdfast/protocol';
 import { expect, test } from 'vitest';
 import { type ChunkShare, ShareCollector, splitChunk } from './coding.ts';
 import { gatherParts } from './gather.ts';
@@ -91,4 +97,24 @@ test('a gathering asks no more hosts than it needs, and goes on without those th
   expect(await gather([1])).toEqual({ isRead: true, asked: 5, overtaken: [] });
   expect(await gather([1], 0)).toEqual({ isRead: true, asked: 6, overtaken: [0] });
   expect(await gather([0, 2, 5])).toMatchObject({ isRead: false, asked: 6 });
+});
+
+test('a gathering goes block by block when parts are damaged in different stripes', async () => {
+  const bytes = noise(6 * BLOCK - 5);
+  const gather = (badStripes: number[]) =>
+    gatherParts(
+      { chunk: '' as ChunkId, offset: 7, length: bytes.length - 7 },
+      {
+        hosts: [0, 1, 2],
+        atOnce: 2,
+        async ask(host, range) {
+          const { offset, length } = stripeOf({ data: 2, length: bytes.length }, range);
+          const bad = (badStripes[host] as number) * BLOCK;
+          if (bad >= offset && bad < offset + length) throw new HoldfastError('CORRUPT');
+          return sharesOf(bytes, { data: 2, parity: 1 }, range)[host] as ChunkShare;
+        },
+      },
+    );
+  expect(bytes.subarray(7).equals((await gather([0, 1, 2])) as Uint8Array)).toBe(true);
+  expect(await gather([1, 1, 2])).not.toBeInstanceOf(Uint8Array);
 });

@@ -1,5 +1,5 @@
 /** Reads a range of an erasure-coded chunk from whichever hosts answer. */
-import { HoldfastError } from '@holdfast/protocol';
+import { codeOf, HoldfastError, LIMITS } from '@holdfast/protocol';
 import type { Range } from '../copy-on-this-host.ts';
 import { type ChunkShare, ShareCollector } from './coding.ts';
 
@@ -8,7 +8,7 @@ export interface Gathering<Host> {
   /** The best first. */
   readonly hosts: readonly Host[];
   /** As `chunk.part`. */
-  readonly ask: (host: Host) => Promise<ChunkShare>;
+  readonly ask: (host: Host, range: Range) => Promise<ChunkShare>;
   /** Hosts that are asked at first: the data parts that the chunk probably has. */
   readonly atOnce: number;
   /** Milliseconds after which one more is asked. Absent: only when one fails. */
@@ -18,7 +18,28 @@ export interface Gathering<Host> {
 }
 
 /** The verified bytes; or else why not: the error of each host that has failed, and at least one. */
-export function gatherParts<Host>(
+export async function gatherParts<Host>(
+  range: Range,
+  gathering: Gathering<Host>,
+): Promise<Uint8Array | readonly unknown[]> {
+  const whole = await gatherAtOnce(range, gathering);
+  if (whole instanceof Uint8Array || !whole.some((error) => codeOf(error) === 'CORRUPT'))
+    return whole;
+  // One bad block spoils a host's whole answer, and parts seldom rot in the same stripe.
+  const [size, end] = [LIMITS.checksumBlockBytes, range.offset + range.length];
+  const blocks: Uint8Array[] = [];
+  for (let offset = range.offset; offset < end;) {
+    const length = Math.min(size - (offset % size), end - offset);
+    if (length === range.length) return whole;
+    const block = await gatherAtOnce({ ...range, offset, length }, gathering);
+    if (!(block instanceof Uint8Array)) return block;
+    blocks.push(block);
+    offset += length;
+  }
+  return Buffer.concat(blocks);
+}
+
+function gatherAtOnce<Host>(
   range: Range,
   { hosts, ask, atOnce, hedgeMs, onOvertaken }: Gathering<Host>,
 ): Promise<Uint8Array | readonly unknown[]> {
@@ -31,7 +52,7 @@ export function gatherParts<Host>(
     const host = waiting.shift() as Host;
     awaited.add(host);
     try {
-      const share = await ask(host);
+      const share = await ask(host, range);
       awaited.delete(host);
       const bytes = isOver ? undefined : collector.add(share);
       if (bytes !== undefined) return finish(bytes);

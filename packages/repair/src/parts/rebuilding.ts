@@ -20,9 +20,8 @@ export interface CodedChunk {
 }
 
 function shareOf({ chunk, length, call, signal }: CodedChunk) {
-  return async (peer: PeerNumber): Promise<ChunkShare> => {
+  return async (peer: PeerNumber, range = { chunk, offset: 0, length }): Promise<ChunkShare> => {
     const options = { signal, deadlineMs: REPAIR_LIMITS.chunkMsMax };
-    const range = { chunk, offset: 0, length };
     const { header, body } = await call<Pick<ChunkShare, 'part'>>(
       peer,
       'chunk.part',
