@@ -51,6 +51,16 @@ it('lets a clone decide for what it shares with a volume in the trash', () => {
   expect([...tierPoliciesOf(volumes).values()]).toEqual([both, both]);
 });
 
+it('keeps the copies of a volume in the trash for what a clone turns back from parts', () => {
+  const volumes = [
+    { number: 1, state: 'trashed', policy: { erasure: 1, replicas: 3 } },
+    { number: 2, state: 'ready', policy: { erasure: 0, replicas: 1 }, from: { volume: 1 } },
+  ] as unknown as VolumeRecord[];
+  const [origin, clone] = tierPoliciesOf(volumes).values();
+  expect(origin?.own).toMatchObject({ erasure: 0, replicas: 3 });
+  expect(clone).toMatchObject({ own: { replicas: 1 }, shared: { replicas: 3 } });
+});
+
 it('asks all clones of a deleted volume about the chunks that they share', () => {
   const volumes = [
     { number: 3, policy: { class: 'hdd', archiveAfterMs: 5 }, from: { volume: 2, ancestor: 1 } },

@@ -43,23 +43,27 @@ export interface VolumeTierPolicy {
   readonly shared: Required<TierPolicy>;
 }
 
-/** Of all volumes that may show a chunk, the fastest class wins, the most parity or else copies, and the latest archiving. Those in the trash ask for nothing. */
+/** Of all volumes that may show a chunk, the fastest class wins, the most parity or else copies, and the latest archiving. Those in the trash ask only for their number of copies. */
 export function tierPoliciesOf(
   volumes: readonly VolumeRecord[],
 ): Map<VolumeRecord, VolumeTierPolicy> {
   const families = new CloneFamilies(volumes);
-  const isAsking = ({ state }: VolumeRecord): boolean => state !== 'trashed';
   const policies = new Map<VolumeRecord, VolumeTierPolicy>();
   for (const volume of volumes) {
-    const heirs = [volume, ...families.descendantsOf(volume.number)].filter(isAsking);
-    if (heirs.length === 0) continue;
-    const family = families.familyOf(volume).filter(isAsking);
+    const heirs = [volume, ...families.descendantsOf(volume.number)];
+    if (!heirs.some(isAsking)) continue;
+    const family = families.familyOf(volume);
     policies.set(volume, { own: agreedBy(heirs, volume), shared: agreedBy(family, volume) });
   }
   return policies;
 }
 
-function agreedBy(volumes: readonly VolumeRecord[], holder: VolumeRecord): Required<TierPolicy> {
+function isAsking({ state }: VolumeRecord): boolean {
+  return state !== 'trashed';
+}
+
+function agreedBy(all: readonly VolumeRecord[], holder: VolumeRecord): Required<TierPolicy> {
+  const volumes = all.filter(isAsking);
   const classes = volumes.map(({ policy }) => policy.class);
   const slowest = classes.every((one) => one === 'hdd') ? 'hdd' : undefined;
   const periods = volumes.map(({ policy }) => policy.archiveAfterMs ?? 0);
@@ -69,7 +73,7 @@ function agreedBy(volumes: readonly VolumeRecord[], holder: VolumeRecord): Requi
   return {
     class: classes.includes('ssd') ? 'ssd' : slowest,
     archiveAfterMs,
-    ...agreedErasure(volumes, holder),
+    ...agreedErasure(all, holder),
   };
 }
 
@@ -80,7 +84,8 @@ function agreedErasure(
 ): Required<Pick<TierPolicy, 'erasure' | 'replicas'>> {
   if ([holder, ...volumes].every(({ policy }) => policy.erasure === undefined))
     return { erasure: undefined, replicas: undefined };
-  const parities = volumes.map(({ policy }) => policy.erasure ?? 0);
+  const parities = volumes.filter(isAsking).map(({ policy }) => policy.erasure ?? 0);
+  // Nothing would add copies when a volume comes back from the trash.
   const replicas = Math.max(...volumes.map(({ policy }) => policy.replicas));
   return { erasure: parities.includes(0) ? 0 : Math.max(...parities), replicas };
 }
