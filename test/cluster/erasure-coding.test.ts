@@ -10,6 +10,7 @@ import { holdfast } from './command-line.ts';
 import { damage, eraseCopies, placesOf } from './segment-damage.ts';
 
 const MIB = 2 ** 20;
+const BLOCK = 64 * 1024;
 const LONG = { tags: 'long' };
 
 let site: CodedCluster;
@@ -76,6 +77,21 @@ it('reads around a damaged part, and rebuilds it', LONG, async () => {
   expect(await site.differing()).toEqual([]);
   await site.holdfast('fsck', '--read-data');
   expect(site.cluster.peer(1).log('node')).toContain('chunk.damaged');
+  await site.cluster.peer(2).killNode();
+  expect(await site.differing()).toEqual([]);
+  await site.restart([site.cluster.peer(2)]);
+});
+
+it('reads and repairs two parts that are damaged in different stripes', LONG, async () => {
+  const large = site.files.get('photos/large') as Buffer;
+  await site.cluster.stop();
+  // The second block of the first part, and the third of the second part, of a chunk of 512 KiB.
+  for (const { dataDirectory } of site.cluster.peers)
+    for (const offset of [BLOCK, 6 * BLOCK])
+      if (placesOf(dataDirectory, large, offset).length > 0) damage(dataDirectory, large, offset);
+  await site.restart(site.cluster.peers);
+  expect(await site.differing()).toEqual([]);
+  await until('the repair', async () => (await run('fsck', '--read-data')).status === 0);
   await site.cluster.peer(2).killNode();
   expect(await site.differing()).toEqual([]);
   await site.restart([site.cluster.peer(2)]);

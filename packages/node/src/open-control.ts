@@ -243,7 +243,7 @@ function conditionSource(sources: Sources): ConditionSource {
     repair: () => repair.status(),
     repairMeter: new RepairMeter(),
     copies: () => copies.progress(),
-    conversion: () => erasure.progress,
+    erasure,
     space: () => store.space(),
     disks: () => store.report(),
     diskFailure: () => store.failure,

@@ -129,6 +129,11 @@ export const NODE_STATUS = z
       .optional()
       .describe('of one that is emptied: what others are still to get'),
     conversion: CONVERSION.optional(),
+    erasureCodes: z
+      .array(z.object({ data: COUNT, parity: COUNT }))
+      .readonly()
+      .optional()
+      .describe('of the parts that it has'),
     disks: z.array(DISK).readonly().optional(),
     diskFailure: z.string().optional().describe('why its chunk store takes nothing any more'),
     encryption: z.enum(['fscrypt', 'luks']).optional().describe('what encrypts all its data'),

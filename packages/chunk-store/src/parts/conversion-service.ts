@@ -18,6 +18,7 @@ const EXCHANGE = shapeOf(
   RUN.extend({
     /** The body is this part, or a copy of a chunk that is to have so many. */
     to: z.union([CHUNK_PART, z.int().min(1).max(255), z.literal('nothing')]),
+    isUrgent: z.literal(true).optional(),
   }),
 );
 
@@ -44,7 +45,7 @@ export function serveConversions(
     else {
       const record =
         typeof to === 'number' ? copyRecord(chunk, to, body) : partRecord(chunk, to, body);
-      await conversions.exchange(claimOf(header), record);
+      await conversions.exchange(claimOf(header), record, header.isUrgent);
     }
     return { header: {}, isDoneWithBody: true };
   });

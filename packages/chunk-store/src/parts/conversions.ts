@@ -69,9 +69,13 @@ export class Conversions {
 
   /**
    * Stores a record in the place of what is here, or drops that, durably. Throws CONFLICT if the claim has ended, CHUNK_FREED,
-   * CORRUPT for another chunk's bytes, and as ChunkStore.write.
+   * CORRUPT for another chunk's bytes, and as ChunkStore.write. `isUrgent`: the chunk lacks parts, so its copy may take the last space, as repair does.
    */
-  exchange({ chunk, token, checkEpoch }: ConversionClaim, record?: NewRecord): Promise<void> {
+  exchange(
+    { chunk, token, checkEpoch }: ConversionClaim,
+    record?: NewRecord,
+    isUrgent = false,
+  ): Promise<void> {
     return this.#places.turns.run([chunk], async () => {
       checkEpoch();
       if (this.#tokens.get(chunk) !== token)
@@ -87,7 +91,7 @@ export class Conversions {
       const { freeBytes = 0, totalBytes = 1 } = disk?.store.lastSpace ?? {};
       // A whole volume that goes back to copies must not stop the writes of all others.
       const isShort = !record.head.part && freeBytes < totalBytes * TIER_LIMITS.spareShare;
-      if (disk === undefined || isShort)
+      if (disk === undefined || (isShort && !isUrgent))
         throw new HoldfastError('ENOSPC', 'a peer has no space to turn parts into copies');
       await disk.run((store) => store.takeIn(record));
     });

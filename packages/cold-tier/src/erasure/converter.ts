@@ -26,6 +26,7 @@ import {
   type ChunkGoal,
   type ChunkWish,
   type ConversionPhase,
+  fitsRow,
   goalOf,
   type HeldRow,
   nextPhase,
@@ -96,6 +97,12 @@ export class Converter {
     return { row, cluster };
   }
 
+  /** Whether the chunk has more parts than hosts are left for them. */
+  isDegraded(chunk: ChunkId, { part }: ChunkPlace): boolean {
+    const { row, cluster } = this.hostsOf(chunk);
+    return part !== undefined && !fitsRow(part, row, cluster);
+  }
+
   wishOf(chunk: ChunkId, own: ChunkPlace): ChunkWish {
     const { notes = {}, part, length, copies } = own;
     const now = Date.now() / 1000;
@@ -150,9 +157,11 @@ export class Converter {
     run.bytes ??= await this.#bytesOf(run);
     const { bytes } = run;
     const parts = goal === 'copies' ? [] : splitChunk(bytes, goal);
+    const urgency = this.isDegraded(run.chunk, run.own) && { isUrgent: true };
     const exchanges = steps.map(({ place, to }) => async (): Promise<unknown> => {
+      const peer = run.row[place] as PeerNumber;
       const exchange = (header: unknown, body?: Uint8Array) =>
-        this.#call(run, run.row[place] as PeerNumber, 'chunk.exchange', { to: header }, body);
+        this.#call(run, peer, 'chunk.exchange', { to: header, ...urgency }, body);
       if (to === 'nothing') return exchange(to);
       if (to === 'copy' || goal === 'copies') return exchange(replicas, bytes);
       return exchange({ ...goal, index: to, length, blocks, replicas }, parts[to]);

@@ -5,7 +5,9 @@ import {
   type ClusterMap,
   type ConversionProgress,
   codeOf,
+  codeText,
   dueBytesOf,
+  type ErasureCode,
   HoldfastError,
   sumOfConversions,
 } from '@holdfast/protocol';
@@ -20,7 +22,7 @@ import {
   type Workers,
 } from '@holdfast/runtime';
 import { Converter, type ConverterParts, heldIn } from './converter.ts';
-import { fitsRow, goalOf, nextPhase } from './plan.ts';
+import { goalOf, nextPhase } from './plan.ts';
 
 /** The rest between two passes through all records: so many milliseconds, and so many times as long as the search took. */
 const PASS_REST = { ms: 5_000, factor: 50 };
@@ -64,6 +66,7 @@ export class ErasureWork {
   readonly #pace = new RateLimiter(BYTES_PER_SECOND, { burstMs: 1_000 });
   readonly #running = new Map<ChunkId, Promise<void>>();
   #progress = NOTHING;
+  #codes: readonly ErasureCode[] = [];
   /** The last audit that has left nothing open. `nextMs`: as `performance.now()`. */
   #audited: { readonly epoch: number; readonly nextMs: number } | undefined;
 
@@ -95,6 +98,11 @@ export class ErasureWork {
     return sumOfConversions([this.#progress]);
   }
 
+  /** The codes of the parts that this peer had at its last count. */
+  get codes(): readonly ErasureCode[] {
+    return this.#codes;
+  }
+
   /** Gives a chunk its copies again, for the archiver. Throws as {@link Converter.convert}, and CONFLICT while a replica is away. */
   async toCopies(chunk: ChunkId, signal: AbortSignal): Promise<void> {
     const map = this.#parts.map.current;
@@ -115,7 +123,7 @@ export class ErasureWork {
     const map = this.#parts.map.current;
     if (map?.parityMin === undefined) return PASS_REST.ms;
     const beganMs = performance.now();
-    this.#progress = await this.#count(new Converter(this.#parts, map, signal), signal);
+    await this.#count(new Converter(this.#parts, map, signal), signal);
     const restMs = Math.max(PASS_REST.ms, PASS_REST.factor * (performance.now() - beganMs));
     const isAudit = this.#audited?.epoch !== map.epoch || beganMs >= this.#audited.nextMs;
     if (!isAudit && dueBytesOf(this.#progress) === 0) return restMs;
@@ -128,32 +136,38 @@ export class ErasureWork {
     return Math.max(isWhole ? restMs : PASS_REST.ms + restMs * RETRY_SHARE, askingMs);
   }
 
-  async #count(converter: Converter, signal: AbortSignal): Promise<ConversionProgress> {
+  async #count(converter: Converter, signal: AbortSignal): Promise<void> {
     let sum = NOTHING;
+    const codes = new Map<string, ErasureCode>();
     for await (const page of this.#parts.store.conversions.pages()) {
       signal.throwIfAborted();
       for (const entry of page) sum = added(sum, dueOf(converter, entry), 1);
+      for (const [, { part }] of page)
+        if (part !== undefined) codes.set(codeText(part), { data: part.data, parity: part.parity });
     }
-    return sum;
+    [this.#progress, this.#codes] = [sum, [...codes.values()]];
   }
 
   async #pass(isAudit: boolean, signal: AbortSignal, failed: OnFailure) {
     const { store, map, bulk } = this.#parts;
-    let [isWhole, isFull, askingMs] = [true, false, 0];
+    let [isWhole, askingMs] = [true, 0];
+    /** Whether space has lacked for degraded chunks, which may take more of it, and for others. */
+    const lacking = new Set<boolean>();
     const converterNow = () => new Converter(this.#parts, map.current as ClusterMap, signal);
     const convert = async (entry: Entry): Promise<void> => {
       const [chunk, { length }] = entry;
       await pause(this.#pace.reserve(length, performance.now()), signal);
       const converter = converterNow();
       const due = dueOf(converter, entry);
-      if (!converter.leads(chunk) || !converter.canRun(chunk) || (isFull && due?.toCopiesBytes))
-        return;
+      const isDegraded = converter.isDegraded(...entry);
+      const isFull = lacking.has(isDegraded) && due?.toCopiesBytes;
+      if (!converter.leads(chunk) || !converter.canRun(chunk) || isFull) return;
       try {
         await bulk.run(() => this.#alone(chunk, () => converter.convert(chunk)));
         this.#progress = added(this.#progress, due, -1);
       } catch (error) {
         isWhole = false;
-        isFull ||= codeOf(error) === 'ENOSPC';
+        if (codeOf(error) === 'ENOSPC') lacking.add(isDegraded);
         if (!signal.aborted && !PASSING.includes(codeOf(error) ?? '')) failed(error);
       }
     };
@@ -204,13 +218,12 @@ function dueOf(converter: Converter, [chunk, own]: Entry): ConversionProgress | 
   const { part, length, isStub, notes } = own;
   if (isStub || (part === undefined && !notes?.erasure) || !converter.leads(chunk))
     return undefined;
-  const hosts = converter.hostsOf(chunk);
   const wish = converter.wishOf(chunk, own);
-  const goal = goalOf({ ...wish, isCold: true }, [own], hosts);
+  const goal = goalOf({ ...wish, isCold: true }, [own], converter.hostsOf(chunk));
   if ((goal === 'copies') === (part === undefined)) return undefined;
   if (part === undefined)
     return { ...NOTHING, [wish.isCold ? 'toPartsBytes' : 'warmBytes']: length };
-  const degradedBytes = fitsRow(part, hosts.row, hosts.cluster) ? 0 : length;
+  const degradedBytes = converter.isDegraded(chunk, own) ? length : 0;
   return { ...NOTHING, toCopiesBytes: length, degradedBytes };
 }
 

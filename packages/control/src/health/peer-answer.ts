@@ -3,6 +3,7 @@ import type { MirrorStatus } from '@holdfast/api/shapes/mirror';
 import type { HostPart } from '@holdfast/api/shapes/peer';
 import type { RatedReason, StatusReason } from '@holdfast/api/status/reason';
 import type { StoreSpace } from '@holdfast/chunk-store';
+import type { ErasureWork } from '@holdfast/cold-tier/erasure/erasure-work';
 import type { ShardHost } from '@holdfast/consensus';
 import type { Encryption } from '@holdfast/encryption';
 import type {
@@ -16,6 +17,7 @@ import {
   type CopyGoal,
   type CopyProgress,
   type DiskReport,
+  type ErasureCode,
   type HoldfastError,
   membersOf,
   type PeerNumber,
@@ -105,6 +107,8 @@ export interface PeerCondition {
   /** Of volumes whose number of copies was changed. */
   readonly copies: readonly CopyProgress[];
   readonly conversion?: ConversionProgress;
+  /** Of the parts that it has. */
+  readonly erasureCodes?: readonly ErasureCode[];
   /** Why its chunk store takes nothing any more. */
   readonly diskFailure?: string;
   /** Absent when there are none. */
@@ -280,7 +284,7 @@ export interface ConditionSource {
   readonly refusedServers: () => readonly RefusedOnHost[];
   readonly leftVolumes: (countMax: number) => Promise<readonly LeftVolume[]>;
   readonly copies: () => readonly CopyProgress[];
-  readonly conversion: () => ConversionProgress | undefined;
+  readonly erasure: Pick<ErasureWork, 'progress' | 'codes'>;
 }
 
 /** A peer that went back in time has no shard open, and is late in all of which it is a member. */
@@ -326,7 +330,10 @@ export async function answerHere(
   const diskSpace = await parts.leaderDiskSpace().catch(() => undefined);
   const [volumes, epoch] = [volumeCountHere(parts), parts.map.current?.epoch ?? 0];
   const [trash, backupLook] = [source.trash(), isBrief ? undefined : source.goneBackups()];
-  const [failure, conversion] = [source.diskFailure()?.message, source.conversion()];
+  const [failure, { progress: conversion, codes }] = [
+    source.diskFailure()?.message,
+    source.erasure,
+  ];
   const [encryption, bucketFailure] = [source.encryption(), source.bucketFailure()];
   const [repair, failingWorkers] = [source.repair(), source.failingWorkers()];
   const repairProgress = source.repairMeter.note(repair.behindPartitions, performance.now());
@@ -361,6 +368,7 @@ export async function answerHere(
             metadata: parts.stateGuard.condition(),
             copies: isBrief ? [] : source.copies(),
             ...(conversion && { conversion }),
+            ...(codes.length > 0 && { erasureCodes: codes }),
             ...(failure && { diskFailure: failure }),
             ...(bucketFailure && { bucketFailure }),
             ...(failingWorkers.length > 0 && { failingWorkers }),

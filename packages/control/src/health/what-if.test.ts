@@ -43,6 +43,7 @@ interface Setting {
   readonly late?: string;
   readonly singleSince?: number;
   readonly copies?: readonly [replicas: number, minReplicas: number];
+  readonly erasure?: number;
 }
 
 const FOUR = { peers: '1234', rows: ['123', '234', '341', '412'] };
@@ -67,7 +68,7 @@ function ask(without: string, setting: Setting = {}): Forecast {
       behind: shard === 0 ? [] : numbers(setting.late ?? ''),
     }),
   );
-  const policy = { replicas, minReplicas };
+  const policy = { replicas, minReplicas, erasure: setting.erasure };
   const volume = { name: 'v', shard: 1, state: 'ready', attachedTo: [], policy };
   const map = { clusterId: '', epoch: 1 as Epoch, peers: nodes, shards, partitions, revoked: [] };
   return whatIf({
@@ -88,10 +89,23 @@ describe('the fate of a volume', () => {
   const fetching = { metadata: { fetching: [1 as ShardId] } };
   const five = { peers: '12345', voters: ['12345', '12345'], rows: ['123', '145'] } as const;
   const pair = [2, 2] as const;
+  const coded = { ...five, rows: ['12345'], erasure: 2 };
+  const having = (data: number, parity: number) => ({
+    changed: { 1: { erasureCodes: [{ data, parity }] } },
+  });
   const witnessed = { changed: { 3: { isWitness: true, weight: 0 } }, rows: ['12', '21'] } as const;
 
   it.each<[string, string, Setting, string]>([
     ['all hosts run', '', {}, 'safe'],
+    ['a host dies, and its cold data has 2+1 parts', '3', { erasure: 1 }, 'fewer-copies'],
+    ['parts are left of a wider code', '3', { erasure: 1, ...having(3, 1) }, 'unreadable-data'],
+    ['parts are left with less parity', '45', { ...coded, ...having(4, 1) }, 'unreadable-data'],
+    [
+      'all parts have the parity that it asks for',
+      '45',
+      { ...coded, ...having(3, 2) },
+      'fewer-copies',
+    ],
     ['the witness dies', '3', witnessed, 'safe'],
     ['one of two dies beside a witness', '2', witnessed, 'fewer-copies'],
     ['it asks for both of those two', '2', { ...witnessed, copies: [3, 3] }, 'stops-writing'],

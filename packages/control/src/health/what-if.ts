@@ -5,8 +5,8 @@ import type { PresentLoad } from '@holdfast/history/questions';
 import {
   bytesText,
   type ClusterMap,
+  codeText,
   countText,
-  dataPeers,
   durationText,
   type ErasureCode,
   HoldfastError,
@@ -20,7 +20,6 @@ import {
   partsOnRow,
   type ShardId,
   SYSTEM_SHARD,
-  sumOfConversions,
   type VolumePolicy,
   type VolumeRecord,
   widestCode,
@@ -205,7 +204,7 @@ function chunkFate(
   { replicas: wanted, minReplicas, erasure }: VolumePolicy,
 ): ChunkFate {
   const { map, running } = scene;
-  const code = codeInUse(scene, erasure);
+  const [code, codes] = [wantedCode(scene, erasure), codesInUse(scene, erasure)];
   // A peer that is behind may lack any part.
   const hasParts = (holder: PeerNumber): boolean => {
     const peer = running.get(holder);
@@ -229,7 +228,7 @@ function chunkFate(
     const left = Math.min(
       copiesOn(holders, written),
       copiesOn((previous ?? replicas).slice(0, wanted), written),
-      code ? lossesTolerated(partsOnRow(code, previous ?? replicas, hasParts)) + 1 : wanted,
+      ...codes.map((one) => lossesTolerated(partsOnRow(one, previous ?? replicas, hasParts)) + 1),
     );
     // Parts count as the copies that would survive as many losses.
     fate.copies = Math.max(fate.copies, code ? code.parity + 1 : holders.length);
@@ -243,22 +242,24 @@ function chunkFate(
   return fate;
 }
 
-/** The widest code that the cold data of a volume may have, which fares worst. */
-function codeInUse(
-  { map, nodes, volumes }: Scene,
-  erasure: number | undefined,
-): ErasureCode | undefined {
-  if (erasure === undefined) return undefined;
-  const left = sumOfConversions(nodes.map(({ conversion }) => conversion));
-  // Parts that an earlier choice has left are still there, though the peers may not have counted them yet.
-  const hasUnwantedParts =
-    nodes.some(({ disks }) => disks?.some(({ codedBytes }) => codedBytes)) &&
-    !volumes.some(({ policy }) => policy.erasure);
-  const parity = left?.toCopiesBytes || hasUnwantedParts ? map.parityMin : erasure;
-  const hosts = left?.degradedBytes
-    ? dataPeers(map.peers)
-    : map.peers.filter(({ weight }) => weight > 0);
-  return widestCode(hosts, parity ?? 0);
+/** The code that a volume's cold data gets now. */
+function wantedCode({ map }: Scene, erasure = 0): ErasureCode | undefined {
+  return widestCode(
+    map.peers.filter(({ weight }) => weight > 0),
+    erasure,
+  );
+}
+
+/** The codes that it may have. Parts do not know their volume, so those that no other one asks for may be left from an earlier choice. */
+function codesInUse(scene: Scene, erasure: number | undefined): ErasureCode[] {
+  if (erasure === undefined) return [];
+  const { nodes, volumes } = scene;
+  const isChanging = nodes.some(({ conversion }) => conversion?.toCopiesBytes);
+  const mayBeOwn = ({ parity }: ErasureCode): boolean =>
+    parity === erasure || isChanging || !volumes.some(({ policy }) => policy.erasure === parity);
+  const held = nodes.flatMap(({ erasureCodes = [] }) => erasureCodes);
+  const all = [...new Map(held.map((code) => [codeText(code), code])).values()].filter(mayBeOwn);
+  return all.concat(wantedCode(scene, erasure) ?? []);
 }
 
 function volumeFate(
@@ -271,7 +272,7 @@ function volumeFate(
   const { containers = [], services = [] } = scene.users.get(name) ?? {};
   const facts = { name, ...chunks, attachedTo, containers, services, heals: false };
   const single = singleCopies(scene, policy);
-  const hasParts = codeInUse(scene, policy.erasure) !== undefined;
+  const hasParts = codesInUse(scene, policy.erasure).length > 0;
   if (whyStill !== undefined) {
     const why = single === undefined ? whyStill : `${whyStill}; ${single}`;
     return { ...facts, fate: 'stands-still', why, canWrite: false };

@@ -6578,6 +6578,11 @@ export interface components {
                 shards: number;
             };
             conversion?: components["schemas"]["ConversionInput"];
+            /** @description of the parts that it has */
+            readonly erasureCodes?: {
+                data: number;
+                parity: number;
+            }[];
             readonly disks?: components["schemas"]["DiskInput"][];
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
@@ -7889,6 +7894,11 @@ export interface components {
                 shards: number;
             };
             conversion?: components["schemas"]["Conversion"];
+            /** @description of the parts that it has */
+            readonly erasureCodes?: {
+                data: number;
+                parity: number;
+            }[];
             readonly disks?: components["schemas"]["Disk"][];
             /** @description why its chunk store takes nothing any more */
             diskFailure?: string;
