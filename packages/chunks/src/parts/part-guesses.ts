@@ -16,15 +16,17 @@ import {
 export class PartGuesses {
   /** Undefined if the last chunk had copies. */
   #code: ErasureCode | undefined;
-  /** When the newest coded chunk was made, in seconds since the epoch. Newer ones are probably not cold. */
+  /** When the newest coded chunk was made, in seconds since the epoch. */
   #newest = 0;
+  /** The same of the oldest later one that had copies. Chunks from then on are probably not cold. */
+  #warmFrom = Number.POSITIVE_INFINITY;
   /** Peers by the index of their part, where that is not the order of the row. */
   readonly #orders = new Map<PartitionId, { row: string; peers: PeerNumber[] }>();
 
   /** The code that a chunk of so many bytes probably has. Undefined: copies. */
   codeOf(chunk: ChunkId, length: number): ErasureCode | undefined {
     const code = this.#code;
-    return code && madeAtOf(chunk) <= this.#newest ? codeForLength(code, length) : undefined;
+    return code && madeAtOf(chunk) < this.#warmFrom ? codeForLength(code, length) : undefined;
   }
 
   /** The replicas of a chunk, by the index of the part that each probably has. */
@@ -36,7 +38,9 @@ export class PartGuesses {
 
   /** A peer has answered from a copy. */
   sawCopy(chunk: ChunkId): void {
-    if (this.#code !== undefined && madeAtOf(chunk) <= this.#newest) this.#code = undefined;
+    if (this.#code === undefined) return;
+    if (madeAtOf(chunk) <= this.#newest) this.#code = undefined;
+    else this.#warmFrom = Math.min(this.#warmFrom, madeAtOf(chunk));
   }
 
   /** A peer has said which part it has of a chunk of so many bytes. */
@@ -46,6 +50,7 @@ export class PartGuesses {
     { index, data, parity, length }: PartLabel & { readonly length: number },
   ): void {
     this.#newest = Math.max(this.#newest, madeAtOf(chunk));
+    if (this.#newest >= this.#warmFrom) this.#warmFrom = Number.POSITIVE_INFINITY;
     // A short chunk has fewer parts than its neighbours.
     if (this.codeOf(chunk, length)?.data !== data) this.#code = { data, parity };
     const holders = this.holdersOf(map, chunk);
